@@ -76,6 +76,12 @@ it('tells the peers of what it has written', () => {
   expect(keepalivedPeers(keepalivedConfig(config).replace('# Written by keelson.\n', ''))).toEqual([]);
 });
 
+it('lets a machine that gives up the virtual IP send a last advert, and leaves the file of an older cluster as it is', () => {
+  const text = keepalivedConfig({ ...config, lastAdvert: true });
+  expect(text).toContain('  advert_int 1\n  higher_prio_send_advert\n');
+  expect(text.replace('  higher_prio_send_advert\n', '')).toBe(keepalivedConfig(config));
+});
+
 it('checks as often as it is told', () => {
   const text = keepalivedConfig({ ...config, check: { seconds: 3, fall: 4, rise: 5 } });
   expect([number(text, 'interval'), number(text, 'fall'), number(text, 'rise')]).toEqual([3, 4, 5]);

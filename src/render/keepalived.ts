@@ -38,6 +38,11 @@ export interface KeepalivedConfig {
    * accident. An IPv6 virtual IP gets no password, because only VRRP version 2 supports passwords.
    */
   authPass: string;
+  /**
+   * Whether a machine that gives up the virtual IP sends one last advert. The remaining holder then announces the address again. Otherwise, after two machines
+   * have held it, clients may keep sending to the one that gave it up, until their ARP entries expire.
+   */
+  lastAdvert?: boolean;
   /** Path of the check script. */
   checkScript: string;
   /** How keepalived runs. In a pod it may be an older version: the image in kubeadm's documentation has 2.0.20. */
@@ -80,7 +85,7 @@ vrrp_instance control-plane-endpoint {
   virtual_router_id ${config.virtualRouterId}
   priority ${self.priority}
   advert_int ${config.advertSeconds}
-${version6 ? '  native_ipv6\n' : ''}${hears}${version6 ? '' : authentication(config.authPass)}  virtual_ipaddress {
+${config.lastAdvert === true ? '  higher_prio_send_advert\n' : ''}${version6 ? '  native_ipv6\n' : ''}${hears}${version6 ? '' : authentication(config.authPass)}  virtual_ipaddress {
     ${config.virtualIp}/${version6 ? 128 : config.prefixLength}${elsewhere ? ` dev ${config.interface}` : ''}
   }
 ${elsewhere ? tracked(config.interface) : ''}  track_script {

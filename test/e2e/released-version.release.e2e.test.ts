@@ -28,7 +28,7 @@ function released(commit: string): string {
   return join(folder, 'bin/keelson');
 }
 
-const programs = { c6ae39d: released('c6ae39d') };
+const programs = { c6ae39d: released('c6ae39d'), e65270f9: released('e65270f9') };
 const program = programs.c6ae39d;
 
 const clusters = [
@@ -83,7 +83,10 @@ describe.each(clusters)('$title of the released version', ({ name, machines }) =
   });
 });
 
-it.each([{ commit: 'c6ae39d', machines: ['cp-0', 'cp-1', 'cp-2'] }] as const)(
+it.each([
+  { commit: 'c6ae39d', machines: ['cp-0', 'cp-1', 'cp-2'] },
+  { commit: 'e65270f9', machines: ['etcd-0', 'cp-0', 'worker-0'] },
+] as const)(
   'a cluster that $commit has made is upgraded by today’s',
   { timeout: 1_200_000 },
   async ({ commit, machines }) => {

@@ -46,4 +46,6 @@ describe('three control planes and a worker that are three minor versions behind
   }, 1_600_000);
 
   testRarerFaults(() => ha);
+
+  it('have lost no write that was acknowledged', () => ha.expectNothingLost());
 });
