@@ -704,20 +704,28 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'rotate',
-    summary: 'Replace a certificate authority while the cluster works',
+    summary: 'Replace certificate authorities and keys while the cluster works',
     details:
-      'In three passes, each with a plan and a question: all trust a new CA beside the present one, the new CA issues all certificates, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The new CA is the one in spec.pki.ca, or keelson makes it. For an etcd of machines, stacked or not. With vault it encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
-    arguments: [{ name: '[NAME...]', description: 'what is replaced', choices: ['etcd-ca', 'vault'] }],
+      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
+    arguments: [
+      {
+        name: '[NAME...]',
+        description: 'what is replaced; all means the first four',
+        choices: ['etcd-ca', 'kubernetes-ca', 'front-proxy-ca', 'service-account-key', 'all', 'vault'],
+      },
+    ],
     options: [
       { flags: '--status', description: 'show how far a rotation has come, and what the next pass does' },
-      { flags: '--undo', description: 'turn back to the former CA' },
+      { flags: '--undo', description: 'turn back to the former keys' },
+      { flags: '--stolen', description: 'somebody else has the present keys: wait for no client and no pod' },
       { flags: '--dry-run', description: 'show what the next pass would do; change nothing' },
     ],
     examples: [
-      { says: 'What the next pass restarts', line: 'keelson rotate etcd-ca --dry-run' },
+      { says: 'What the next pass restarts', line: 'keelson rotate kubernetes-ca --dry-run' },
       { says: 'Pass by pass, with a question before each', line: 'keelson rotate etcd-ca' },
       { says: 'How far it has come', line: 'keelson rotate --status' },
       { says: 'Back to the former CA', line: 'keelson rotate etcd-ca --undo' },
+      { says: 'Somebody has copied the keys of a control plane', line: 'keelson rotate all --stolen' },
       { says: 'Seal the vault with fresh keys', line: 'keelson rotate vault' },
     ],
     load: async () => (await import('./commands/rotate.ts')).rotate,

@@ -39,10 +39,11 @@ export function desire(
   const members = memberHosts(config).map((h) => memberOf(config, h.name, h.address));
   const nodes = knownFirst(nodesOf(config), vault);
   const drains = drainsServers(config, vault);
+  const rotating = vault.is === 'open' && vault.keyRotation !== undefined ? { keyRotation: vault.keyRotation } : {};
   const controlPlanes = new Map(
     nodes
       .filter((node) => node.role === 'control-plane')
-      .map((node) => [node.host, controlPlaneConfigOf(config, node, criSocket, files, drains)]),
+      .map((node) => [node.host, controlPlaneConfigOf(config, node, criSocket, files, { drains, ...rotating })]),
   );
   const etcdClusterId = identity?.etcd.clusterId ?? null;
   const token = identity?.clusterToken ?? TOKEN_PLACEHOLDER;
@@ -96,6 +97,7 @@ export function desire(
     },
     caCertificate: authorityOf(vault, configuredCa, leavesOfAll(hosts)),
     ...(vault.is === 'open' && vault.rotation !== undefined ? { rotation: vault.rotation } : {}),
+    ...rotating,
     configuredCa,
     machines,
     nodes,
@@ -146,7 +148,10 @@ export function manifestConfigsFor(desired: Desired, on: HostId, kubernetesVersi
       : config.spec.etcd.topology === 'stacked'
         ? withPatches(stackedConfigOf(config, member, nodes, criSocket, files), files.patches[on] ?? [])
         : kubeadmConfigOf(config, member, members, token, 'running', criSocket);
-  return { components: node === undefined ? null : controlPlaneConfigOf(config, node, criSocket, files, true), etcd };
+  return {
+    components: node === undefined ? null : controlPlaneConfigOf(config, node, criSocket, files, { drains: true }),
+    etcd,
+  };
 }
 
 /**
@@ -251,9 +256,9 @@ function controlPlaneConfigOf(
   node: Node,
   criSocket: string,
   files: OperatorFiles,
-  drains: boolean,
+  state: Pick<Desired, 'drains' | 'keyRotation'>,
 ): string {
-  const cluster = withExistingEtcd(kubeadmClusterOf(config, { drains }));
+  const cluster = withExistingEtcd(kubeadmClusterOf(config, state));
   return withPatches(phaseConfigOf(config, node, criSocket, cluster, files), files.patches[node.host] ?? []);
 }
 

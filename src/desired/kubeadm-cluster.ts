@@ -4,11 +4,13 @@ import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm-cluster.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { etcdCa } from './certificates.ts';
+import { rotationArguments } from './key-rotation.ts';
 import { SERVER_ENDS_MS } from './kubernetes-versions.ts';
 import { memberUrls } from './members.ts';
 import { type Node, nodesOf } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
+import type { Desired } from './types.ts';
 
 /** Returns the control plane whose own address is the endpoint, when there are several control planes. If that machine fails, no client can reach the API. */
 export function endpointOwner(config: ClusterConfig): string | null {
@@ -42,10 +44,15 @@ function joined(host: string, port: number): string {
  * Returns kubeadm's ClusterConfiguration for cluster.yaml. `drains` adds a shutdown delay: a stopping API server keeps serving for a moment but reports that it
  * is not ready, so that clients and load balancers move to other servers.
  */
-export function kubeadmClusterOf(config: ClusterConfig, { drains = false } = {}): KubeadmCluster {
+export function kubeadmClusterOf(
+  config: ClusterConfig,
+  state: Partial<Pick<Desired, 'drains' | 'keyRotation'>> = {},
+): KubeadmCluster {
+  const { drains = false } = state;
   const { spec } = config;
   const { controlPlane, pki, network } = spec;
   const none = { extraArgs: [], extraVolumes: [] };
+  const manager = controlPlane?.controllerManager ?? none;
   return {
     kubernetesVersion: spec.kubernetesVersion,
     controlPlaneEndpoint: controlPlaneEndpoint(config),
@@ -63,7 +70,7 @@ export function kubeadmClusterOf(config: ClusterConfig, { drains = false } = {})
       ...withLogin(withDelay(controlPlane?.apiServer ?? none, drains), spec.access?.login),
       certSANs: apiServerSans(config),
     },
-    controllerManager: controlPlane?.controllerManager ?? none,
+    controllerManager: { ...manager, extraArgs: [...manager.extraArgs, ...rotationArguments(state)] },
     scheduler: controlPlane?.scheduler ?? none,
     etcd: etcdOf(config),
   };

@@ -77,7 +77,14 @@ const ofNodes: ManagedPaths = {
     ...clusterKeyFiles.map((file) => file.public),
     ...controlPlaneCertificateFiles.map((file) => file.certPath),
   ],
-  plain: [...components.flatMap((name) => [componentManifests[name], nextManifest(name)]), paths.nodeKubeletConfig],
+  plain: [
+    ...components.flatMap((name) => [componentManifests[name], nextManifest(name)]),
+    paths.nodeKubeletConfig,
+    paths.keyRotation,
+    paths.kubeletKeys,
+    paths.signingCa,
+    paths.trustedCas,
+  ],
   keys: clusterKeyFiles.map((file) => file.key),
   folders: [paths.patchDirectory],
 };

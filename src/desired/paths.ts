@@ -39,6 +39,13 @@ export const paths = {
   pkiDirectory: '/etc/kubernetes/pki',
   /** The Kubernetes CA's certificate on each node. It shows which cluster the node has joined. */
   kubernetesCa: '/etc/kubernetes/pki/ca.crt',
+  /** The two files of the controller manager while two Kubernetes CAs are trusted: the one that signs, and both. */
+  signingCa: '/etc/kubernetes/pki/signing-ca.crt',
+  trustedCas: '/etc/kubernetes/pki/trusted-cas.crt',
+  /** A control plane's record of the last pass of a rotation of Kubernetes' keys that has reached it. */
+  keyRotation: '/etc/keelson/key-rotation.json',
+  /** A node's record of the keys with which a rotation has restarted its kubelet. */
+  kubeletKeys: '/etc/keelson/kubelet-keys.json',
   etcdPkiDirectory: '/etc/kubernetes/pki/etcd',
   kubeadmDropIn: '/etc/systemd/system/kubelet.service.d/10-kubeadm.conf',
   /** A drop-in that removes the machine's proxy variables from the kubelet's environment. */

@@ -3,6 +3,7 @@ import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
 import type { ClusterConfig, Role } from '../config/schema.ts';
 import type { HostRecord } from '../model/host-record.ts';
 import type { HostId } from '../model/ids.ts';
+import type { KeyRotation } from '../ports/key-rotation.ts';
 import type { Rotation } from '../ports/rotation.ts';
 import type { ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
 import type { Bundle } from './bundle.ts';
@@ -101,6 +102,8 @@ export interface Desired {
   caCertificate: string | null;
   /** The rotation of etcd's CA; absent when no rotation is in progress. */
   rotation?: Rotation;
+  /** The rotation of Kubernetes' keys; absent when none is in progress. */
+  keyRotation?: KeyRotation;
   /** The CA that the configuration names, as PEM; null when keelson creates the CA. */
   configuredCa: string | null;
   machines: readonly DesiredMachine[];
@@ -118,7 +121,7 @@ export interface Desired {
   /** The namespaces, role bindings and quotas that keelson applies. */
   rights: readonly KubeManifest[];
   files: OperatorFiles;
-  /** Public halves of the keys that control planes share. Keys that the vault does not have yet are missing. */
+  /** Public halves of the keys that control planes share. Keys that the vault does not have yet are missing. During a rotation a text may have two halves, the signing one first. */
   clusterKeys: ReadonlyMap<ClusterKeyName, string>;
   members: readonly Member[];
   /** InitConfiguration and ClusterConfiguration of each control plane, from which kubeadm makes its manifests. */

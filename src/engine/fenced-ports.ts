@@ -42,6 +42,8 @@ const kubeCalls: Calls<KubeApi> = {
   readyz: 'reads',
   deprecatedUses: 'reads',
   version: 'reads',
+  accepts: 'reads',
+  tokenKeys: 'reads',
   servedCertificate: 'reads',
 };
 
@@ -66,6 +68,10 @@ const vaultCalls: Calls<Vault> = {
   lentClient: 'reads',
   storeClusterKey: 'writes',
   clusterKey: 'reads',
+  otherClusterKey: 'reads',
+  beginKeyRotation: 'writes',
+  moveKeyRotation: 'writes',
+  endKeyRotation: 'writes',
   saveInventory: 'writes',
   saveJoining: 'writes',
   saveTold: 'writes',

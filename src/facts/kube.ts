@@ -10,6 +10,7 @@ import { DNS, dnsFact, readDnsPods } from './kube-dns.ts';
 import { podsOn } from './kube-pods.ts';
 import { keyOf, refOf } from './kube-refs.ts';
 import { readRights } from './kube-rights.ts';
+import { CLUSTER_INFO, joinAuthorities, readTrust } from './kube-trust.ts';
 import { workloadFact } from './kube-workloads.ts';
 import type {
   KubeClusterFact,
@@ -41,7 +42,7 @@ export const JOIN_LABEL = 'keelson.dev/join';
 const MADE_BY_INIT: readonly KubeRef[] = [
   { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' },
   { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubelet-config' },
-  { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-public', name: 'cluster-info' },
+  CLUSTER_INFO,
   { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', name: 'kubeadm:cluster-admins' },
   DNS,
   PROXY_DAEMON_SET,
@@ -120,8 +121,14 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       madeBy('ConfigMap', 'kubeadm-config'),
       madeBy('ConfigMap', 'kubelet-config'),
     ];
+    const own = [...there, ...network.map(({ found }) => found)];
+    const trust = desired.keyRotation === undefined ? undefined : await readTrust(desired, kube, call, own);
+    if (trust === null) return null;
+    const joining = joinAuthorities(madeBy('ConfigMap', 'cluster-info'));
     return {
       through: call.on,
+      ...(joining === null ? {} : { joinAuthorities: joining }),
+      ...(trust === undefined ? {} : { trust }),
       nodes: new Map(nodes.objects.map((node) => [node.metadata.name, nodeFact(node)])),
       pods,
       leases: new Map(leases.flatMap(({ name, got }) => (got.is === 'ok' ? [[name, leaseFact(got.object)]] : []))),
@@ -137,7 +144,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       kubeProxy: proxy.is === 'ok' ? kubeProxyFact(proxy.object, madeBy('DaemonSet', 'kube-proxy')) : null,
       applied: new Map(network.map(({ sent, found }) => [keyOf(sent), digestOf(sent, found)])),
       rights,
-      workloads: [...there, ...network.map(({ found }) => found)].flatMap(workloadFact),
+      workloads: own.flatMap(workloadFact),
       dns: dnsFact(madeBy('Deployment', 'coredns'), dnsPods),
     };
   } catch {

@@ -36,6 +36,7 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
       ]),
       ...(found.get('kubeletCertificateText') ?? []).map((lines): [string, string] => ['kubelet', pemOf(lines)]),
     ]),
+    ...authoritiesIn(found.get('authority') ?? []),
     manifests: new Set(found.get('manifest')),
     superAdminUsers: new Set(found.get('superAdmin')),
     kubeletConfigured: found.has('kubelet'),
@@ -48,6 +49,11 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
     componentArguments: argumentsIn(found.get('process') ?? [], found.get('arguments') ?? []),
     ...serverStart(found.get('server')?.at(-1)),
   };
+}
+
+function authoritiesIn(lines: readonly string[]): Pick<NodeFact, 'kubeconfigAuthorities'> {
+  const pairs = lines.map(divided).map(([name, data]) => [name, Buffer.from(data, 'base64').toString()] as const);
+  return pairs.length === 0 ? {} : { kubeconfigAuthorities: new Map(pairs) };
 }
 
 /** Computes the API server's start time in seconds since 1970. The kernel reports a process's start in hundredths of a second since boot. */

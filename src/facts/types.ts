@@ -7,6 +7,7 @@ import type { HostId } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { EtcdHash, EtcdMember, MemberStatus, Reply } from '../ports/etcd-admin.ts';
 import type { VaultState } from '../ports/vault.ts';
+import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
 
 /** A value that keelson has tried to read. Unknown is not the same as absent: if a machine is unreachable, keelson must never conclude that it has no etcd. */
@@ -181,6 +182,8 @@ export interface NodeFact {
    * the kubeconfig, or in a file that the kubeconfig refers to.
    */
   kubeconfigCertificates: ReadonlyMap<string, string>;
+  /** The CAs (PEM) that each kubeconfig trusts, by the kubeconfig's name. Absent when no kubeconfig has any. */
+  kubeconfigAuthorities?: ReadonlyMap<string, string>;
   /** Static pods, by the names of their manifests without `.yaml`. */
   manifests: ReadonlySet<string>;
   /** Static pods whose manifests refer to super-admin.conf; empty when that file does not exist. */
@@ -386,6 +389,10 @@ export interface KubeClusterFact {
   lacking: readonly string[];
   /** Names of the Secrets that contain keelson's tokens for joining machines. */
   joinTokens: readonly string[];
+  /** The CAs (PEM) that cluster-info gives to machines that join; absent when it has none. */
+  joinAuthorities?: string;
+  /** Present only during a rotation of Kubernetes' keys. */
+  trust?: KubeTrustFact;
   /** kubeadm's ClusterConfiguration, from its ConfigMap in the cluster. */
   kubeadmConfig: string | null;
   /** The cluster's KubeletConfiguration, from which kubeadm makes the configuration of each node. */

@@ -114,6 +114,45 @@ describe('a look at the certificate', () => {
   });
 });
 
+describe('during a rotation', () => {
+  const leaf = { ekus: ['clientAuth'], dns: [], ips: [], algorithm: 'ecdsa-p256', validitySeconds: 60 } as const;
+
+  it.each([
+    [200, true],
+    [403, true],
+    [401, false],
+  ])('the answer %i tells whether a client is known', async (status, known) => {
+    const client = await issuer.issue({ ...leaf, commonName: 'front-proxy-client' }, ca);
+    server.answer({ status, body: {} });
+    expect(await api.accepts(call, { client, forUser: 'nobody' })).toBe(known);
+    expect(server.seen).toMatchObject([
+      { subject: expect.stringContaining('CN=front-proxy-client'), headers: { 'x-remote-user': 'nobody' } },
+    ]);
+  });
+
+  it('a client of the former CA accepts a server of the next one, for which the former CA vouches', async () => {
+    const next = await issuer.createCa({ commonName: 'next', algorithm: 'ecdsa-p256', validitySeconds: 600 });
+    const own = await issuer.issue({ ...leaf, commonName: 'x', ekus: ['serverAuth'], dns: ['kubernetes'] }, next);
+    const client = await ephemeralClientCertificate(kubernetesClient, ca, clock);
+    const credentials = async () => ({ ca: ca.certificate, cert: client.certificate, key: client.key });
+    const outcomes: unknown[] = [];
+    for (const chain of ['', await issuer.crossSign(next.certificate, ca)]) {
+      const later = await kubeServer({ ca: ca.certificate, serving: { ...own, certificate: own.certificate + chain } });
+      const old = createKubeApi({ dial: later.dial, credentials, clock, timeoutMs: 20_000, wayMs: 20_000 });
+      later.answer({ body: nodeObject('cp-0') });
+      outcomes.push(
+        await old.get(call, node).then(
+          ({ is }) => is,
+          ({ code }) => code,
+        ),
+      );
+      old.close();
+      await later.close();
+    }
+    expect(outcomes).toEqual(['kube.tls', 'ok']);
+  });
+});
+
 describe('get', () => {
   it('gives the object, with its kind', async () => {
     server.answer({ body: nodeObject('cp-0') });

@@ -35,6 +35,8 @@ export interface KubeApiOptions extends LinksOptions, CallLimits {
 export interface OpenKubeApi extends KubeApi {
   /** Closes all connections at once. Running and later calls fail. */
   readonly close: () => void;
+  /** Makes later calls ask for new credentials, because another CA signs now. */
+  readonly renewCredentials: () => void;
 }
 
 const FIELD_MANAGER = 'keelson';
@@ -243,7 +245,17 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
       return { is: 'ok', gitVersion, major, minor };
     },
 
+    tokenKeys: async (call) => {
+      const answer = await read(call, '/openid/v1/jwks');
+      if (answer.status !== 200) return refused(answer);
+      const { keys } = jsonOf(answer.text) ?? {};
+      if (!Array.isArray(keys)) throw answerFault(call.on, 'lists no keys');
+      return { is: 'ok', ids: keys.flatMap((key) => (isMap(key) && typeof key.kid === 'string' ? [key.kid] : [])) };
+    },
+
     servedCertificate: asking.look,
+    accepts: asking.accepts,
+    renewCredentials: asking.renew,
 
     close: asking.close,
   };

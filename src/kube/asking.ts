@@ -1,6 +1,8 @@
 import { type CallDeadline, type CallLimits, startCallDeadline } from '../net/deadline.ts';
 import { telling } from '../net/tls.ts';
-import type { KubeCall } from '../ports/kube-api.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { accepts } from './accepts.ts';
+import type { Dial } from './connection.ts';
 import {
   answerFault,
   closedFault,
@@ -24,6 +26,8 @@ export interface Asking {
   readonly ask: (call: KubeCall, request: Request) => Promise<Answer>;
   /** Returns the certificate that the server uses in a handshake, as PEM. */
   readonly look: (call: KubeCall) => Promise<string>;
+  readonly accepts: KubeApi['accepts'];
+  readonly renew: () => void;
   readonly close: () => void;
 }
 
@@ -71,6 +75,12 @@ export function createAsking(options: LinksOptions & CallLimits): Asking {
     ask: (call, request) => within(call, (deadline) => exchange(call, request, deadline)),
     look: (call) =>
       within(call, ({ signal, reached }) => lookAtCertificate(call.on, telling(options.dial, reached), signal)),
+    accepts: (call, visitor) =>
+      within(call, ({ signal, reached }) => {
+        const toPort: Dial = (host, asked) => options.dial(host, asked, visitor.kubeletPort);
+        return accepts(telling(toPort, reached), { on: call.on, signal }, visitor);
+      }),
+    renew: links.renew,
     close: () => {
       closing.abort(new Error('the Kubernetes client was closed'));
       links.close();

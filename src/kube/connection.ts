@@ -6,8 +6,8 @@ import * as tls from '../net/tls.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { dialFault, handshakeFault } from './faults.ts';
 
-/** Opens a raw byte stream to the API server's port on a control plane, for example through an SSH forward. */
-export type Dial = (host: HostId, signal: AbortSignal) => Promise<Duplex>;
+/** Opens a raw byte stream to the API server's port on a control plane, for example through an SSH forward. `port` names another port of a node. */
+export type Dial = (host: HostId, signal: AbortSignal, port?: number) => Promise<Duplex>;
 
 /** Every API server's certificate contains this name, independent of the server's addresses. */
 export const SERVER_NAME = 'kubernetes';

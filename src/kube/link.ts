@@ -5,6 +5,7 @@ export interface Ask {
   method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
   /** The path with its query. */
   path: string;
+  headers?: Readonly<Record<string, string>>;
   body?: { type: string; text: string };
   /** The maximum size of an answer's body. */
   maxBytes: number;
@@ -90,6 +91,7 @@ function exchange(agent: Agent, host: string, ask: Ask, signal: AbortSignal): Pr
     headers: {
       accept: 'application/json, */*',
       'user-agent': 'keelson',
+      ...ask.headers,
       // Set explicitly, because Node sends the body of a DELETE without its length.
       ...(body === undefined ? {} : { 'content-type': body.type, 'content-length': Buffer.byteLength(body.text) }),
     },

@@ -20,6 +20,8 @@ export interface Links {
    * is open. Rejects with the errors of `openTls`.
    */
   readonly acquire: (host: HostId, signal: AbortSignal, reached: () => void) => Promise<HeldLink>;
+  /** Makes later calls ask for new credentials, and open new connections. Running calls go on. */
+  readonly renew: () => void;
   /** Closes all connections at once. */
   readonly close: () => void;
 }
@@ -34,6 +36,8 @@ export interface LinksOptions {
 interface Kept {
   link: Link;
   goodUntil: number;
+  /** The source of the credentials with which the connection was opened. */
+  source: unknown;
 }
 
 /**
@@ -43,7 +47,8 @@ interface Kept {
 const MAX_IDLE = 4;
 
 export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
-  const current = credentials === 'none' ? null : currentCredentials(credentials, clock);
+  const anew = () => (credentials === 'none' ? null : currentCredentials(credentials, clock));
+  let current = anew();
   const idle = new Map<HostId, Kept[]>();
   const living = new Set<Link>();
   let closed = false;
@@ -72,23 +77,24 @@ export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
   function usable(host: HostId): Kept[] {
     const now = clock.now().getTime();
     const all = idle.get(host) ?? [];
-    const good = all.filter(({ link, goodUntil }) => link.isOpen() && now < goodUntil);
+    const good = all.filter(({ link, goodUntil, source }) => link.isOpen() && now < goodUntil && source === current);
     for (const kept of all) if (!good.includes(kept)) end(kept.link);
     return good;
   }
 
   async function opened(host: HostId, signal: AbortSignal, reached: () => void): Promise<Kept> {
-    if (current === null) {
+    const source = current;
+    if (source === null) {
       const stream = await orAborted(dial(host, signal), signal).catch((error: unknown) => {
         signal.throwIfAborted();
         throw dialFault(host, error);
       });
       reached();
-      return { link: httpLink(stream, 'localhost'), goodUntil: Number.POSITIVE_INFINITY };
+      return { link: httpLink(stream, 'localhost'), goodUntil: Number.POSITIVE_INFINITY, source };
     }
-    const mine = await orAborted(current(), signal);
+    const mine = await orAborted(source(), signal);
     const socket = await openTls(host, telling(dial, reached), mine, signal);
-    return { link: httpLink(socket, SERVER_NAME), goodUntil: mine.goodUntil };
+    return { link: httpLink(socket, SERVER_NAME), goodUntil: mine.goodUntil, source };
   }
 
   return {
@@ -103,6 +109,9 @@ export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
       const kept = await opened(host, signal, reached);
       living.add(kept.link);
       return held(host, kept, false);
+    },
+    renew: () => {
+      current = anew();
     },
     close: () => {
       closed = true;

@@ -1138,7 +1138,7 @@ export const errorCodes = {
   },
   'status.ca-ends-first': {
     exit: 3,
-    when: 'The remaining lifetime of the etcd CA is shorter than spec.pki.leafValidity. New certificates therefore expire early, on the same day as the CA.',
+    when: 'A CA expires within a year, or earlier than spec.pki.leafValidity from now. All its certificates stop working on that day.',
     action:
       'Before the CA expires, run keelson rotate etcd-ca: it replaces the CA while the cluster keeps running. To use your own new CA, first set spec.pki.ca to its certificate and key files.',
   },
@@ -1294,7 +1294,7 @@ export const errorCodes = {
   },
   'status.rotation': {
     exit: 0,
-    when: 'A rotation of the etcd CA was started, and is not finished yet. A rotation has three stages, which keelson calls passes.',
+    when: 'A rotation of a CA or of the service accounts’ key was started, and is not finished yet. A rotation has three stages, which keelson calls passes.',
     action: 'Run keelson rotate etcd-ca to continue with the next pass. keelson rotate --status shows the progress.',
   },
   'status.reboot-left': {
@@ -1647,7 +1647,7 @@ export const errorCodes = {
   // --- rotate
   'rotate.not-ready': {
     exit: 5,
-    when: 'keelson rotate refuses to replace the etcd CA, because other changes are pending: the first keelson apply has not finished, machines are joining or leaving, or the Kubernetes version is changing.',
+    when: 'keelson rotate refuses to begin, because another rotation is in progress, or other changes are pending: the first keelson apply has not finished, machines are joining or leaving, or the Kubernetes version is changing.',
     action: 'Run keelson apply first.',
   },
   'rotate.own-ca': {
@@ -1661,9 +1661,20 @@ export const errorCodes = {
     when: 'keelson rotate --undo was run, but no CA rotation is in progress, or it is too late to undo it. Or keelson rotate was run without --undo while an earlier undo is unfinished.',
     action: 'Run keelson rotate --status: it shows the state of the rotation.',
   },
+  'rotate.old-pods': {
+    exit: 0,
+    when: 'Some pods were started before the cluster had its new Kubernetes CA. Most programs read the CA only when they start. Those that use the Kubernetes API will refuse the API servers after the next pass of the rotation.',
+    action:
+      'Restart the pods that use the Kubernetes API, for example with kubectl rollout restart. Pods that never use it need nothing. Then run the same command again.',
+  },
+  'rotate.old-tokens': {
+    exit: 0,
+    when: 'Some Secrets hold a service account token that never expires, and that the former key has signed. The last pass of the rotation writes a new token into each Secret, and the old tokens stop working.',
+    action: 'Find out who has a copy of these tokens. Give them the new ones right after the last pass.',
+  },
   'rotate.not-proved': {
     exit: 1,
-    when: 'A CA rotation has three stages, called passes, and keelson verifies each one. This verification has failed: for example, an etcd member does not trust the new CA yet, or still presents an old certificate. The next pass has not started.',
+    when: 'A rotation has three stages, called passes, and keelson verifies each one. This verification has failed: for example, an etcd member does not trust the new CA yet, or still presents an old certificate. The next pass has not started.',
     action:
       'Run keelson status, and fix the problems that it reports. Then run the same command again: it continues with this pass.',
   },

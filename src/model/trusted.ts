@@ -7,6 +7,13 @@ export const certificatesIn = remembered((text): readonly string[] =>
   (readPem(text) ?? []).flatMap(({ label, bytes }) => (label === 'CERTIFICATE' ? [writePem(label, bytes)] : [])),
 );
 
+/** Returns each certificate or public key of a file, as PEM. */
+export const publicHalvesIn = remembered((text): readonly string[] =>
+  (readPem(text) ?? []).flatMap(({ label, bytes }) =>
+    label === 'CERTIFICATE' || label === 'PUBLIC KEY' ? [writePem(label, bytes)] : [],
+  ),
+);
+
 /** Whether any of the trusted CAs has signed the certificate. */
 export function isTrusted(certificate: string, trusted: string): boolean {
   return certificatesIn(trusted).some((ca) => chainsTo(certificate, ca));

@@ -3,9 +3,11 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
 import type { Intent, IntentOf } from '../plan/types.ts';
+import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { needsBackup, saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
+import { findLeftBehind } from './left-behind.ts';
 import type { Context } from './open/context.ts';
 import { probedRun } from './probed-run.ts';
 import { planReport } from './reports/plan-report.ts';
@@ -24,6 +26,11 @@ export function machinesTarget(context: Context): Target {
     machines: ports.machines,
     operator,
     servesOthers: nodesOf(subject.config).length === 0,
+    rotatesKeys: async () => {
+      // The plan says what is wrong with a vault that cannot be read.
+      const vault = await ports.vault.read().catch(() => null);
+      return vault?.is === 'open' && vault.keyRotation !== undefined;
+    },
     waitsFor: machines.asked,
     status: async (signal) => {
       const { readStatus } = await import('./status.ts');
@@ -57,10 +64,13 @@ async function planIntent(
   const { result, view } = made;
   let away = result.warnings;
   const before = intent.kind === 'apply' ? await findBeforeUpgrade(made, ports, signal) : [];
+  const movesOn =
+    intent.kind === 'rotate' && intent.undo !== true && result.ok && result.plan.steps[0]?.kind === keysMoved.kind;
+  const behind = movesOn ? await findLeftBehind(view, ports.kube, signal) : [];
   const saveFirst = (asked: AbortSignal) =>
     saveBeforeUpgrade(context, view, { configuration: context.text }, asked, context.folder);
   return {
-    report: planReport(context, intent, withFindings(result, before)),
+    report: planReport(context, intent, withFindings(result, [...before, ...behind])),
     // Workers that are unreachable or refuse the SSH login do not take part in the lock.
     locked: withoutDead(ports, view, intent).machines,
     beforeNext: 'That plan is done. keelson reads the cluster again, and plans what is left.',

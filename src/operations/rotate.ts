@@ -1,55 +1,86 @@
-import type { Ports, RunSignals } from '../engine/types.ts';
+import { keyWords } from '../desired/key-rotation.ts';
+import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
-import { certificatesIn } from '../model/trusted.ts';
-import { parseCertificate } from '../model/x509.ts';
-import type { Plan } from '../plan/types.ts';
-import type { RotationPass } from '../ports/rotation.ts';
-import { lacking } from '../state/rotation.ts';
+import type { Finding } from '../model/finding.ts';
+import { list } from '../model/text.ts';
+import type { IntentOf, Plan } from '../plan/types.ts';
+import { clusterKeyNames } from '../ports/vault.ts';
+import { keysEnded } from '../steps/rotation/keys-ended.ts';
 import { rotationEnded } from '../steps/rotation/rotation-ended.ts';
 import { type Asks, isStale, MOST_CHANGES } from './apply.ts';
 import { refuseLocked } from './lock.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
-import { makePlan, planOf, refused, type Subject } from './run.ts';
+import { planOf, refused } from './run.ts';
 import { runAndReport, type Tells } from './run-and-report.ts';
-import type { Target, Wanted } from './target.ts';
+import type { Target } from './target.ts';
+
+/** What a rotation can replace. `all` stands for each of them that the cluster has. */
+export type RotatedName = 'etcd-ca' | (typeof keyWords)[keyof typeof keyWords] | 'all';
 
 export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
-  /** Whether to undo the rotation, and return to the previous CA. */
+  /** By default etcd's CA. It is replaced first. The keys of Kubernetes follow, and share their passes. */
+  names?: readonly RotatedName[];
+  /** Whether to undo the rotation that is in progress, and return to the previous keys. */
   undo?: boolean;
+  /** Whether somebody else may have the present keys. No pass waits then, and the former Kubernetes CA does not vouch for the new one. */
+  stolen?: boolean;
   /**
-   * True if `confirm` agrees automatically, as with `--yes`. If etcd has clients that keelson does not manage, only one pass then runs, because these clients
-   * need new files between two passes.
+   * True if `confirm` agrees automatically, as with `--yes`. The rotation then pauses before a pass that would lock out clients that keelson does not manage.
+   * The same request goes on with that pass.
    */
   unasked?: boolean;
   signals?: RunSignals;
 }
+
+type Rotate = IntentOf<'rotate'>;
 
 const never = new AbortController().signal;
 const WAITS_FOR_OTHERS =
   'The rotation waits, because keelson does not know etcd’s other clients. Give them what the plan has named, then run the same command again.';
 
 /**
- * Rotates etcd's CA in several passes. Each pass has its own plan, which must be confirmed. Returns the report of the last run, or null if a pass was not
+ * Replaces CAs and keys in several passes. Each pass has its own plan, which must be confirmed. Returns the report of the last run, or null if a pass was not
  * confirmed. An unfinished rotation can stay paused for days. The same request resumes it.
  */
 export async function rotate(target: Target, request: RotateRequest): Promise<RunReport | null> {
+  const [first, second] = await intentsOf(target, request);
+  const ended = await runPasses(target, first, request);
+  if (second === undefined || !ended.isOver) return ended.report;
+  const words = (second.keys ?? []).map((name) => keyWords[name]).join(' ');
+  request.note?.(
+    `\netcd has its new CA. The keys of Kubernetes follow. To go on with them later, run keelson rotate ${words}.`,
+  );
+  return (await runPasses(target, second, request)).report;
+}
+
+async function runPasses(
+  target: Target,
+  intent: Rotate,
+  request: RotateRequest,
+): Promise<{ report: RunReport | null; isOver: boolean }> {
   const { confirm, note = () => {}, reading = (work) => work, signals = { cancel: never, stop: never } } = request;
-  const pauses = request.unasked === true && target.servesOthers === true;
+  const isCareful = request.unasked === true && intent.stolen !== true;
+  const pauses = isCareful && target.servesOthers === true;
   let before: RunReport | null = null;
   let changes = 0;
   try {
     for (;;) {
-      const planned = await reading(target.plan(wantedBy(request), { signal: signals.cancel, onWait: note }));
+      const planned = await reading(target.plan(intent, { signal: signals.cancel, onWait: note }));
       const plan = planOf(planned.report.result);
-      if (plan.steps.length === 0) throw notProved();
+      if (plan.steps.length === 0) throw notProved(planned.leftOut());
+      const behind = planned.report.result.warnings.filter(({ code }) => code.startsWith('rotate.old-'));
+      if (isCareful && before !== null && behind.length > 0 && isLast(plan)) {
+        note(waitsFor(behind));
+        return { report: before, isOver: false };
+      }
       await refuseLocked(planned.locked, (await target.operator('rotate')).isDead, signals.cancel);
       const blocking = await reading(planned.unfit(signals.cancel));
       if (blocking.length > 0) throw refused(blocking);
       request.plan?.(planned.report);
       if (!(await confirm(plan))) {
         note(before === null ? 'Nothing was changed.' : 'The rotation waits. The same command goes on with it.');
-        return null;
+        return { report: null, isOver: false };
       }
       const held: RunReport | null = before;
       before = null;
@@ -59,7 +90,7 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
         const run = { command: 'rotate', run: planned.run(plan), next: 'status', more, before: held };
         const report = await runAndReport(target, run, signals, request);
         if (!isOver && pauses) note(WAITS_FOR_OTHERS);
-        if (!more) return report;
+        if (!more) return { report, isOver };
         before = report;
       } catch (error) {
         changes += 1;
@@ -76,24 +107,47 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
 /** Returns the plan of the next pass. Changes nothing. */
 export async function previewRotation(
   target: Target,
-  {
-    undo,
-    reading = (work) => work,
-    signal = never,
-  }: Pick<RotateRequest, 'undo' | 'reading'> & { signal?: AbortSignal },
+  request: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'reading'> & { signal?: AbortSignal },
 ): Promise<PlanReport> {
-  return (await reading(target.plan(wantedBy({ undo: undo === true }), { signal }))).report;
+  const { reading = (work) => work, signal = never } = request;
+  const [intent] = await intentsOf(target, request);
+  return (await reading(target.plan(intent, { signal }))).report;
 }
 
-function wantedBy({ undo }: { undo?: boolean }): Wanted {
-  return { kind: 'rotate', ...(undo === true ? { undo } : {}) };
+/** Returns the rotations that the request has still to run, in order. An undo concerns only the one that is in progress. */
+async function intentsOf(
+  target: Target,
+  { names = ['etcd-ca'], undo, stolen, note }: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'note'>,
+): Promise<readonly [Rotate, Rotate?]> {
+  const isAll = names.includes('all');
+  const etcd: Rotate = { kind: 'rotate', ...(undo === true ? { undo } : {}), ...(stolen === true ? { stolen } : {}) };
+  const keys = clusterKeyNames.filter(
+    (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
+  );
+  if (keys.length === 0) return [etcd];
+  if (!isAll && !names.includes('etcd-ca')) return [{ ...etcd, keys }];
+  if ((await target.rotatesKeys?.()) !== true) return undo === true ? [etcd] : [etcd, { ...etcd, keys }];
+  note?.('A rotation of Kubernetes’ keys is in progress. This command goes on with it, and leaves etcd’s CA as it is.');
+  return [{ ...etcd, keys }];
 }
 
 function isLast({ steps }: Plan): boolean {
-  return steps.some(({ kind }) => kind === rotationEnded.kind);
+  return steps.some(({ kind }) => kind === rotationEnded.kind || kind === keysEnded.kind);
 }
 
-function notProved(): KeelsonError {
+function waitsFor(behind: readonly Finding[]): string {
+  const lines = behind.map(({ message, action }) => `  ${message}. ${action}`);
+  return ['', 'The rotation waits before its last pass. The same command goes on with it.', ...lines].join('\n');
+}
+
+/** `away` has the findings about workers that do not answer. */
+function notProved(away: readonly Finding[]): KeelsonError {
+  const hosts = away.flatMap(({ host }) => host ?? []);
+  if (hosts.length > 0)
+    return new KeelsonError('rotate.not-proved', `this pass of the rotation has not reached ${list(hosts)}`, {
+      action:
+        'Bring these machines back, and run the same command again. If one is gone for good, remove it from cluster.yaml, and run keelson apply first.',
+    });
   return new KeelsonError(
     'rotate.not-proved',
     'this pass of the rotation is not complete, and no step would complete it',
@@ -101,49 +155,4 @@ function notProved(): KeelsonError {
       action: 'Run keelson rotate --status: it lists what is missing.',
     },
   );
-}
-
-/** The progress of a CA rotation. */
-export interface RotationReport {
-  cluster: string;
-  /** The etcd CA that currently signs certificates. */
-  etcdCa: { subject: string; notAfter: string };
-  /** Absent when no rotation is in progress. */
-  rotation?: {
-    pass: RotationPass;
-    undoing: boolean;
-    /** The start time of the rotation, in ISO 8601. */
-    begunAt: string;
-    /** The subject of the second CA in the rotation, which currently does not sign certificates. */
-    other: string;
-    /** Descriptions of the work that is left in this pass. The next pass can begin when the list is empty. */
-    missing: readonly string[];
-  };
-}
-
-/** Reads the progress of a CA rotation. Changes nothing. */
-export async function readRotation(
-  { subject, ports }: { subject: Subject; ports: Ports },
-  signal: AbortSignal,
-): Promise<RotationReport> {
-  const { view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
-  const { vault } = view.facts;
-  if (vault.is === 'unknown') throw new KeelsonError(vault.code ?? 'vault.unreadable', vault.because);
-  if (vault.value.is === 'sealed') throw new KeelsonError(vault.value.code, vault.value.because);
-  const { cluster, caCertificate, rotation } = view.desired;
-  if (caCertificate === null) throw new KeelsonError('vault.absent', `${cluster.name} has no CA of etcd yet`);
-  const { subject: name, notAfter } = parseCertificate(caCertificate);
-  const report = { cluster: cluster.name, etcdCa: { subject: name.text, notAfter } };
-  if (rotation === undefined) return report;
-  const [other = ''] = certificatesIn(rotation.other);
-  return {
-    ...report,
-    rotation: {
-      pass: rotation.pass,
-      undoing: rotation.back === true,
-      begunAt: rotation.begunAt,
-      other: parseCertificate(other).subject.text,
-      missing: lacking(view),
-    },
-  };
 }

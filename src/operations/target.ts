@@ -1,6 +1,6 @@
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import type { Plan } from '../plan/types.ts';
+import type { IntentOf, Plan } from '../plan/types.ts';
 import type { Machine } from '../ports/machine.ts';
 import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
@@ -20,6 +20,8 @@ export interface Target extends AsyncDisposable {
   readonly operator: (command: string) => Promise<Operator>;
   /** Whether etcd serves clients that keelson does not manage. This is true if cluster.yaml has no control plane. */
   readonly servesOthers?: boolean;
+  /** Whether a rotation of Kubernetes' keys is in progress. Absent where there are no such keys. */
+  readonly rotatesKeys?: () => Promise<boolean>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
   readonly status: (signal: AbortSignal) => Promise<TargetStatus>;
@@ -45,8 +47,8 @@ export type Wanted =
   | { kind: 'back-up' }
   /** Reboots machines. `hosts` is used only if `which` is `named`. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[] }
-  /** Runs the next pass of the rotation of etcd's CA. With `undo`, the rotation returns to the previous CA. */
-  | { kind: 'rotate'; undo?: true }
+  /** Runs the next pass of a rotation. */
+  | IntentOf<'rotate'>
   /** Resets the former members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
   | { kind: 'reset'; hosts: readonly string[]; except: readonly string[] };
 

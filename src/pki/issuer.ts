@@ -1,10 +1,11 @@
-import { type KeyObject, randomBytes, sign } from 'node:crypto';
+import { type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { KeelsonError } from '../model/errors.ts';
 import { parseIp } from '../model/ip.ts';
 import { writePem } from '../model/pem.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
+import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { CaSpec, CertificatePair, Issuer, LeafSpec } from '../ports/issuer.ts';
 import { loadCa, type SigningCa, signingCa } from './ca.ts';
@@ -64,6 +65,15 @@ export function createIssuer(options: IssuerOptions): Issuer {
       const extensions = caExtensions(key.spki, spec.commonName);
       const fields = { serial: serial(random), issuer: name, subject: name, ...times, spki: key.spki, extensions };
       return { certificate: signed(fields, privateKey), key: key.privateKey };
+    },
+    crossSign: async (next, former) => {
+      const [own, ca] = [parseCertificate(next), openCa(former)];
+      const { commonName } = own.subject;
+      const spki = new X509Certificate(next).publicKey.export({ type: 'spki', format: 'der' });
+      const times = { notBefore: new Date(own.notBefore), notAfter: new Date(own.notAfter) };
+      const extensions = caExtensions(spki, commonName, ca.subjectKeyId);
+      const subject = subjectName({ commonName, organizations: [] });
+      return signed({ serial: serial(random), issuer: ca.subject, subject, ...times, spki, extensions }, ca.privateKey);
     },
     createKeyPair: async (algorithm) => {
       const { spki, privateKey } = await newKey(algorithm);

@@ -44,11 +44,17 @@ export function subjectName(name: { commonName: string; organizations: readonly 
   return sequence(setOf(...name.organizations.map((o) => sequence(organization, text(o)))), cn);
 }
 
-export function caExtensions(spki: Uint8Array, name: string): Uint8Array[] {
+/** `authorityKeyId` is the subject key id of another CA that signs this one; empty for a CA that signs itself. */
+export function caExtensions(
+  spki: Uint8Array,
+  name: string,
+  authorityKeyId: Uint8Array = new Uint8Array(),
+): Uint8Array[] {
   return [
     caKeyUsage,
     extension(oids.basicConstraints, sequence(derTrue), 'critical'),
     extension(oids.subjectKeyId, octetString(subjectKeyId(spki))),
+    ...authority(authorityKeyId),
     subjectAltName([name], []),
   ];
 }
@@ -64,10 +70,7 @@ export function leafExtensions(leaf: {
   if (leaf.ekus.length > 0) {
     extensions.push(extension(oids.extendedKeyUsage, sequence(...leaf.ekus.map((eku) => purposes[eku]))));
   }
-  extensions.push(notCa);
-  if (leaf.authorityKeyId.length > 0) {
-    extensions.push(extension(oids.authorityKeyId, sequence(element(0x80, leaf.authorityKeyId))));
-  }
+  extensions.push(notCa, ...authority(leaf.authorityKeyId));
   if (leaf.dns.length + leaf.ips.length > 0) extensions.push(subjectAltName(leaf.dns, leaf.ips));
   return extensions;
 }
@@ -102,6 +105,10 @@ const notCa = extension(oids.basicConstraints, sequence(), 'critical');
 
 function extension(id: Uint8Array, value: Uint8Array, critical?: 'critical'): Uint8Array {
   return critical === undefined ? sequence(id, octetString(value)) : sequence(id, derTrue, octetString(value));
+}
+
+function authority(keyId: Uint8Array): Uint8Array[] {
+  return keyId.length === 0 ? [] : [extension(oids.authorityKeyId, sequence(element(0x80, keyId)))];
 }
 
 function subjectAltName(dns: readonly string[], ips: readonly string[]): Uint8Array {

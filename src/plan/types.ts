@@ -2,6 +2,7 @@ import type { Leaving } from '../desired/types.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import type { Digest, HostId, StepId } from '../model/ids.ts';
+import type { ClusterKeyName } from '../ports/vault.ts';
 import type { Change, Later, Risk } from '../steps/lib/types.ts';
 
 export type Intent =
@@ -17,8 +18,11 @@ export type Intent =
   | { kind: 'back-up' }
   /** Reboots machines one by one. `which` selects them: machines whose distribution requests a reboot (`asked`), all machines, or the machines in `hosts` (`named`). */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly HostId[] }
-  /** Rotates etcd's CA. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. */
-  | { kind: 'rotate'; undo?: true }
+  /**
+   * Rotates etcd's CA, or the keys of Kubernetes in `keys`. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. `stolen` says
+   * that somebody else may have the present keys.
+   */
+  | { kind: 'rotate'; undo?: true; keys?: readonly ClusterKeyName[]; stolen?: true }
   /** Deletes the data that restores have moved aside. */
   | { kind: 'discard-old' }
   /** Puts back the data that an unfinished restore has moved aside. */

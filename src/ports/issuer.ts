@@ -39,6 +39,8 @@ export interface CaFiles {
 /** Makes certificates with kubeadm's profile. The issuer stores nothing: its callers put the certificates in the vault or on a machine. */
 export interface Issuer {
   readonly createCa: (spec: CaSpec) => Promise<CertificatePair>;
+  /** Returns a certificate for the name and the key of the CA `next`, signed by `former`. Whoever trusts `former` accepts the leaves of `next` that come with it. */
+  readonly crossSign: (next: string, former: CertificatePair) => Promise<string>;
   /** Makes the key pair of the service accounts: the public key in PEM, and the private one as kubeadm writes it. */
   readonly createKeyPair: (algorithm: KeyAlgorithm) => Promise<{ public: string; key: Secret }>;
   /** Encrypts a file in the format of the Secret kubeadm-certs, in base64. `certificateKey` has 64 hexadecimal digits. */

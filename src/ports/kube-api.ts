@@ -1,5 +1,6 @@
 import type { HostId } from '../model/ids.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
+import type { CertificatePair } from './issuer.ts';
 
 /** The control plane that receives the request, and the signal that ends the call. */
 export interface KubeCall {
@@ -176,6 +177,18 @@ export interface KubeVersion {
 
 export type KubeVersionAnswer = ({ is: 'ok' } & KubeVersion) | KubeRefused;
 
+/** A client with which keelson tests whom a server knows. */
+export interface KubeVisitor {
+  client: CertificatePair;
+  /** The port of the machine's kubelet, which is asked instead of its API server. */
+  kubeletPort?: number;
+  /** The user for whom the client speaks as the front proxy. */
+  forUser?: string;
+}
+
+/** The ids of the keys whose tokens an API server accepts. */
+export type KubeTokenKeys = { is: 'ok'; ids: readonly string[] } | KubeRefused;
+
 /**
  * The API servers of a cluster's control planes, one request at a time. A call returns expected outcomes as a union. It rejects with the signal's reason when
  * the signal is aborted, with the original error when the credentials cannot be obtained, and with a `KeelsonError`:
@@ -232,6 +245,9 @@ export interface KubeApi {
   /** Returns the deprecated APIs that clients have requested from this one server, according to its metrics. */
   readonly deprecatedUses: (call: KubeCall) => Promise<KubeDeprecatedUses>;
   readonly version: (call: KubeCall) => Promise<KubeVersionAnswer>;
+  /** Whether this one server knows the client, on a new connection. */
+  readonly accepts: (call: KubeCall, visitor: KubeVisitor) => Promise<boolean>;
+  readonly tokenKeys: (call: KubeCall) => Promise<KubeTokenKeys>;
   /** Returns the certificate of this one server, in PEM, even when the certificate is expired or was signed by another CA. */
   readonly servedCertificate: (call: KubeCall) => Promise<string>;
 }

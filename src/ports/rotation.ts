@@ -95,3 +95,10 @@ export function stateAfter({ pass, back }: RotationState, undo = false): Rotatio
 export function isSameState(one: RotationState, other: RotationState): boolean {
   return one.pass === other.pass && one.back === other.back;
 }
+
+/** Whether `to` is the next state of a rotation, or the first one of its way back. */
+export function mayFollow(from: RotationState, to: RotationState): boolean {
+  return [stateAfter(from), stateAfter(from, true)].some(
+    (state) => state !== null && state !== 'ended' && isSameState(state, to),
+  );
+}

@@ -2,6 +2,7 @@ import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
 import type { CertificatePair } from './issuer.ts';
+import type { KeyRotation, NextKeys } from './key-rotation.ts';
 import type { LentClient, Rotation, RotationState } from './rotation.ts';
 
 /**
@@ -195,6 +196,8 @@ export type VaultState =
       backupAccess?: ReadonlyMap<string, string>;
       /** The rotation of etcd's CA, while it is in progress. `caCertificate` then contains all trusted CAs, the signing one first. */
       rotation?: Rotation;
+      /** The rotation of Kubernetes' keys, while it is in progress. `clusterKeys` then contains all trusted public halves, the signing one first. */
+      keyRotation?: KeyRotation;
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
@@ -266,8 +269,16 @@ export interface Vault {
    * and with `vault.ca-mismatch` when the public and private parts do not match.
    */
   readonly storeClusterKey: (name: ClusterKeyName, key: ClusterKey) => Promise<void>;
-  /** Rejects with `vault.absent` when the vault has no such key. */
+  /** Returns the pair that signs. During a rotation, `public` also contains the other trusted half. Rejects with `vault.absent` when the vault has no such key. */
   readonly clusterKey: (name: ClusterKeyName) => Promise<ClusterKey>;
+  /** Returns the pair that does not sign at present; null when this key is not being replaced. */
+  readonly otherClusterKey: (name: ClusterKeyName) => Promise<ClusterKey | null>;
+  /** Begins a rotation of Kubernetes' keys. Rejects with `vault.conflict` while any rotation is in progress. */
+  readonly beginKeyRotation: (next: NextKeys) => Promise<void>;
+  /** The same as {@link moveRotation}, for Kubernetes' keys. */
+  readonly moveKeyRotation: (to: RotationState) => Promise<void>;
+  /** The same as {@link endRotation}, for Kubernetes' keys. */
+  readonly endKeyRotation: () => Promise<void>;
   readonly saveInventory: (inventory: Inventory) => Promise<void>;
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;

@@ -1,10 +1,11 @@
 import { type ClusterKeyFile, clusterKeyFiles, controlPlaneCertificateFiles } from '../desired/cluster-keys.ts';
 import { components } from '../desired/components.ts';
+import { ownHalves } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { publicHalvesIn } from '../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
-import type { ClusterKeyName } from '../ports/vault.ts';
 import { factOf } from './fact.ts';
 
 /** The files of a Kubernetes node that kubeadm and keelson have left on a machine. */
@@ -62,21 +63,20 @@ export function isMarked(files: FilesFact, path: string): boolean {
 
 function pkiOf(view: View, files: FilesFact): string[] {
   const found: string[] = [];
-  const trusted = new Map<ClusterKeyName, string>();
+  const trusted = new Map(clusterKeyFiles.map((pair) => [pair.name, halvesOf(view, files, pair)]));
   for (const pair of clusterKeyFiles) {
-    const half = ownHalf(view, files, pair);
-    if (half === null) continue;
-    trusted.set(pair.name, half);
+    const halves = trusted.get(pair.name) ?? [];
     // A private key belongs to the cluster even when its certificate or public key file is missing, because keelson writes that file later.
-    if (files.publicKeys.get(pair.key) === publicKeySha256(half)) found.push(pair.key);
-    if (sameKey(files.text.get(pair.public), half)) found.push(pair.public);
+    if (halves.some((half) => files.publicKeys.get(pair.key) === publicKeySha256(half))) found.push(pair.key);
+    if (halves.some((half) => sameKey(files.text.get(pair.public), half))) found.push(pair.public);
   }
+  found.push(...[paths.signingCa, paths.trustedCas].filter((path) => files.text.has(path)));
   const there = new Set(files.entries.map((entry) => entry.path));
   for (const { certPath, keyPath, issuer } of controlPlaneCertificateFiles) {
-    const ca = trusted.get(issuer);
+    const cas = trusted.get(issuer) ?? [];
     const pem = files.text.get(certPath);
-    if (ca === undefined) continue;
-    const issued = pem !== undefined && chainsTo(pem, ca);
+    if (cas.length === 0) continue;
+    const issued = pem !== undefined && cas.some((ca) => chainsTo(pem, ca));
     // kubeadm writes the key before the certificate, so a key without a certificate counts too.
     if (there.has(keyPath) && (issued || pem === undefined)) found.push(keyPath);
     if (issued) found.push(certPath);
@@ -84,12 +84,14 @@ function pkiOf(view: View, files: FilesFact): string[] {
   return found;
 }
 
-/** Returns the public part (certificate or public key) of a cluster key. It comes from the vault, or from the machine if the vault cannot be decrypted. */
-function ownHalf({ desired, facts }: View, files: FilesFact, { name, public: path }: ClusterKeyFile): string | null {
-  const known = desired.clusterKeys.get(name);
-  if (known !== undefined) return known;
+/** Returns the public parts (certificates or public keys) of a cluster key. They come from the vault, or from the machine if the vault cannot be decrypted. */
+function halvesOf(
+  { desired, facts }: View,
+  files: FilesFact,
+  { name, public: path }: ClusterKeyFile,
+): readonly string[] {
   const sealed = facts.vault.is === 'known' && facts.vault.value.is === 'sealed';
-  return sealed ? (files.text.get(path) ?? null) : null;
+  return sealed ? publicHalvesIn(files.text.get(path) ?? '') : ownHalves(desired, name);
 }
 
 function sameKey(pem: string | undefined, half: string): boolean {
@@ -98,16 +100,15 @@ function sameKey(pem: string | undefined, half: string): boolean {
 
 /** Whether the machine has this cluster's Kubernetes CA. If so, the machine has joined the cluster, through keelson or by hand. */
 export function trustsOurs({ desired, facts }: View, on: HostId): boolean {
-  const mine = desired.clusterKeys.get('kubernetes-ca');
   const files = facts.hosts.get(on)?.files;
-  return mine !== undefined && files?.is === 'known' && sameKey(files.value.text.get(paths.kubernetesCa), mine);
+  const theirs = publicHalvesIn(files?.is === 'known' ? (files.value.text.get(paths.kubernetesCa) ?? '') : '');
+  return ownHalves(desired, 'kubernetes-ca').some((mine) => theirs.some((one) => sameKey(one, mine)));
 }
 
 /** Whether the machine has another Kubernetes CA than the vault. If so, somebody has joined the machine to another cluster. */
 export function trustsAnother(view: View, on: HostId): boolean {
-  const mine = view.desired.clusterKeys.get('kubernetes-ca');
   const file = factOf(view, on, 'files').text.get(paths.kubernetesCa);
   // A damaged CA file proves nothing.
   const theirs = file === undefined ? null : publicKeySha256(file);
-  return mine !== undefined && theirs !== null && theirs !== publicKeySha256(mine);
+  return view.desired.clusterKeys.has('kubernetes-ca') && theirs !== null && !trustsOurs(view, on);
 }

@@ -65,9 +65,14 @@ import { podNetwork } from './objects/pod-network.ts';
 import { rightsGiven } from './objects/rights-given.ts';
 import { machineRebooted } from './reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded } from './reboot/reboot-recorded.ts';
+import { clusterInfo } from './rotation/cluster-info.ts';
+import { keysEnded } from './rotation/keys-ended.ts';
+import { keysMoved } from './rotation/keys-moved.ts';
+import { kubeletKeys } from './rotation/kubelet-keys.ts';
 import { rotationEnded } from './rotation/rotation-ended.ts';
 import { rotationMoved } from './rotation/rotation-moved.ts';
 import { rotationSettled } from './rotation/rotation-settled.ts';
+import { trustPublished } from './rotation/trust-published.ts';
 import { controlPlaneUpgraded } from './upgrade/control-plane-upgraded.ts';
 import { joinsWithVersion } from './upgrade/joins-with-version.ts';
 import { packagesUpgraded } from './upgrade/next-packages.ts';
@@ -179,6 +184,11 @@ export const stepKinds: readonly Step[] = [
   rotationMoved,
   rotationSettled,
   rotationEnded,
+  keysMoved,
+  clusterInfo,
+  kubeletKeys,
+  trustPublished,
+  keysEnded,
   resetHost,
   vaultRetire,
 ];

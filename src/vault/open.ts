@@ -5,6 +5,7 @@ import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
+import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
   type ClusterIdentity,
@@ -24,6 +25,7 @@ import {
   decodeIdentity,
   decodeInventory,
   decodeJoining,
+  decodeKeyRotation,
   decodeRecipients,
   decodeRotation,
   decodeTold,
@@ -46,6 +48,7 @@ export function vaultPaths(folder: string) {
     caCertificate: join(folder, 'etcd-ca.crt'),
     caKey: join(folder, 'etcd-ca.key.age'),
     rotation: join(folder, 'rotation.age'),
+    keyRotation: join(folder, 'key-rotation.age'),
     clusterKeys: {
       'kubernetes-ca': keyFiles(folder, 'kubernetes-ca', 'crt'),
       'front-proxy-ca': keyFiles(folder, 'front-proxy-ca', 'crt'),
@@ -83,6 +86,8 @@ export interface OpenVault extends InClear {
   told: ToldSettings | null;
   /** The record of a rotation of etcd's CA; null when none is in progress. During a rotation, `caCertificate` and `caKey` come from this record. */
   rotation: RotationRecord | null;
+  /** The same for Kubernetes' keys. The pairs in `clusterKeys` that are being replaced come from this record. */
+  keyRotation: KeyRotationRecord | null;
 }
 
 export interface SealedVault extends InClear {
@@ -99,6 +104,7 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   // The files are read in the reverse order of writing. So if a file exists, the files that it depends on also exist when they are read. The rotation record is
   // read first, because the end of a rotation removes it only after writing etcd-ca.crt and etcd-ca.key.age.
   const rotationText = await readOptional(fs, paths.rotation);
+  const keyRotationText = await readOptional(fs, paths.keyRotation);
   const toldText = await readOptional(fs, paths.told);
   const inventoryText = await readOptional(fs, paths.inventory);
   const joiningText = await readOptional(fs, paths.joining);
@@ -109,6 +115,7 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   if (sealedIdentity === null) {
     const left = [
       rotationText,
+      keyRotationText,
       toldText,
       inventoryText,
       joiningText,
@@ -160,8 +167,13 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
       ? null
       : await openKey(caKeyText, caCertificate, paths.caKey);
   const clusterKeys = new Map<ClusterKeyName, ClusterKey>();
+  const keyRotation =
+    keyRotationText === null ? null : await openKeyRotation(keyRotationText, age, identity, paths.keyRotation);
+  const signers = keyRotation === null ? null : signersIn(keyRotation);
   for (const { name, public: half, key, files } of halves) {
-    if (half !== null && key !== null)
+    const signer = signers?.get(name);
+    if (signer !== undefined) clusterKeys.set(name, signer);
+    else if (half !== null && key !== null)
       clusterKeys.set(name, { public: half, key: await openKey(key, half, files.key) });
   }
   const backupAccess = await openBackupAccess(fs, paths.backupAccess, age);
@@ -169,7 +181,19 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   const rotation = rotationText === null ? null : await openRotation(rotationText, age, identity, paths.rotation);
   const signs = rotation === null ? null : authoritiesIn(rotation).signs;
   const authority = signs === null ? { caKey } : signedBy(signs, inventory);
-  return { is: 'open', identity, age, clusterKeys, backupAccess, sealedTo, told, rotation, ...clear, ...authority };
+  return {
+    is: 'open',
+    identity,
+    age,
+    clusterKeys,
+    backupAccess,
+    sealedTo,
+    told,
+    rotation,
+    keyRotation,
+    ...clear,
+    ...authority,
+  };
 }
 
 /**
@@ -190,21 +214,36 @@ async function openRotation(
   identity: ClusterIdentity,
   where: string,
 ): Promise<RotationRecord> {
-  const opened = await unseal(armored, age);
-  if (opened.is !== 'opened') throw damaged(where, 'it cannot be opened, and cluster.age can');
-  const { record, clusterUid } = decodeRotation(opened.plaintext, where);
+  const { record, clusterUid } = decodeRotation(await openSealed(armored, age, where), where);
   if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
   for (const { certificate, key } of [record.lent ?? record.former, record.next])
     if (!isPair(certificate, key)) throw damaged(where, 'a key in it does not belong to its certificate');
   return record;
 }
 
+async function openKeyRotation(
+  armored: string,
+  age: AgeIdentity,
+  identity: ClusterIdentity,
+  where: string,
+): Promise<KeyRotationRecord> {
+  const { record, clusterUid } = decodeKeyRotation(await openSealed(armored, age, where), where);
+  if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
+  for (const pair of [...record.keys.values()].flatMap(({ former, next }) => [former, next]))
+    if (!isPair(pair.public, pair.key)) throw damaged(where, 'a key in it does not belong to its public half');
+  return record;
+}
+
+/** Decrypts a file of a vault whose cluster.age has been opened. */
+async function openSealed(armored: string, age: AgeIdentity, where: string): Promise<Secret> {
+  const opened = await unseal(armored, age);
+  if (opened.is !== 'opened') throw damaged(where, 'it cannot be opened, and cluster.age can');
+  return opened.plaintext;
+}
+
 async function openBackupAccess(fs: FileSystem, path: string, age: AgeIdentity): Promise<ReadonlyMap<string, Secret>> {
   const text = await readOptional(fs, path);
-  if (text === null) return new Map();
-  const opened = await unseal(text, age);
-  if (opened.is !== 'opened') throw damaged(path, 'it cannot be opened, and cluster.age can');
-  return decodeBackupAccess(opened.plaintext, path);
+  return text === null ? new Map() : decodeBackupAccess(await openSealed(text, age, path), path);
 }
 
 interface Halves {
@@ -262,9 +301,7 @@ async function openPair(
   half: string,
   where: string,
 ): Promise<Secret> {
-  const opened = await unseal(armored, age);
-  if (opened.is !== 'opened') throw damaged(where, 'it cannot be opened, and cluster.age can');
-  const { key, clusterUid } = decodeCaKey(opened.plaintext, where);
+  const { key, clusterUid } = decodeCaKey(await openSealed(armored, age, where), where);
   if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
   if (!isPair(half, key)) {
     throw new KeelsonError(

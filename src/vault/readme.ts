@@ -19,6 +19,8 @@ rotation.age        Sealed, only while etcd's CA is being replaced: both CAs wit
 kubernetes-ca.*, front-proxy-ca.*, service-account.*
                     Of a whole Kubernetes cluster: what its control planes share. Certificates and public keys in clear,
                     private keys sealed. Every control plane has them, too: "keelson vault recover" takes them from there.
+key-rotation.age    Sealed, only while some of these keys are being replaced: both pairs of each, and how far this has come.
+                    Lost: take it from a copy, or run "keelson vault recover", which keeps the keys that sign.
 backup-access.age   Sealed. Keys and credentials for the targets of backups, and passwords for registries and the proxy.
                     Lost: "keelson backup access" and "keelson login" ask for them again.
 recipients.txt      Whose identities can open the sealed files.

@@ -4,8 +4,16 @@ import type { Digest, HostId } from '../model/ids.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
+import type { KeyRotationRecord } from '../ports/key-rotation.ts';
 import { type RotationRecord, rotationPasses } from '../ports/rotation.ts';
-import type { ClusterIdentity, Inventory, InventoryHost, ToldSettings } from '../ports/vault.ts';
+import {
+  type ClusterIdentity,
+  type ClusterKey,
+  clusterKeyNames,
+  type Inventory,
+  type InventoryHost,
+  type ToldSettings,
+} from '../ports/vault.ts';
 
 // The formats of the vault's files, and their validation. Unknown fields are refused, because every new field must come with a higher version.
 
@@ -166,6 +174,29 @@ export function decodeRotation(text: Secret, where: string): { clusterUid: strin
   const { former, next, lent, ...state } = etcdCa;
   const pairs = { former: sealed(former), next: sealed(next), ...(lent === undefined ? {} : { lent: sealed(lent) }) };
   return { clusterUid, record: { ...state, ...pairs } };
+}
+
+const keySchema = z.strictObject({ public: z.string(), key: z.string() });
+const keyRotationSchema = z.strictObject({
+  clusterUid: z.uuid(),
+  pass: z.enum(rotationPasses),
+  back: z.literal(true).exactOptional(),
+  begunAt: time,
+  cross: z.string().exactOptional(),
+  keys: z.array(z.strictObject({ name: z.enum(clusterKeyNames), former: keySchema, next: keySchema })).min(1),
+});
+
+export function encodeKeyRotation({ keys, ...state }: KeyRotationRecord, clusterUid: string): Secret {
+  const plain = (pair: ClusterKey) => ({ public: pair.public, key: reveal(pair.key) });
+  const listed = [...keys].map(([name, { former, next }]) => ({ name, former: plain(former), next: plain(next) }));
+  return new Secret(encode('key-rotation', keyRotationSchema.parse({ clusterUid, ...state, keys: listed })));
+}
+
+export function decodeKeyRotation(text: Secret, where: string): { clusterUid: string; record: KeyRotationRecord } {
+  const { clusterUid, keys, ...state } = decode('key-rotation', keyRotationSchema, reveal(text), where);
+  const sealed = (pair: z.infer<typeof keySchema>) => ({ public: pair.public, key: new Secret(pair.key) });
+  const pairs = keys.map(({ name, former, next }) => [name, { former: sealed(former), next: sealed(next) }] as const);
+  return { clusterUid, record: { ...state, keys: new Map(pairs) } };
 }
 
 /**

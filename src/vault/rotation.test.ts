@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { dying } from '../../test/vault/dying-files.ts';
 import { reveal } from '../model/reveal.ts';
 import { parseCertificate } from '../model/x509.ts';
 import { createIssuer } from '../pki/issuer.ts';
@@ -184,17 +185,4 @@ describe('a vault during a rotation of etcd’s CA', () => {
 /** Whether the vault has recorded the pass that the step with this number begins. */
 function isAt(rotation: object, step: number): boolean {
   return (rotation as RotationState).pass === ['trust', 'issue', 'drop'][step];
-}
-
-/** A file system whose process dies at the change with this number. */
-function dying(at: number): FileSystem {
-  let changes = 0;
-  const die = <A extends unknown[], R>(call: (...args: A) => Promise<R>) => {
-    return async (...args: A): Promise<R> => {
-      changes += 1;
-      if (changes >= at) throw new Error('the process is gone');
-      return call(...args);
-    };
-  };
-  return { ...realFileSystem, rename: die(realFileSystem.rename), unlink: die(realFileSystem.unlink) };
 }

@@ -1,14 +1,14 @@
 import { KeelsonError } from '../model/errors.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
-import { authoritiesIn, isSameState, type RotationRecord, type RotationState, stateAfter } from '../ports/rotation.ts';
+import { authoritiesIn, isSameState, mayFollow, type RotationRecord, type RotationState } from '../ports/rotation.ts';
 import { type FileSystem, failingAs, writeAtomic } from './files.ts';
 import type { OpenVault, vaultPaths } from './open.ts';
 import { wantedRecipients } from './recipients.ts';
 import { encodeCaKey, encodeInventory, encodeRotation } from './records.ts';
 import { seal } from './seal.ts';
 
-interface Place {
+export interface Place {
   fs: FileSystem;
   paths: ReturnType<typeof vaultPaths>;
   options: { recipients: readonly string[] };
@@ -21,7 +21,7 @@ export async function beginRotation(
   begunAt: string,
 ): Promise<void> {
   const { caCertificate, caKey, rotation } = vault;
-  if (rotation !== null) throw conflict('A rotation of etcd’s CA is in progress already.');
+  if (rotation !== null || vault.keyRotation !== null) throw conflict('A rotation is in progress already.');
   if (caCertificate === null || caKey === null) throw conflict('The vault holds no etcd CA that could be replaced.');
   await record(place, vault, {
     pass: 'trust',
@@ -35,10 +35,7 @@ export async function moveRotation(place: Place, vault: OpenVault, to: RotationS
   const { rotation } = vault;
   if (rotation === null) throw conflict('No rotation of etcd’s CA is in progress.');
   if (isSameState(rotation, to)) return;
-  const follows = [stateAfter(rotation), stateAfter(rotation, true)].some(
-    (state) => state !== null && state !== 'ended' && isSameState(state, to),
-  );
-  if (!follows)
+  if (!mayFollow(rotation, to))
     throw conflict(`The rotation of etcd’s CA is at the pass “${rotation.pass}”, which another one follows.`);
   const { back: _back, ...rest } = rotation;
   await record(place, vault, { ...rest, ...to });

@@ -8,6 +8,7 @@ import type { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
+import { begunRecord, cutShort, keyRotationIn, movedRecord, otherIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, formerSigns, lentIn, rotationIn } from '../ports/rotation.ts';
 import {
   type ClusterIdentity,
@@ -34,6 +35,7 @@ import {
   writeAtomic,
 } from './files.ts';
 import { type AgeIdentity, makeIdentity, readIdentity } from './identity.ts';
+import { endKeyRotation, recordKeyRotation } from './key-rotation.ts';
 import { withoutHosts } from './known-hosts.ts';
 import { withFileLock } from './lock.ts';
 import { isPair, type KeyFiles, type OpenVault, openVault, type VaultContent, vaultPaths } from './open.ts';
@@ -45,6 +47,7 @@ import {
   encodeIdentity,
   encodeInventory,
   encodeJoining,
+  encodeKeyRotation,
   encodeRecipients,
   encodeRotation,
   encodeTold,
@@ -106,6 +109,7 @@ export function createVault(options: VaultOptions): Vault {
           const back = formerSigns(rotation) && rotation.lent === undefined ? { back: true as const } : {};
           await endRotation(context, { ...vault, rotation: { ...rotation, pass: 'drop', ...back } });
         }
+        if (vault.keyRotation !== null) await endKeyRotation(context, vault, cutShort(vault.keyRotation));
         // The next apply bootstraps the cluster if there is no inventory and the phase is `new`. The phase is written last, so that a crash in between does not
         // lead to a bootstrap.
         for (const path of [paths.told, paths.joining, paths.inventory]) await removeFile(context, path);
@@ -161,6 +165,18 @@ export function createVault(options: VaultOptions): Vault {
       if (found !== undefined) return found;
       throw new KeelsonError('vault.absent', `The vault holds no ${name} key.`, { where: paths.clusterKeys[name].key });
     },
+    otherClusterKey: async (name) => otherIn(mustBeOpen(await context.open(), options.folder).keyRotation, name),
+    beginKeyRotation: (next) =>
+      change(async (vault) => {
+        if (vault.rotation !== null || vault.keyRotation !== null) throw conflict('A rotation is in progress already.');
+        await recordKeyRotation(
+          context,
+          vault,
+          begunRecord(vault.clusterKeys, next, options.clock.now().toISOString()),
+        );
+      }),
+    moveKeyRotation: (to) => change((vault) => recordKeyRotation(context, vault, movedRecord(vault.keyRotation, to))),
+    endKeyRotation: () => change((vault) => endKeyRotation(context, vault, vault.keyRotation)),
     saveInventory: (inventory) =>
       change(async (vault) => {
         if (inventory.clusterUid !== vault.identity.clusterUid)
@@ -227,6 +243,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     clusterKeys,
     reseal: change,
     ...(vault.rotation === null ? {} : { rotation: rotationIn(vault.rotation) }),
+    ...(vault.keyRotation === null ? {} : { keyRotation: keyRotationIn(vault.keyRotation) }),
     ...(vault.told === null ? {} : { told: vault.told }),
     ...clear,
   };
@@ -335,6 +352,8 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
     });
   if (vault.caKey !== null) await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));
   if (vault.rotation !== null) await replace(paths.rotation, encodeRotation(vault.rotation, vault.identity.clusterUid));
+  if (vault.keyRotation !== null)
+    await replace(paths.keyRotation, encodeKeyRotation(vault.keyRotation, vault.identity.clusterUid));
   for (const [name, pair] of vault.clusterKeys) {
     await replace(paths.clusterKeys[name].key, encodeCaKey(pair.key, vault.identity.clusterUid));
   }
@@ -371,6 +390,7 @@ async function retire(context: Context): Promise<string> {
       paths.inventory,
       paths.backupAccess,
       ...clusterKeys,
+      paths.keyRotation,
       paths.rotation,
       paths.caKey,
       paths.caCertificate,

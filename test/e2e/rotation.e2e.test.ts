@@ -48,8 +48,7 @@ it('etcd’s CA is replaced while clients write: no write is lost, and the forme
       // The terminal draws an answered question again.
       { when: new RegExp(`${next}[^]*Run this pass`), type: 'n\r' },
     ];
-    const { stdout } = await cluster.atTerminal(['rotate', 'etcd-ca'], answers);
-    tell(stdout);
+    await cluster.atTerminal(['rotate', 'etcd-ca'], answers);
   };
   const progress = async () => (await cluster.document(0, ['rotate', '--status'])).rotation;
   const access = await operatorAccess(cluster);

@@ -1,5 +1,7 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { certificateFiles, etcdCa } from '../../desired/certificates.ts';
+import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
+import { keyTitles } from '../../desired/key-rotation.ts';
 import { API_SERVER_CERTIFICATE, authorityFiles, KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import type { ServedByMember } from '../../facts/etcd.ts';
 import type { NodeCertificatesFact } from '../../facts/node-certificates.ts';
@@ -136,20 +138,32 @@ export const certificateAges: StatusCheck = ({ view, certificates, now }) => {
 };
 
 /**
- * Finds a CA that would expire before a leaf certificate issued today. Every leaf certificate stops working when its CA expires, even if its own expiry date is
+ * Finds CAs that expire within a year, or before a leaf certificate issued today. Every leaf certificate stops working when its CA expires, even if its own expiry date is
  * later.
  */
 export const authorityEndsFirst: StatusCheck = ({ view: { desired }, now }) => {
-  const ca = desired.caCertificate === null ? null : tryParseCertificate(desired.caCertificate);
-  if (ca === null) return [];
   const { leafValidity } = desired.config.spec.pki;
-  const [begin, end] = [Date.parse(ca.notBefore), Date.parse(ca.notAfter)];
-  // Another finding reports a CA that expires soon.
-  const near = end - now < Math.min(SOON.days * DAY_MS, SOON.part * (end - begin));
-  if (near || now + goDurationSeconds(leafValidity) * 1000 <= end) return [];
-  const message = `the CA of etcd expires on ${ca.notAfter.slice(0, 10)}. Certificates that it signs now expire on that day too, earlier than spec.pki.leafValidity (${leafValidity}) says`;
-  return [finding('status.ca-ends-first', 'info', message)];
+  const cas = [
+    ['etcd-ca', 'the CA of etcd', desired.caCertificate],
+    ['kubernetes-ca', keyTitles['kubernetes-ca'], desired.clusterKeys.get('kubernetes-ca')],
+    ['front-proxy-ca', keyTitles['front-proxy-ca'], desired.clusterKeys.get('front-proxy-ca')],
+  ] as const;
+  return cas.flatMap(([name, what, text]) => {
+    const ca = tryParseCertificate(text ?? '');
+    if (ca === null) return [];
+    const [begin, end] = [Date.parse(ca.notBefore), Date.parse(ca.notAfter)];
+    // Another finding reports a CA that expires soon.
+    if (end - now < Math.min(SOON.days * DAY_MS, SOON.part * (end - begin))) return [];
+    const endsFirst = now + goDurationSeconds(leafValidity) * 1000 > end;
+    if (!endsFirst && end - now > Math.min(AHEAD_DAYS * DAY_MS, SOON.part * (end - begin))) return [];
+    const leaves = `. Certificates that it signs now expire on that day too, earlier than spec.pki.leafValidity (${leafValidity}) says`;
+    const message = `${what} expires on ${ca.notAfter.slice(0, 10)}${endsFirst ? leaves : ''}`;
+    return [finding('status.ca-ends-first', 'info', message, name === 'etcd-ca' ? {} : { action: rotateAction(name) })];
+  });
 };
+
+/** A new CA needs planning, so its end is reported this long before. */
+const AHEAD_DAYS = 365;
 
 const BY_KUBELET =
   'The kubelet should renew this certificate itself, with a CertificateSigningRequest that the controller manager signs. Read the logs of both to see why this did not happen.';
@@ -192,7 +206,9 @@ function ageFinding(
       where,
     );
   }
-  const action = isCa ? (first.path === etcdCa.certPath ? ROTATE : NO_WAY) : renewal;
+  const action = isCa
+    ? rotateAction(clusterKeyFiles.find((file) => file.public === first.path)?.name ?? 'etcd-ca')
+    : renewal;
   const severity: Severity = age;
   return finding(
     'status.certificate-expiring',
@@ -205,8 +221,9 @@ function ageFinding(
   );
 }
 
-const ROTATE = 'Run keelson rotate etcd-ca, which replaces it while the cluster works.';
-const NO_WAY = 'keelson cannot change this CA yet. Plan a new CA now.';
+function rotateAction(name: string): string {
+  return `Run keelson rotate ${name}, which replaces it while the cluster works.`;
+}
 
 function lasting(ms: number): string {
   const days = Math.floor(ms / DAY_MS);

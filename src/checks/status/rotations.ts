@@ -1,12 +1,19 @@
-import { finding } from '../../model/finding.ts';
+import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { list } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import type { KeyRotation } from '../../ports/key-rotation.ts';
 import type { StatusCheck } from './types.ts';
 
-/** Reports a rotation of etcd's CA that waits for its next pass. */
+const NUMBERS = { trust: 1, issue: 2, drop: 3 };
+
+/** Reports a rotation that waits for its next pass. */
 export const rotations: StatusCheck = ({ view, locks }) => {
-  const { rotation } = view.desired;
+  const { rotation, keyRotation } = view.desired;
   // Nothing is reported while a run holds the lock, because that run may be performing the rotation.
-  if (rotation === undefined || locks.some(({ isDead }) => !isDead)) return [];
+  if (locks.some(({ isDead }) => !isDead)) return [];
+  if (keyRotation !== undefined) return [ofKeys(keyRotation)];
+  if (rotation === undefined) return [];
   const { pass, back, begunAt } = rotation;
   const since = `since ${begunAt.slice(0, 10)}`;
   if (back === true) {
@@ -16,8 +23,18 @@ export const rotations: StatusCheck = ({ view, locks }) => {
   const { caCertificate } = view.desired;
   const former = tryParseCertificate((pass === 'trust' ? caCertificate : rotation.other) ?? '');
   const end = former === null ? '' : `; the former CA expires on ${former.notAfter.slice(0, 10)}`;
-  const number = { trust: 1, issue: 2, drop: 3 }[pass];
+  const number = NUMBERS[pass];
   return [
     finding('status.rotation', 'info', `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`),
   ];
 };
+
+function ofKeys(rotation: KeyRotation): Finding {
+  const { pass, back, begunAt, others } = rotation;
+  const what = list([...others.keys()].map((name) => keyTitles[name]));
+  const state = back === true ? 'is being undone' : `is at pass ${NUMBERS[pass]} of 3`;
+  const action = `Run ${commandOf(rotation)} to go on. keelson rotate --status shows the progress.`;
+  return finding('status.rotation', 'info', `the rotation of ${what} began on ${begunAt.slice(0, 10)}, and ${state}`, {
+    action,
+  });
+}

@@ -1,6 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { document } from '../../operations/reports/document.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
+import type { RotatedName } from '../../operations/rotate.ts';
 import type { Handler } from '../define.ts';
 import { openOptions, withCluster, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
@@ -11,23 +12,32 @@ import { exitOf } from './plan.ts';
 
 export const rotate: Handler = async (session, [named], options) => {
   if (options.status === true) return showStatus(session);
-  const names = named as readonly string[];
+  const names = named as readonly (RotatedName | 'vault')[];
   if (names.length === 0)
     throw new KeelsonError('usage', 'no CA is named', {
-      action: 'Write keelson rotate etcd-ca, or keelson rotate --status.',
+      action:
+        'Write keelson rotate all, or name some of etcd-ca, kubernetes-ca, front-proxy-ca and service-account-key.',
     });
   if (names.includes('vault')) {
-    const hasMore = names.length > 1 || options.undo === true || options.dryRun === true;
+    const hasMore = names.length > 1 || options.undo === true || options.dryRun === true || options.stolen === true;
     return rotateVault(session, hasMore);
   }
-  const undo = options.undo === true;
+  if (options.undo === true && options.stolen === true)
+    throw new KeelsonError('usage', '--undo leads back to the keys that --stolen gives up', {
+      action: 'Leave out one of the two.',
+    });
+  const wanted = {
+    names: names.filter((name) => name !== 'vault'),
+    undo: options.undo === true,
+    stolen: options.stolen === true,
+  };
   return withTarget(session, async (target) => {
     const operations = await import('../../operations/rotate.ts');
     const tells = shownBy(session, target);
     if (options.dryRun === true) {
       const { out: style, columns, interruption } = session;
       const report = await operations.previewRotation(target, {
-        undo,
+        ...wanted,
         reading: tells.reading,
         signal: interruption.cancel,
       });
@@ -38,7 +48,7 @@ export const rotate: Handler = async (session, [named], options) => {
     }
     const report = await operations.rotate(target, {
       ...tells,
-      undo,
+      ...wanted,
       unasked: session.options.yes,
       confirm: () => session.confirm(`Run this pass on cluster ${target.name}?`),
       signals: session.interruption,
@@ -51,7 +61,7 @@ function showStatus(session: Session): Promise<number> {
   return withCluster(
     session,
     async (context) => {
-      const { readRotation } = await import('../../operations/rotate.ts');
+      const { readRotation } = await import('../../operations/rotation-status.ts');
       const report = await session.during(context.machines.asked, readRotation(context, session.interruption.cancel));
       await session.print(document('Rotation', report), () => rotationLines(report));
       return 0;

@@ -79,11 +79,11 @@ export async function openPorts(
     wayMs: WAY_MS,
   });
   const kube = createKubeApi({
-    dial: async (host, signal) => {
+    dial: async (host, signal, port) => {
       const { spec } = located.config;
       const address = reached.get(host)?.address;
       if (address === undefined) throw new Error(`${host} is none of the machines`);
-      return machines.get(host).dial(address, spec.controlPlane?.apiServerPort ?? API_SERVER_PORT, signal);
+      return machines.get(host).dial(address, port ?? spec.controlPlane?.apiServerPort ?? API_SERVER_PORT, signal);
     },
     credentials: async () => {
       const { public: certificate, key: caKey } = await vault.clusterKey('kubernetes-ca');
@@ -108,7 +108,7 @@ export async function openPorts(
       loadCa: ({ certificate, key }, leaves) =>
         issuer.loadCa({ certificate: resolvePath(certificate, folder), key: resolvePath(key, folder) }, leaves),
     },
-    vault,
+    vault: { ...vault, moveKeyRotation: (to) => vault.moveKeyRotation(to).finally(kube.renewCredentials) },
     clock,
     random: systemRandom,
     cache: factCache(vaultFolder),

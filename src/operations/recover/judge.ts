@@ -1,12 +1,13 @@
 import { configDigest } from '../../config/digest.ts';
 import { etcdCa } from '../../desired/certificates.ts';
+import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { errorCodes } from '../../model/codes.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostRecord } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
-import { certificatesIn } from '../../model/trusted.ts';
+import { publicHalvesIn } from '../../model/trusted.ts';
 import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
 import { standardPolicy } from '../../plan/policy.ts';
 import { ownership } from '../../plan/refusals/ownership.ts';
@@ -214,11 +215,14 @@ function inventoryOf(
   };
 }
 
-/** Whether a rotation of etcd's CA is in progress, that is, whether any member trusts more than one CA. */
+/** Whether a rotation is in progress, that is, whether any machine trusts two keys in the place of one. */
 function isRotating({ desired, facts }: View): boolean {
-  return desired.members.some(({ host }) => {
-    const files = facts.hosts.get(host)?.files;
-    return files?.is === 'known' && certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').length > 1;
+  const trusting = [etcdCa.certPath, ...clusterKeyFiles.map((file) => file.public)];
+  return desired.machines.some(({ id }) => {
+    const files = facts.hosts.get(id)?.files;
+    return (
+      files?.is === 'known' && trusting.some((path) => publicHalvesIn(files.value.text.get(path) ?? '').length > 1)
+    );
   });
 }
 

@@ -3,7 +3,7 @@ import { clusterKeyFiles, controlPlaneCertificateFiles } from '../../desired/clu
 import type { FilesFact, View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { readPem, writePem } from '../../model/pem.ts';
+import { publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
 import type { ClusterKeyName } from '../../ports/vault.ts';
 
@@ -97,11 +97,10 @@ function keyAt(view: View, place: Place): { key: FoundKey | null; problems: read
   // An external etcd can run without the private key of its CA, so only that key may be missing. Control planes need all their keys.
   if (source === null && name !== 'etcd-ca')
     problems.push(refusal('recover.key-missing', `no control plane has the key in ${key}`));
-  const trusted = (readPem(text) ?? []).filter(({ label }) => label === 'CERTIFICATE');
-  const [signing] = trusted;
-  const isOne = signing === undefined || trusted.length === 1;
+  const trusted = publicHalvesIn(text);
+  const isOne = trusted.length < 2;
   return {
-    key: { name, public: isOne ? text : writePem('CERTIFICATE', signing.bytes), path: key, on: source },
+    key: { name, public: isOne ? text : (trusted[0] ?? text), path: key, on: source },
     problems: problems.length > 0 ? problems : otherIssuer(view, place, { ca: text, host: half.host, isOne }),
   };
 }

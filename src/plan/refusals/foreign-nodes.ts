@@ -8,6 +8,7 @@ import { kubeadmBegan } from '../../state/cluster-complete.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { trustsAnother, trustsOurs } from '../../state/node-remains.ts';
+import { oldKeys } from './old-keys.ts';
 import type { PlanRefusal } from './types.ts';
 
 /**
@@ -32,7 +33,8 @@ function ofAnotherCluster(view: View, host: HostId): Finding[] {
   if (facts?.record.is !== 'known' || facts.node.is !== 'known' || facts.node.value === null) return [];
   if (facts.record.value.is !== 'absent') {
     const why = `${host} has joined another cluster: its ${paths.kubernetesCa} is not from this cluster`;
-    return facts.files.is === 'known' && trustsAnother(view, host)
+    // A copy of the vault from before a rotation does not know the cluster's own CA, and another refusal says so.
+    return facts.files.is === 'known' && trustsAnother(view, host) && oldKeys(view).length === 0
       ? [refusal('safety.foreign-control-plane', why, host)]
       : [];
   }

@@ -5,17 +5,18 @@ import { isFounded } from '../../ports/vault.ts';
 import { restoredOn } from '../../state/restored-on.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
 import { oldAuthority } from './old-authority.ts';
+import { oldKeys } from './old-keys.ts';
 import type { PlanRefusal } from './types.ts';
 
 /**
- * Refuses a vault that is older than the last restore, or older than a rotation of etcd's CA. After a restore, the machines have a newer etcd cluster id than
+ * Refuses a vault that is older than the last restore, or older than a rotation. After a restore, the machines have a newer etcd cluster id than
  * such a vault. keelson would then compare their data with a cluster that no longer exists.
  */
 export const oldVault: PlanRefusal = (view) => {
   const { cluster, machines } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
   if (!isFounded(phase) || present === null) return [];
-  const rotated = oldAuthority(view);
+  const rotated = [...oldAuthority(view), ...oldKeys(view)].slice(0, 1);
   if (rotated.length > 0) return rotated;
   const recorded = machines.flatMap(({ id: host }) => {
     const fact = view.facts.hosts.get(host)?.record;

@@ -1,17 +1,16 @@
 import { isSameCertificate } from '../../desired/authority.ts';
-import { inventoryIn } from '../../facts/inventory.ts';
-import type { View } from '../../facts/types.ts';
 import { hasEnded } from '../../model/authority.ts';
-import { type Finding, refusal } from '../../model/finding.ts';
+import { refusal } from '../../model/finding.ts';
 import { formerSigns } from '../../ports/rotation.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
 import type { IntentOf } from '../types.ts';
+import { another, unready } from './rotate-now.ts';
 import type { PlanRefusal } from './types.ts';
 
 /** Refuses to rotate etcd's CA while other changes to the cluster are pending. Also refuses to continue or undo a rotation when its state does not allow that. */
 export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { rotation, config, configuredCa, caCertificate } = view.desired;
   const { vault } = view.facts;
+  if (view.desired.keyRotation !== undefined) return [another(view.desired.keyRotation)];
   const isHeld = configuredCa !== null && caCertificate !== null && isSameCertificate(configuredCa, caCertificate);
   if (isHeld && rotation === undefined)
     return [refusal('rotate.own-ca', `etcd has the CA in ${config.spec.pki.ca?.certificate} already`)];
@@ -35,23 +34,5 @@ export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
     const action = 'Run keelson rotate etcd-ca --undo to its end. Then a new rotation can begin.';
     return [{ ...refusal('rotate.direction', 'the rotation of etcd’s CA is being undone'), action }];
   }
-  return unready(view);
+  return unready(view, 'etcd’s CA');
 };
-
-function unready(view: View): Finding[] {
-  const { desired } = view;
-  const known = inventoryIn(view)?.hosts.map(({ name }) => name) ?? [];
-  const joining = desired.machines.find(({ id }) => !known.includes(id));
-  const [leaving] = desired.leaving;
-  const why =
-    desired.cluster.phase !== 'handed-over' || known.length === 0
-      ? `no apply of ${desired.cluster.name} has finished`
-      : joining !== undefined
-        ? `${joining.id} has not joined yet`
-        : leaving !== undefined
-          ? `${leaving.host} has not left yet`
-          : versionChangeOf(view) !== null
-            ? 'the version of Kubernetes is to change'
-            : null;
-  return why === null ? [] : [refusal('rotate.not-ready', `etcd’s CA is not replaced now: ${why}`)];
-}

@@ -12,6 +12,7 @@ import { reboot } from '../refusals/reboot.ts';
 import { reset } from '../refusals/reset.ts';
 import { restore } from '../refusals/restore.ts';
 import { rotate } from '../refusals/rotate.ts';
+import { rotateKeys } from '../refusals/rotate-keys.ts';
 import { settingChanges } from '../refusals/setting-changes.ts';
 import { twins } from '../refusals/twins.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
@@ -27,6 +28,7 @@ import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
 import { rotationStages } from './rotate.ts';
+import { keyRotationStages } from './rotate-keys.ts';
 import { survivorCandidates } from './survivors.ts';
 
 interface Workflow<I extends Intent> {
@@ -80,17 +82,17 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     // A rotation runs the steps of `apply`, so the refusals of `apply` are checked too.
     refusals: [
       unreached,
-      rotate,
+      (view, intent) => (intent.keys === undefined ? rotate : rotateKeys)(view, intent),
       ...applyRefusals.map(
-        (refuses): PlanRefusal =>
-          (view) => {
+        (refuses): PlanRefusal<IntentOf<'rotate'>> =>
+          (view, { keys }) => {
             // The CA in cluster.yaml is hidden from these refusals. `apply` would refuse a new CA, but the rotation's purpose is to change to it.
-            const desired = { ...view.desired, configuredCa: null };
+            const desired = keys === undefined ? { ...view.desired, configuredCa: null } : view.desired;
             return refuses({ ...view, desired }, { kind: 'apply' });
           },
       ),
     ],
-    stages: rotationStages,
+    stages: (view, intent) => (intent.keys === undefined ? rotationStages : keyRotationStages)(view, intent),
   },
   'discard-old': {
     refusals: [twins, ownership, oldVault],

@@ -1,8 +1,10 @@
 #!/bin/sh
 # Makes kubeadm issue new certificates in a temporary folder, then moves them over the old ones.
-# Arguments: kubeadm's names for certificates.
+# Arguments: certificates in base64 that the API server shows after its own, or nothing; then kubeadm's names for certificates.
 . ./lib/kubeadm-config.sh
 . ./lib/remove-tree.sh
+chain=$1
+shift
 issued=/run/keelson/issued
 pki=/etc/kubernetes/pki
 umask 077
@@ -13,6 +15,9 @@ for authority in ca front-proxy-ca; do
 done
 for name do
   kubeadm init phase certs "$name" --config "$config" 2>&1 || exit $?
+  if [ "$name" = apiserver ]; then
+    printf %s "$chain" | base64 -d >>"$issued/$name.crt" || exit 1
+  fi
   chmod 600 "$issued/$name.key" && chmod 644 "$issued/$name.crt" || exit 1
   for part in key crt; do
     cp -p -- "$issued/$name.$part" "$pki/.keelson-$part" && sync -- "$pki/.keelson-$part" || exit 1

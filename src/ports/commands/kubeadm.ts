@@ -62,10 +62,10 @@ function joinCommand(config: Secret | string, text: string, args: readonly strin
   return writeCommand('kubeadm', script(text, args), { stdin: config, mayBeLong: true, timeoutMs: TIMEOUT_MS });
 }
 
-/** Creates missing kubeconfigs. An empty file counts as missing, because a container's mount creates an empty file where none exists. */
-export function kubeadmKubeconfigs(names: readonly string[], config: string): WriteCommand {
+/** Creates missing kubeconfigs. An empty file counts as missing, because a container's mount creates an empty file where none exists. `trusted` replaces the one CA that kubeadm writes into them. */
+export function kubeadmKubeconfigs(names: readonly string[], config: string, trusted = ''): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-kubeconfigs.sh');
-  return writeCommand('kubeadm-kubeconfigs', script(text, names), {
+  return writeCommand('kubeadm-kubeconfigs', script(text, [btoa(trusted), ...names]), {
     stdin: config,
     mayBeLong: true,
     timeoutMs: 60_000,
@@ -81,11 +81,11 @@ export const ISSUED = '/run/keelson/issued';
 /**
  * Makes kubeadm issue new certificates for an API server. `names` are kubeadm's own names for the certificates, and the configuration's `certificatesDir` is
  * {@link ISSUED}. Key and certificate replace the old files one after the other. An API server that has read one new and one old file keeps its previous pair,
- * and reads the files again later.
+ * and reads the files again later. `chain` is added to the certificate that the server shows.
  */
-export function kubeadmCertificates(names: readonly string[], config: string): WriteCommand {
+export function kubeadmCertificates(names: readonly string[], config: string, chain = ''): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-certificates.sh');
-  return writeCommand('kubeadm-certificates', script(text, names), {
+  return writeCommand('kubeadm-certificates', script(text, [btoa(chain), ...names]), {
     stdin: config,
     mayBeLong: true,
     timeoutMs: 60_000,

@@ -5,7 +5,14 @@
 # The folders are listed first, because all files in an unreadable folder seem to be missing.
 but_absent ls -s /etc/kubernetes /etc/kubernetes/manifests /var/lib/kubelet /var/lib/kubelet/pki >/dev/null || exit
 for name in admin super-admin kubelet bootstrap-kubelet controller-manager scheduler; do
-  [ -s "/etc/kubernetes/$name.conf" ] && echo "kubeconfig=$name"
+  [ -s "/etc/kubernetes/$name.conf" ] || continue
+  echo "kubeconfig=$name"
+  # The CAs stand near the beginning of a kubeconfig.
+  while read -r field value; do
+    [ "$field" = certificate-authority-data: ] || continue
+    echo "authority=$name|$value"
+    break
+  done <"/etc/kubernetes/$name.conf"
 done
 for file in /etc/kubernetes/manifests/*.yaml; do
   [ -f "$file" ] && file=${file##*/} && echo "manifest=${file%.yaml}"

@@ -4,21 +4,21 @@ import type { KubeRef } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 
 /**
- * Changes the value of one key in one of kubeadm's ConfigMaps in kube-system. `change` receives the current text, and returns the new text with optional
+ * Changes the value of one key in one of kubeadm's ConfigMaps, by default in kube-system. `change` receives the current text, and returns the new text with optional
  * annotations. The update fails if somebody else has changed the ConfigMap since it was read.
  */
 export async function changeConfigMap(
   world: World,
   through: HostId,
-  { name, key }: { name: string; key: string },
+  { name, key, namespace = 'kube-system' }: { name: string; key: string; namespace?: string },
   change: (text: string) => { text: string; annotations?: Readonly<Record<string, string>> },
 ): Promise<void> {
-  const ref: KubeRef = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name };
+  const ref: KubeRef = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name };
   const call = { on: through, signal: world.signal };
   const got = await world.kube.get(call, ref);
-  if (got.is !== 'ok') throw notChanged(through, name, got.is === 'absent' ? 'it is not there' : got.message);
+  if (got.is !== 'ok') throw notChanged(through, ref, got.is === 'absent' ? 'it is not there' : got.message);
   const text = (got.object.data as Readonly<Record<string, string>> | undefined)?.[key];
-  if (text === undefined) throw notChanged(through, name, `it has no ${key}`);
+  if (text === undefined) throw notChanged(through, ref, `it has no ${key}`);
   const changed = change(text);
   const { resourceVersion } = got.object.metadata;
   const { annotations } = changed;
@@ -26,13 +26,13 @@ export async function changeConfigMap(
     metadata: { resourceVersion, ...(annotations === undefined ? {} : { annotations }) },
     data: { [key]: changed.text },
   });
-  if (patched.is !== 'ok') throw notChanged(through, name, patched.is === 'absent' ? 'it is gone' : patched.message);
+  if (patched.is !== 'ok') throw notChanged(through, ref, patched.is === 'absent' ? 'it is gone' : patched.message);
 }
 
-function notChanged(on: HostId, name: string, why: string): KeelsonError {
+function notChanged(on: HostId, { namespace, name }: KubeRef, why: string): KeelsonError {
   return new KeelsonError(
     'kube.refused',
-    `the API server of ${on} does not change ConfigMap kube-system/${name}: ${why}`,
+    `the API server of ${on} does not change ConfigMap ${namespace}/${name}: ${why}`,
     { host: on },
   );
 }

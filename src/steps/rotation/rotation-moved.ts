@@ -2,22 +2,10 @@ import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { leavesOfAll } from '../../desired/desire.ts';
 import type { View } from '../../facts/types.ts';
 import type { CaSpec } from '../../ports/issuer.ts';
-import type { RotationState } from '../../ports/rotation.ts';
 import { wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
+import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-words.ts';
 import { mustBeProved } from './proof.ts';
-
-const words = ['trust', 'issue', 'drop', 'issue-back', 'drop-back'] as const;
-type Word = (typeof words)[number];
-
-export function wordOf({ pass, back }: RotationState): Word {
-  return back === true && pass !== 'trust' ? `${pass}-back` : pass;
-}
-
-function stateOf(word: Word): RotationState {
-  if (word === 'issue-back') return { pass: 'issue', back: true };
-  return word === 'drop-back' ? { pass: 'drop', back: true } : { pass: word };
-}
 
 const TRUST =
   'other clients of etcd, also API servers that keelson does not manage, need the new ca.crt and a restart before the next pass';
@@ -60,7 +48,7 @@ export const rotationMoved = defineStep<{ to: Word }, { to: Word }>({
   risk: 'safe',
   attempts: 1,
   settleMs: 0,
-  parse: (params) => ({ to: wordParam(params, 'to', words) }),
+  parse: (params) => ({ to: wordParam(params, 'to', passWords) }),
   title: ({ to }) => texts[to].title,
   reads: () => ['vault', 'etcd'],
   judge: ({ to }, { desired: { rotation, config } }) => {
@@ -91,6 +79,5 @@ export const rotationMoved = defineStep<{ to: Word }, { to: Word }>({
 /** Returns the specification of etcd's next CA. The CA's name contains its creation time, so that keelson can detect an outdated copy of the vault. */
 export function nextCa({ desired }: Pick<View, 'desired'>, now: Date): CaSpec {
   const { algorithm, caValidity } = desired.config.spec.pki;
-  const stamp = now.toISOString().slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase();
-  return { commonName: `etcd-ca-${stamp}z`, algorithm, validitySeconds: goDurationSeconds(caValidity) };
+  return { commonName: `etcd-ca-${stampOf(now)}`, algorithm, validitySeconds: goDurationSeconds(caValidity) };
 }

@@ -105,10 +105,15 @@ export class SimCluster {
       counts: (id) => this.#counts(id),
       violate: (...found) => this.violate(...found),
     });
-    this.#issuer = fixtureIssuer(options.issuer, this.clock.outside, () => {
-      const today = this.clock.now().toISOString().slice(0, 10);
-      return START.startsWith(today) ? undefined : today;
-    });
+    this.#issuer = fixtureIssuer(
+      options.issuer,
+      this.clock.outside,
+      () => {
+        const today = this.clock.now().toISOString().slice(0, 10);
+        return START.startsWith(today) ? undefined : today;
+      },
+      from !== undefined,
+    );
     for (const machine of from === undefined ? this.#newMachines() : [...from.machines.values()].map((m) => m.copy()))
       this.machines.set(machine.id, machine);
     this.etcd = new SimEtcd({
@@ -453,7 +458,7 @@ export class SimCluster {
   #withBackup<T>(effect: () => T): T {
     const before = { ...this.vault };
     const result = effect();
-    const records = ['identity', 'ca', 'rotation', 'inventory', 'joining'] as const;
+    const records = ['identity', 'ca', 'rotation', 'keyRotation', 'inventory', 'joining'] as const;
     if (records.some((name) => this.vault[name] !== before[name])) this.backups.push({ ...this.vault });
     return result;
   }

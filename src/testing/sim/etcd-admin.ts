@@ -41,6 +41,8 @@ export interface EtcdAdminWorld {
 
 const PKI = '/etc/kubernetes/pki/etcd';
 const DEADLINE_MS = 3_000;
+/** This key is a lock, so no step writes it. */
+const HOLDS_TIMERS = 'keelson/apply';
 const writes: ReadonlySet<string> = new Set([
   'add member',
   'promote member',
@@ -155,7 +157,7 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
   }
 
   function put(e: EtcdEndpoint, key: string, value: string): Promise<Reply<string>> {
-    return quorate('put', e, (data) => {
+    return quorate(key === HOLDS_TIMERS ? 'hold timers' : 'put', e, (data) => {
       if (etcd.corruption.alarm) return failed('other', 'etcdserver: corrupt cluster');
       if (etcd.space.isFull()) return failed('other', 'etcdserver: mvcc: database space exceeded');
       return etcd.clientPut(e.host, key, value) ? okay(revisionOf(data)) : failed('timeout', 'no quorum');
@@ -231,7 +233,7 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
     // The key's expiry is not simulated, because no simulated scenario waits for it.
     putFor: (e, key, value) => put(e, key, value),
     remove: (e, key) =>
-      quorate('remove', e, (data) => {
+      quorate(key === HOLDS_TIMERS ? 'release timers' : 'remove', e, (data) => {
         const wasThere = data.log.findLast((entry) => entry.key === key)?.value ?? '';
         if (wasThere !== '') etcd.clientPut(e.host, key, '');
         world.removed(data.clusterId, key);

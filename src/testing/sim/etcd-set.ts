@@ -61,8 +61,8 @@ export interface SimSet {
   readonly loseVault: () => void;
   /** Deletes the ConfigMap that marks the bootstrap as complete. */
   readonly forgetFounding: () => void;
-  /** Cordons the node of a member, so that no new pods are scheduled on it. */
-  readonly cordon: (pod: string) => void;
+  /** Cordons the node of a member, so that no new pods are scheduled on it. Returns a function that undoes this. */
+  readonly cordon: (pod: string) => () => void;
   /** Advances the simulated time while no keelson process is running. */
   readonly pass: (seconds: number) => void;
   /** The safety violations that have occurred. Tests expect this list to stay empty. */
@@ -511,6 +511,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
     cordon: (pod) => {
       const node = store.find({ apiVersion: 'v1', kind: 'Node', name: nodeOf(pod) ?? '' });
       if (node !== undefined) store.put({ ...node, spec: { unschedulable: true } }, 'somebody');
+      return () => nodes.add(Number(node?.metadata.name.replace('node-', '') ?? 0));
     },
     wipe: (pod) => {
       members.empty(pod);

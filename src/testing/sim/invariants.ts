@@ -9,8 +9,8 @@ import type { SimMachine } from './machine.ts';
 import { recordedIn } from './vault.ts';
 
 const KEYS = '/etc/kubernetes/pki/';
-/** Other folders in which keelson may store private keys: one for access to backup targets, and one for prepared replacement certificates. */
-const OWN_KEYS = [paths.backupAccess, paths.nextCertificates];
+/** Other folders in which keelson may store private keys: for access to backup targets, for prepared replacement certificates, and for the kubelet. */
+const OWN_KEYS = [paths.backupAccess, paths.nextCertificates, '/var/lib/kubelet/pki/'];
 const CA_KEY = '/etc/kubernetes/pki/etcd/ca.key';
 /** Keys that only control planes may have. */
 const CONTROL_PLANE_KEYS = [
@@ -47,12 +47,13 @@ function foreign({ machines }: SimCluster): string[] {
   );
 }
 
-/** Reports a violation if any API server has used a Kubernetes CA other than the one in the vault. The CA must never change. */
-function authorities({ kube, vault }: SimCluster): string[] {
-  const known = vault.clusterKeys.get('kubernetes-ca')?.public;
-  const others = [...kube.authorities].filter((ca) => ca !== known);
-  // The check is skipped if the vault does not have the CA, because the vault was lost or replaced by an older copy.
-  return known === undefined || others.length === 0 ? [] : ['an API server has served with another CA'];
+/** Finds API servers that have used a Kubernetes CA that no copy of the vault has known, and processes that have refused each other during a rotation. */
+function authorities({ kube, vault, backups, destroyed }: SimCluster): string[] {
+  const known = [vault, ...backups].flatMap((one) => one.clusterKeys.get('kubernetes-ca')?.public ?? []);
+  const isOther = [...kube.authorities].some((ca) => known.length > 0 && !known.includes(ca));
+  // A machine that was away when it left the cluster keeps its keys.
+  const refused = [...kube.distrusts].filter((line) => !line.split(' ').some((word) => destroyed.has(word as HostId)));
+  return [...(isOther ? ['an API server has served with another CA'] : []), ...refused];
 }
 
 function withRole({ options }: SimCluster, ...roles: readonly string[]): Set<HostId> {

@@ -10,12 +10,13 @@ const made = new Map<string, Promise<unknown>>();
 
 /**
  * Returns an issuer that caches its keys across simulations, because generating a key takes longer than a whole simulated run. Within one cluster no key is
- * returned twice. Real work is passed to `outside`. `laterDay` returns the simulated date, or undefined on the first day.
+ * returned twice. Real work is passed to `outside`. `laterDay` returns the simulated date, or undefined on the first day. A copy of a cluster gets other key pairs than its original.
  */
 export function fixtureIssuer(
   real: Issuer,
   outside: <T>(work: Promise<T>) => Promise<T>,
   laterDay: () => string | undefined = () => undefined,
+  isCopy = false,
 ): Issuer {
   const times = new Map<string, number>();
 
@@ -31,7 +32,8 @@ export function fixtureIssuer(
 
   return {
     createCa: (spec) => numbered(`ca ${JSON.stringify(spec)}`, () => real.createCa(spec)),
-    createKeyPair: (algorithm) => numbered(`key ${algorithm}`, () => real.createKeyPair(algorithm)),
+    createKeyPair: (algorithm) => numbered(`key ${algorithm} ${isCopy}`, () => real.createKeyPair(algorithm)),
+    crossSign: (next, former) => outside(real.crossSign(next, former)),
     encryptForUpload: real.encryptForUpload,
     issue: (spec, ca) => {
       const issuedOn = laterDay();

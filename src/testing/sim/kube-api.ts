@@ -1,5 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { tokenKeyId } from '../../model/token-key.ts';
+import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
 import type { KubeApi, KubeCall, KubeReadiness, KubeRefused } from '../../ports/kube-api.ts';
 import type { Call } from './gate.ts';
 import { KUBERNETES_CA, type SimKube } from './kube.ts';
@@ -71,7 +73,8 @@ export function simKubeApi(world: KubeApiWorld): KubeApi {
         host: on,
       });
     const authority = world.authority();
-    if (authority === undefined || machine.files.get(KUBERNETES_CA)?.content !== authority)
+    const [signer] = certificatesIn(authority ?? '');
+    if (signer === undefined || machine.files.get(KUBERNETES_CA)?.content.includes(signer) !== true)
       throw new KeelsonError('kube.tls', `no trusted connection to the API server on ${on}`, { host: on });
     return server.is === 'without-etcd' ? server.is : server.store;
   }
@@ -138,6 +141,22 @@ export function simKubeApi(world: KubeApiWorld): KubeApi {
         },
         false,
       ),
+    accepts: (call, { client, kubeletPort, forUser }) =>
+      asked(
+        'accepts',
+        call,
+        () => {
+          if (kubeletPort === undefined) serverOn(call.on);
+          else if (machines.get(call.on)?.up !== true || !world.reaches(call.on)) unreachable(call.on);
+          const path = forUser === undefined ? KUBERNETES_CA : '/etc/kubernetes/pki/front-proxy-ca.crt';
+          return isTrusted(client.certificate, machines.get(call.on)?.files.get(path)?.content ?? '');
+        },
+        false,
+      ),
+    tokenKeys: (call) => {
+      const ids = () => publicHalvesIn(kube.tokenKeys().get(call.on)?.accepts ?? '').map(tokenKeyId);
+      return verb('token keys', call, () => ({ is: 'ok' as const, ids: ids() }), false);
+    },
     readyz: (call) => asked('readyz', call, () => readiness(serverOn(call.on) !== 'without-etcd'), false),
     deprecatedUses: (call) => verb('metrics', call, () => ({ is: 'ok' as const, uses: kube.deprecatedUses }), false),
     version: (call) =>

@@ -15,6 +15,7 @@ import { PODS_MOVE_MS } from './pod-cgroups.ts';
 import { settlePods, showStaticPod } from './pods.ts';
 import type { RecordedKubernetes } from './recorded.ts';
 import { settleUnits, unitOf } from './systemd.ts';
+import { distrust, type TokenKeys, tokenKeysOn } from './trust.ts';
 import { skewsOf } from './version-skew.ts';
 import { gitVersion, podStarts, versionOfPod } from './versions.ts';
 
@@ -68,7 +69,15 @@ export class SimKube {
   /** The running API servers, by machine. `since` is the time from which the server has had everything it needs to start. */
   readonly #servers = new Map<
     HostId,
-    { boots: number; since: number; manifest: string; podsIn: string; trusts: string; startedAt: number }
+    {
+      boots: number;
+      since: number;
+      manifest: string;
+      podsIn: string;
+      trusts: string;
+      startedAt: number;
+      tokens: TokenKeys;
+    }
   >();
   /** The machines by address, as of the last call of `settle`. */
   #byAddress: ReadonlyMap<string, SimMachine> = new Map();
@@ -86,6 +95,8 @@ export class SimKube {
   readonly endedTooEarly = new Set<string>();
   /** Every CA that any API server has ever used. */
   readonly authorities = new Set<string>();
+  /** All cases so far in which API servers and kubelets have refused each other during a rotation. */
+  readonly distrusts = new Set<string>();
   /** The deprecated APIs that clients have used. */
   deprecatedUses: readonly KubeDeprecatedUse[] = [];
   #issued = 0;
@@ -140,9 +151,9 @@ export class SimKube {
   }
 
   /** Writes a new fake certificate and key to `<base>.crt` and `<base>.key`, in place of those that kubeadm would generate. */
-  issue(machine: SimMachine, base: string, ca: string, now: number): void {
+  issue(machine: SimMachine, base: string, ca: string, now: number, chain = ''): void {
     this.#issued += 1;
-    const certificate = `${base} of ${machine.id}, number ${this.#issued}\n${ca}`;
+    const certificate = `${base} of ${machine.id}, number ${this.#issued}\n${ca}${chain}`;
     const key = `-----BEGIN EC PRIVATE KEY-----\n${base} ${machine.id} ${this.#issued}\n-----END EC PRIVATE KEY-----\n`;
     machine.putFile(`${base}.crt`, certificate, '644', now);
     machine.putFile(`${base}.key`, key, '600', now);
@@ -198,6 +209,7 @@ export class SimKube {
     }
     for (const store of living) this.#control(store);
     this.#compareVersions();
+    for (const found of distrust(machines, this.tokenKeys())) this.distrusts.add(found);
     for (const id of this.#replaced.keys()) if (this.#server(id).is !== 'down') this.#replaced.delete(id);
   }
 
@@ -308,6 +320,7 @@ export class SimKube {
         // The API server loads etcd's CAs only at startup.
         trusts: machine.files.get(ETCD_CA)?.content ?? '',
         startedAt: this.#options.wallMs(),
+        tokens: tokenKeysOn(machine),
       });
   }
 
@@ -344,6 +357,11 @@ export class SimKube {
     const known = this.#servers.get(id);
     if (known !== undefined)
       this.#servers.set(id, { ...known, trusts: files.get(ETCD_CA)?.content ?? '', startedAt: this.#options.wallMs() });
+  }
+
+  /** Returns the service accounts' keys of each API server that runs, as it has read them when it started. */
+  tokenKeys(): ReadonlyMap<HostId, TokenKeys> {
+    return new Map([...this.#servers].map(([id, { tokens }]) => [id, tokens]));
   }
 
   /** Returns the start time of the machine's API server in seconds since 1970. null while none runs. */

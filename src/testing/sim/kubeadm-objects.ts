@@ -2,7 +2,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
 import type { KubeadmConfig } from './kubeadm-config.ts';
-import { kubeconfigText } from './kubelet.ts';
+import { authorityIn, kubeconfigText } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 
 const SYSTEM = 'kube-system';
@@ -69,8 +69,7 @@ export function tokenSecret(token: string, expiresMs: number, description: strin
 /** Returns the CA from the public `cluster-info` ConfigMap; null while that ConfigMap does not exist. */
 export function clusterInfo(store: KubeStore): string | null {
   const data = store.find(CLUSTER_INFO)?.data as { kubeconfig?: string } | undefined;
-  const encoded = /certificate-authority-data: (\S+)/.exec(data?.kubeconfig ?? '')?.[1];
-  return encoded === undefined ? null : Buffer.from(encoded, 'base64').toString();
+  return authorityIn(data?.kubeconfig ?? '') || null;
 }
 
 function configMap(name: string, data: Readonly<Record<string, string>>): KubeObject {

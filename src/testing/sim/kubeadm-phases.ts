@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { certificatesFor } from '../../desired/certificates.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { Secret } from '../../model/secret.ts';
+import { certificatesIn } from '../../model/trusted.ts';
 import { type HandlerWorld, seconds } from './handler.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
@@ -68,9 +69,10 @@ export function* leaves(
   }
 }
 
-/** Writes the kubeconfigs that are missing. */
-export function kubeconfigs(at: Place, name: string, server: string, first: boolean): void {
-  const ca = at.m.files.get(KUBERNETES_CA)?.content ?? '';
+/** Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. */
+export function kubeconfigs(at: Place, name: string, server: string, first: boolean, trusted = ''): void {
+  const cas = at.m.files.get(KUBERNETES_CA)?.content ?? '';
+  const ca = trusted || (certificatesIn(cas)[0] ?? cas);
   const files: readonly (readonly [file: string, user: string])[] = [
     ['admin', 'kubernetes-admin'],
     ...(first

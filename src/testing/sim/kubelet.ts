@@ -71,6 +71,9 @@ const flagsIn = remembered((text): Pick<SimKubelet, 'labels' | 'taints'> => {
   };
 });
 
+/** Returns the CAs that a kubeconfig trusts; empty when it names none. */
+export const authorityIn = remembered((text) => atob(/certificate-authority-data: (\S+)/.exec(text)?.[1] ?? ''));
+
 /** Returns the text of a kubeconfig like kubeadm's, but without a client certificate. */
 export function kubeconfigText(user: string, server: string, ca: string, token?: string): string {
   return [

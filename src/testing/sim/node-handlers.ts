@@ -4,7 +4,7 @@ import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './ha
 import { readKubeadmConfig } from './kubeadm-config.ts';
 import { hostOf, kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
 import { runKubeadm } from './kubeadm-run.ts';
-import { KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
+import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { REFUSED, unitOf } from './systemd.ts';
 
@@ -21,9 +21,7 @@ export const nodeHandlers = {
       .filter((name) => /^[^./][^/]*\.yaml$/.test(name));
     return ok(
       text([
-        ...KUBECONFIGS.filter((name) => (m.files.get(`/etc/kubernetes/${name}.conf`)?.content ?? '') !== '').map(
-          (name) => `kubeconfig=${name}`,
-        ),
+        ...KUBECONFIGS.flatMap((name) => kubeconfigLines(name, m.files.get(`/etc/kubernetes/${name}.conf`)?.content)),
         ...manifests.map((name) => `manifest=${name.replace(/\.yaml$/, '')}`),
         ...superAdmins(m, manifests).map((name) => `superAdmin=${name}`),
         ...(m.files.has(KUBELET_CONFIG) ? ['kubelet=yes'] : []),
@@ -137,7 +135,13 @@ export const nodeHandlers = {
     if (own === undefined) return fail(1, 'error: no InitConfiguration');
     const { advertiseAddress = m.address, bindPort = 6443 } = own.localAPIEndpoint ?? {};
     const at = { m, world };
-    kubeconfigs(at, nameOf(at, own.nodeRegistration ?? {}), `${hostOf(advertiseAddress)}:${bindPort}`, false);
+    kubeconfigs(
+      at,
+      nameOf(at, own.nodeRegistration ?? {}),
+      `${hostOf(advertiseAddress)}:${bindPort}`,
+      false,
+      atob(args(c)[0] ?? ''),
+    );
     return ok();
   },
   'kubeadm-certificates': (m, c, world) => {
@@ -146,7 +150,13 @@ export const nodeHandlers = {
     if (readKubeadmConfig(stdin(c)).config === null) return fail(1, 'error: no kind of that name is registered');
     for (const [base, ca] of LEAVES)
       if (args(c).includes(base))
-        world.kube.issue(m, `${PKI}/${base}`, m.files.get(`${PKI}/${ca}.crt`)?.content ?? '', seconds(world));
+        world.kube.issue(
+          m,
+          `${PKI}/${base}`,
+          m.files.get(`${PKI}/${ca}.crt`)?.content ?? '',
+          seconds(world),
+          base === 'apiserver' ? atob(args(c)[0] ?? '') : '',
+        );
     return ok();
   },
   'use-kubelet-certificate': (m, c, world) => {
@@ -161,6 +171,11 @@ export const nodeHandlers = {
     for (let next = work.next(); ; next = work.next()) if (next.done === true) return next.value;
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
+
+function kubeconfigLines(name: string, content = ''): string[] {
+  const cas = authorityIn(content);
+  return content === '' ? [] : [`kubeconfig=${name}`, ...(cas === '' ? [] : [`authority=${name}|${btoa(cas)}`])];
+}
 
 function kubeletCertificateText(m: SimMachine): string[] {
   const block = certificateIn(KUBELET_CERTIFICATE, m.files.get(KUBELET_CERTIFICATE)?.content ?? '');

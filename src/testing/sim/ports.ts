@@ -139,6 +139,7 @@ export function simPorts(sim: SimWorld, own: Gate): Ports {
     }),
     pki: {
       createCa: (spec) => made(sim.issuer.createCa(spec)),
+      crossSign: sim.issuer.crossSign,
       encryptForUpload: sim.issuer.encryptForUpload,
       createKeyPair: async (algorithm) => {
         const pair = await sim.issuer.createKeyPair(algorithm);
@@ -147,7 +148,7 @@ export function simPorts(sim: SimWorld, own: Gate): Ports {
       issue: (spec, ca) => made(sim.issuer.issue(spec, ca)),
       loadCa: (files) => made(sim.issuer.loadCa(files)),
     },
-    vault: simVault(sim.vault, (what, effect) => operator(`vault ${what}`, () => sim.changeVault(effect))),
+    vault: simVault(sim.vault, (what, effect) => operator(`vault ${what}`, () => sim.changeVault(effect)), now),
     clock,
     random: sim.random,
     cache: sim.cache,

@@ -3,12 +3,21 @@ import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { CertificatePair } from '../../ports/issuer.ts';
 import {
+  begunRecord,
+  cutShort,
+  type KeyRotationRecord,
+  keyRotationIn,
+  movedRecord,
+  otherIn,
+  signersIn,
+} from '../../ports/key-rotation.ts';
+import {
   authoritiesIn,
   isSameState,
   lentIn,
+  mayFollow,
   type RotationRecord,
   rotationIn,
-  stateAfter,
 } from '../../ports/rotation.ts';
 import {
   type ClusterIdentity,
@@ -32,6 +41,7 @@ export interface VaultStore {
   /** The CA that signs etcd's certificates. During a rotation, `certificate` is a bundle: this CA first, then the other trusted CA. */
   ca: CertificatePair | null;
   rotation?: RotationRecord | null;
+  keyRotation?: KeyRotationRecord | null;
   clusterKeys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   inventory: Inventory | null;
   joining: readonly InventoryHost[];
@@ -56,7 +66,11 @@ const PHASES: readonly EtcdPhase[] = ['new', 'founding', 'founded', 'handed-over
  * Returns an in-memory vault that enforces the same rules as the real one. `current` returns its contents. Every operation goes through `call`, which may
  * inject a fault.
  */
-export function simVault(current: () => VaultStore, call: <T>(what: string, effect: () => T) => Promise<T>): Vault {
+export function simVault(
+  current: () => VaultStore,
+  call: <T>(what: string, effect: () => T) => Promise<T>,
+  now = () => new Date(0),
+): Vault {
   const identity = (): ClusterIdentity => {
     const known = current().identity;
     if (known === null) throw new KeelsonError('vault.absent', 'there is no vault');
@@ -71,6 +85,16 @@ export function simVault(current: () => VaultStore, call: <T>(what: string, effe
       ca,
       inventory: inventory === null ? null : { ...inventory, caFingerprint256: fingerprint256 },
     });
+  };
+  const rotateKeys = (keyRotation: KeyRotationRecord): void => {
+    Object.assign(current(), {
+      keyRotation,
+      clusterKeys: new Map([...current().clusterKeys, ...signersIn(keyRotation)]),
+    });
+  };
+  const mustBeIdle = (): void => {
+    if (current().rotation || current().keyRotation)
+      throw new KeelsonError('vault.conflict', 'a rotation is in progress');
   };
   return {
     read: () => call('read', () => stateOf(current())),
@@ -99,9 +123,12 @@ export function simVault(current: () => VaultStore, call: <T>(what: string, effe
       }),
     beginAnew: (seed, clusterToken) =>
       call('begin anew', () => {
+        const { keyRotation } = current();
+        if (keyRotation) rotateKeys(cutShort(keyRotation));
         Object.assign(current(), {
           identity: { ...identity(), clusterToken, etcd: { phase: 'new' }, seed },
           rotation: null,
+          keyRotation: null,
           inventory: null,
           joining: [],
           told: null,
@@ -140,21 +167,18 @@ export function simVault(current: () => VaultStore, call: <T>(what: string, effe
       }),
     beginRotation: (next) =>
       call('begin rotation', () => {
-        const { ca, rotation } = current();
-        if (ca === null || (rotation ?? null) !== null)
-          throw new KeelsonError('vault.conflict', 'a rotation is in progress');
+        mustBeIdle();
+        const { ca } = current();
+        if (ca === null) throw new KeelsonError('vault.conflict', 'there is no CA');
         rotate({ pass: 'trust', begunAt: '2026-01-01T00:00:00.000Z', former: ca, next });
       }),
     moveRotation: (to) =>
       call(`rotation ${to.pass}`, () => {
         const rotation = current().rotation ?? null;
         if (rotation === null) throw new KeelsonError('vault.conflict', 'no rotation is in progress');
-        const after = [stateAfter(rotation), stateAfter(rotation, true)];
-        if (isSameState(rotation, to)) return;
-        if (!after.some((state) => state !== null && state !== 'ended' && isSameState(state, to)))
+        if (!isSameState(rotation, to) && !mayFollow(rotation, to))
           throw new KeelsonError('vault.conflict', `the rotation is at ${rotation.pass}`);
-        const { back: _back, ...rest } = rotation;
-        rotate({ ...rest, ...to });
+        rotate({ ...rotation, ...to });
       }),
     endRotation: () =>
       call('end rotation', () => {
@@ -183,6 +207,19 @@ export function simVault(current: () => VaultStore, call: <T>(what: string, effe
         if (held === undefined) throw new KeelsonError('vault.absent', `there is no ${name}`);
         return held;
       }),
+    otherClusterKey: (name) => call(`read other ${name}`, () => otherIn(current().keyRotation, name)),
+    beginKeyRotation: (next) =>
+      call('begin key rotation', () => {
+        mustBeIdle();
+        rotateKeys(begunRecord(current().clusterKeys, next, now().toISOString()));
+      }),
+    moveKeyRotation: (to) => call(`key rotation ${to.pass}`, () => rotateKeys(movedRecord(current().keyRotation, to))),
+    endKeyRotation: () =>
+      call('end key rotation', () => {
+        if ((current().keyRotation?.pass ?? 'drop') !== 'drop')
+          throw new KeelsonError('vault.conflict', 'both keys are trusted');
+        current().keyRotation = null;
+      }),
     saveInventory: (inventory) =>
       call('inventory', () => {
         const { seed: _seed, etcd, ...known } = identity();
@@ -209,6 +246,7 @@ export function simVault(current: () => VaultStore, call: <T>(what: string, effe
     retire: () =>
       call('retire', () => {
         delete current().backupAccess;
+        delete current().keyRotation;
         Object.assign(current(), emptyVault());
         return '';
       }),
@@ -231,6 +269,7 @@ function stateOf(store: VaultStore): VaultState {
     ),
     ...(store.ca === null ? {} : { caCertificate: store.ca.certificate }),
     ...(store.rotation ? { rotation: rotationIn(store.rotation) } : {}),
+    ...(store.keyRotation ? { keyRotation: keyRotationIn(store.keyRotation) } : {}),
     ...(store.inventory === null ? {} : { inventory: store.inventory }),
     ...(store.joining.length === 0 ? {} : { joining: store.joining }),
     ...(store.told === null ? {} : { told: store.told }),

@@ -2,6 +2,7 @@ import { certificateFiles, etcdCa } from '../../../src/desired/certificates.ts';
 import { certificatesIn } from '../../../src/model/trusted.ts';
 import { chainsTo } from '../../../src/model/x509.ts';
 import type { Subject } from '../../../src/operations/run.ts';
+import type { IntentOf } from '../../../src/plan/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import type { ProcessOptions } from '../../../src/testing/sim/process.ts';
@@ -10,13 +11,16 @@ import type { Shape } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
 
-/** Runs one pass of `keelson rotate etcd-ca`, or of its undoing. */
+type Wanted = Omit<IntentOf<'rotate'>, 'kind'>;
+
+/** Runs one pass of `keelson rotate`, by default of etcd's CA. */
 export async function onePass(
   sim: SimCluster,
   shape: Shape,
-  { undo, subject, ...process }: ProcessOptions & { undo?: true; subject?: Subject } = {},
+  { cuts = [], onCall, desk, subject, ...wanted }: ProcessOptions & Wanted & { subject?: Subject } = {},
 ): Promise<Applied> {
-  const intent = { kind: 'rotate', ...(undo === undefined ? {} : { undo }) } as const;
+  const intent = { kind: 'rotate', ...wanted } as const;
+  const process = { cuts, ...(onCall === undefined ? {} : { onCall }), ...(desk === undefined ? {} : { desk }) };
   return sim.clock.drive(
     apply(sim.process(process), shape, { intent, ...(subject === undefined ? {} : { subject }) }),
     HOURS,
@@ -24,10 +28,10 @@ export async function onePass(
 }
 
 /** Runs the command to its end: pass by pass, until the vault knows one CA again. */
-export async function rotate(sim: SimCluster, shape: Shape, options: { undo?: true } = {}): Promise<Applied> {
+export async function rotate(sim: SimCluster, shape: Shape, options: Wanted = {}): Promise<Applied> {
   for (let pass = 0; pass < 6; pass += 1) {
     const applied = await onePass(sim, shape, options);
-    if (applied.is !== 'done' || !sim.vault.rotation) return applied;
+    if (applied.is !== 'done' || !(sim.vault.rotation || sim.vault.keyRotation)) return applied;
   }
   return { is: 'nothing-to-do' };
 }

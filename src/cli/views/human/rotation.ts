@@ -1,4 +1,5 @@
-import type { RotationReport } from '../../../operations/rotate.ts';
+import type { RotationReport } from '../../../operations/rotation-status.ts';
+import { list } from './text.ts';
 
 type RotationPass = NonNullable<RotationReport['rotation']>['pass'];
 
@@ -10,28 +11,72 @@ const NEXT: Readonly<Record<RotationPass, string>> = {
 };
 
 const PASSES: Readonly<Record<RotationPass, string>> = {
-  trust: 'pass 1 of 3: all trust both CAs',
-  issue: 'pass 2 of 3: the new CA issues all certificates',
-  drop: 'pass 3 of 3: only the new CA is trusted',
+  trust: 'pass 1 of 3: all trust the former key and the new one',
+  issue: 'pass 2 of 3: the new key signs',
+  drop: 'pass 3 of 3: only the new key is trusted',
 };
 
 const BACK: Readonly<Record<RotationPass, string>> = {
   trust: '',
-  issue: 'the former CA issues all certificates again',
-  drop: 'only the former CA is trusted',
+  issue: 'the former key signs again',
+  drop: 'only the former key is trusted',
 };
 
-export function rotationLines({ etcdCa, rotation }: RotationReport): string[] {
-  const signs = `etcd’s CA is ${etcdCa.subject}, and ends on ${etcdCa.notAfter.slice(0, 10)}.`;
-  if (rotation === undefined) return [signs, 'No rotation is in progress.'];
-  const { pass, undoing, begunAt, other, missing } = rotation;
+const NEXT_FOR_KEYS: Readonly<Record<RotationPass, string>> = {
+  trust: 'In the next pass the new keys sign. Kubeconfigs and tokens of the former keys go on working.',
+  issue:
+    'After the next pass kubeconfigs and tokens of the former keys are refused. Before that, give people new ones: keelson kubeconfig.',
+  drop: 'The rotation ends when every API server and kubelet refuses the former keys.',
+};
+
+export function rotationLines({ etcdCa, kubernetes, rotation, keyRotation }: RotationReport): string[] {
+  const signing = [
+    caLine('etcd’s CA', etcdCa),
+    ...(kubernetes === undefined
+      ? []
+      : [
+          caLine('The Kubernetes CA', kubernetes.ca),
+          caLine('The front proxy’s CA', kubernetes.frontProxyCa),
+          `The service accounts’ key has the id ${kubernetes.serviceAccountKey.id}.`,
+        ]),
+  ];
+  if (keyRotation !== undefined) {
+    const { names, pass, undoing, begunAt, leftBehind, next } = keyRotation;
+    return [
+      ...signing,
+      `A rotation of ${list(names)} began on ${begunAt.slice(0, 10)}.`,
+      ...progress(keyRotation),
+      ...(undoing ? [] : [NEXT_FOR_KEYS[pass]]),
+      ...leftBehind.map(({ message, action }) => `  ${message}. ${action}`),
+      `To go on, run ${next}.`,
+    ];
+  }
+  if (rotation === undefined) return [...signing, 'No rotation is in progress.'];
   return [
-    signs,
-    `A rotation began on ${begunAt.slice(0, 10)}. The other CA is ${other}.`,
+    ...signing,
+    `A rotation of etcd’s CA began on ${rotation.begunAt.slice(0, 10)}. The other CA is ${rotation.other}.`,
+    ...progress(rotation),
+    rotation.undoing ? 'To go on, run keelson rotate etcd-ca --undo.' : NEXT[rotation.pass],
+  ];
+}
+
+function caLine(what: string, { subject, notAfter }: RotationReport['etcdCa']): string {
+  return `${what} is ${subject}, and ends on ${notAfter.slice(0, 10)}.`;
+}
+
+function progress({
+  pass,
+  undoing,
+  missing,
+}: {
+  pass: RotationPass;
+  undoing: boolean;
+  missing: readonly string[];
+}): string[] {
+  return [
     undoing ? `It is being undone: ${BACK[pass]}.` : `It is at ${PASSES[pass]}.`,
     ...(missing.length === 0
       ? ['This pass is complete.']
       : ['This pass still lacks:', ...missing.map((one) => `  ${one}`)]),
-    undoing ? 'To go on, run keelson rotate etcd-ca --undo.' : NEXT[pass],
   ];
 }

@@ -12,8 +12,10 @@ import { kubeadmInit } from '../../../steps/kubernetes/kubeadm/kubeadm-init.ts';
 import { dnsSpread } from '../../../steps/kubernetes/node/dns-spread.ts';
 import { podNetwork } from '../../../steps/objects/pod-network.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
+import { clusterInfo } from '../../../steps/rotation/cluster-info.ts';
 import type { Add } from '../../candidate.ts';
 import { joinControlPlanes } from './control-planes.ts';
+import { publishKeys } from './keys.ts';
 import { leaveMachines } from './leaving.ts';
 import { endpointAnswers, moveBalancer, placeBalancer, willMove } from './load-balancer.ts';
 import { joinNodes, seeNodes } from './nodes.ts';
@@ -40,7 +42,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   const seen = seeNodes(site, [...joined.settings, ...control.carried, ...joined.kept]);
   const away = add(superAdminRemoved, first.host, [seen.ready], 'nothing needs it any more');
   const moved = willMove(view) ? moveBalancer(site, seen.reached) : [];
-  const left = leaveMachines(view, [...seen.reached, ...moved, away], add);
+  const left = leaveMachines(view, [...publishKeys(view, seen.reached, add), ...moved, away], add);
   const last = control.hardensLast ? hardenMembers(site, view.desired.members, left) : left;
   // No other step waits for this step, because it can fail for hours: a namespace that is being deleted refuses new objects.
   add(rightsGiven, OPERATOR, seen.reached, 'the cluster is there for its people then');
@@ -110,7 +112,7 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
   const { view, add, made, stacked } = site;
   const replaced = isReplaced(site, first);
   const upkept = made || clusterOf(view) !== null;
-  const told = upkept ? tellKubeadm(begun, add) : [];
+  const told = upkept ? [...tellKubeadm(begun, add), add(clusterInfo, OPERATOR, begun, 'kubeadm join reads it')] : [];
   const why = 'a wiped control plane would found a cluster of its own';
   const safe = stacked ? [add(kubeadmConfigExisting, OPERATOR, begun, why)] : [];
   const network = add(podNetwork, OPERATOR, [...begun, ...safe, ...told], 'nodes are Ready only with it');

@@ -68,7 +68,8 @@ export function joinOneByOne(
   const { view, add, stacked, place, ready } = site;
   const { spec } = view.desired.config;
   // keelson always places the keys itself if etcd is external, because kubeadm's Secret would give all control planes the same client key for etcd.
-  const manual = spec.controlPlane?.certificates === 'manual' || !stacked;
+  // During a rotation a control plane needs files that the Secret does not have.
+  const manual = spec.controlPlane?.certificates === 'manual' || !stacked || view.desired.keyRotation !== undefined;
   const waits = { within: spec.timeouts.nodeReady };
   const carried: string[] = [];
   let joined = after;

@@ -7,6 +7,7 @@ import { nodesReady } from '../../../steps/kubernetes/node/nodes-ready.ts';
 import { podSubnet } from '../../../steps/kubernetes/node/pod-subnet.ts';
 import type { OpenCluster } from './cluster.ts';
 import type { JoinedControlPlanes } from './control-planes.ts';
+import { giveKeys } from './keys.ts';
 import type { Site } from './site.ts';
 import { keepNodes } from './upkeep.ts';
 
@@ -38,7 +39,7 @@ export function joinNodes(
       : before;
     return add(nodeSettings, host, present, 'pods are placed by them');
   });
-  const kept = upkept ? keepNodes(view, settings, add) : [];
+  const kept = upkept ? keepNodes(view, [...settings, ...giveKeys(view, settings, add)], add) : [];
   const why = 'a node that is made anew has another subnet';
   const subnets =
     config.spec.network.cni.kind === 'flannel'

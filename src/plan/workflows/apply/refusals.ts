@@ -16,6 +16,7 @@ import { ownership } from '../../refusals/ownership.ts';
 import { removedMembers } from '../../refusals/removed-members.ts';
 import { replaced } from '../../refusals/replaced.ts';
 import { restartFounding } from '../../refusals/restart-founding.ts';
+import { upgradeInRotation } from '../../refusals/rotate-keys.ts';
 import { settingChanges } from '../../refusals/setting-changes.ts';
 import { silentServers } from '../../refusals/silent-servers.ts';
 import { twins } from '../../refusals/twins.ts';
@@ -52,5 +53,6 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   clusterChanges,
   leaving,
   upgradeMembers,
+  upgradeInRotation,
   settingChanges,
 ];

@@ -1,5 +1,6 @@
 import { parseEndpoint } from '../../../config/fields/address.ts';
 import { controlPlaneCertificateFiles } from '../../../desired/cluster-keys.ts';
+import { chainOf } from '../../../desired/key-rotation.ts';
 import { controlPlaneEndpoint, kubeadmClusterOf } from '../../../desired/kubeadm-cluster.ts';
 import { API_SERVER_CERTIFICATE } from '../../../desired/node-certificates.ts';
 import { serviceAddresses } from '../../../desired/service-addresses.ts';
@@ -12,6 +13,7 @@ import { readAt } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
+import { leafLacks } from '../../../state/key-files.ts';
 import { toldBefore } from '../../../state/last-applied.ts';
 import { endsSoon } from '../../../state/renewal.ts';
 import { needed } from '../../lib/compare.ts';
@@ -38,7 +40,7 @@ export const apiServerCertificate = defineStep({
       `kind: ClusterConfiguration\ncertificatesDir: ${ISSUED}\n`,
     );
     const names = toIssue(view, on).map(({ name }) => name);
-    await runPhase(world, 'init phase certs', kubeadmCertificates(names, config));
+    await runPhase(world, 'init phase certs', kubeadmCertificates(names, config, chainOf(view.desired)));
   },
 });
 
@@ -52,7 +54,8 @@ function toIssue(view: View, on: HostId): { name: string; changes: readonly Chan
       const name = certPath.slice(certPath.lastIndexOf('/') + 1, -'.crt'.length);
       const hasKey = entries.some(({ path }) => path === keyPath);
       if (found === undefined || !hasKey) return { name, changes: [{ summary: `issue ${certPath}` }] };
-      const ended = endOf(view, on, found, issuer);
+      const ended =
+        endOf(view, on, found, issuer) ?? leafLacks(view, on, found, issuer, certPath === API_SERVER_CERTIFICATE);
       if (ended !== null) return { name, changes: [{ summary: `issue ${certPath} anew: ${ended}` }] };
       return { name, changes: certPath === API_SERVER_CERTIFICATE ? nameChanges(view, on, found) : [] };
     })

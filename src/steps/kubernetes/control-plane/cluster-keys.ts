@@ -1,14 +1,18 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { CERTIFICATE_MODE, etcdCa, KEY_MODE } from '../../../desired/certificates.ts';
 import { type ClusterKeyFile, clusterKeyFiles } from '../../../desired/cluster-keys.ts';
+import { signerOf } from '../../../desired/key-rotation.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
+import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { factOf } from '../../../state/fact.ts';
+import { keepsOneCa, readersOfChangedKeys, rotationFiles } from '../../../state/key-files.ts';
 import { attributeChanges, fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
+import { prepareRestart } from './control-plane-component.ts';
 
 /** Creates the keys that all control planes share. kubeadm uses existing keys, so a repeated init keeps the same CA. */
 export const clusterKeys = defineStep({
@@ -61,14 +65,19 @@ export const controlPlaneKeys = defineStep({
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {
     const files = factOf(view, on, 'files');
-    return needed(sharedKeys(view).flatMap((pair) => pairChanges(files, pair)));
+    return needed([
+      ...rotationFiles(view).flatMap((file) => fileChanges(files, file).map(({ summary }) => ({ summary }))),
+      ...keysOn(view, on).flatMap((pair) => pairChanges(files, pair)),
+    ]);
   },
   apply: async (_params, world, view, on) => {
-    const put: FileSpec[] = [];
-    for (const pair of sharedKeys(view)) {
+    for (const component of readersOfChangedKeys(view, on)) await prepareRestart(world, view, on, component);
+    const put: FileSpec[] = [...rotationFiles(view)];
+    for (const pair of keysOn(view, on)) {
       const { public: half, key } =
         pair.name === 'etcd-ca' ? await etcdPair(world.vault) : await world.vault.clusterKey(pair.name);
-      put.push({ path: pair.public, content: half, mode: CERTIFICATE_MODE });
+      const isKept = pair.name === 'kubernetes-ca' && keepsOneCa(view, on);
+      put.push({ path: pair.public, content: isKept ? (pair.half ?? half) : half, mode: CERTIFICATE_MODE });
       put.push({ path: pair.key, content: key, mode: KEY_MODE });
     }
     await placeFiles(world, view, on, put);
@@ -91,6 +100,13 @@ export function sharedKeys({ desired }: View): readonly PlacedKey[] {
   }));
   if (desired.config.spec.etcd.topology !== 'stacked') return shared;
   return [...shared, { name: 'etcd-ca', public: etcdCa.certPath, key: etcdCa.keyPath, half: desired.caCertificate }];
+}
+
+function keysOn(view: View, on: HostId): readonly PlacedKey[] {
+  const half = signerOf(view.desired, 'kubernetes-ca');
+  return sharedKeys(view).map((pair) =>
+    pair.name === 'kubernetes-ca' && keepsOneCa(view, on) ? { ...pair, half } : pair,
+  );
 }
 
 async function etcdPair(vault: { etcdCa: () => Promise<{ certificate: string; key: FileSpec['content'] }> }) {

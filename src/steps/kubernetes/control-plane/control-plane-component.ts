@@ -19,6 +19,7 @@ import type { World } from '../../../ports/world.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
+import { getsOtherKeys } from '../../../state/key-files.ts';
 import { serverLags } from '../../../state/rotation.ts';
 import { fileChanges } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
@@ -65,12 +66,14 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const running = factOf(view, on, 'node')?.componentArguments.get(component) ?? [];
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
     const left = isThere(files, nextManifest(component));
-    const lags = component === 'kube-apiserver' && running.length > 0 && serverLags(view, on);
+    const hasOtherKeys = getsOtherKeys(view, on, component);
+    const lags = running.length > 0 && (hasOtherKeys || (component === 'kube-apiserver' && serverLags(view, on)));
     if (changes.length === 0 && !other && !left && !lags) return { is: 'satisfied' };
     const edited = changes.some((change) => change.diff !== undefined);
     // An interrupted restart has left a prepared manifest.
     const restarts = other || lags || (running.length > 0 && (edited || left));
-    const what = other ? 'with the arguments of its manifest' : lags ? 'to trust other CAs of etcd' : '';
+    const reads = hasOtherKeys ? 'to read other keys' : 'to trust other CAs of etcd';
+    const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });
     else if (restarts) changes.push({ summary: `restart ${component} ${what}`.trim() });
     else if (left) changes.push({ summary: `remove ${nextManifest(component)}, left by an interrupted run` });

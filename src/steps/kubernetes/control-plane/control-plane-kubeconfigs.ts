@@ -1,15 +1,23 @@
-import { componentKubeconfigs } from '../../../desired/components.ts';
+import { type Component, componentKubeconfigs, components } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { removePaths } from '../../../ports/commands/files.ts';
 import { kubeadmKubeconfigs } from '../../../ports/commands/kubeadm.ts';
+import type { World } from '../../../ports/world.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
+import { isRotated, oldKubeconfigs } from '../../../state/key-files.ts';
 import { needed } from '../../lib/compare.ts';
+import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { runPhase } from '../kubeadm/kubeadm.ts';
+import { prepareRestart } from './control-plane-component.ts';
 
-/** Recreates missing kubeconfigs of a control plane, with the machine's own kubeadm and the CA on that machine. */
+/**
+ * Recreates missing kubeconfigs of a control plane, with the machine's own kubeadm and the CA on that machine. During a rotation it also replaces those of other
+ * CAs. A later step restarts their components.
+ */
 export const controlPlaneKubeconfigs = defineStep({
   kind: 'control-plane-kubeconfigs',
   traits: { putsBack: true },
@@ -18,17 +26,55 @@ export const controlPlaneKubeconfigs = defineStep({
   settleMs: 0,
   parse: noParams,
   title: (_params, on) => `create missing kubeconfigs on ${on}`,
-  reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
-  judge: (_params, view, on) =>
-    needed(missing(view, on).map((name) => ({ summary: `create /etc/kubernetes/${name}.conf (600)` }))),
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'kube', 'vault'],
+  judge: (_params, view, on) => {
+    const others = old(view, on).map((name) => ({ summary: `make ${kubeconfigPath(name)} again` }));
+    const check = needed([
+      ...missing(view, on).map((name) => ({ summary: `create ${kubeconfigPath(name)} (600)` })),
+      ...others,
+    ]);
+    return check.is === 'needed' && others.length > 0
+      ? { ...check, title: `make the kubeconfigs on ${on} for the present CAs` }
+      : check;
+  },
   apply: async (_params, world, view, on) => {
-    const config = view.desired.controlPlanes.get(on) ?? '';
-    await runPhase(world, 'init phase kubeconfig', kubeadmKubeconfigs(missing(view, on), config));
+    await makeKubeconfigs(world, view, on, { missing: missing(view, on), replaced: old(view, on) });
   },
 });
 
-function missing(view: View, on: HostId) {
+/**
+ * Makes kubeconfigs. A component reads its kubeconfig only when it starts, so its restart is prepared before its kubeconfig is replaced. If the run is
+ * interrupted, the next run finds the prepared manifest and restarts the component.
+ */
+export async function makeKubeconfigs(
+  world: World,
+  view: View,
+  on: HostId,
+  names: { missing: readonly string[]; replaced: readonly string[] },
+): Promise<void> {
+  const { controlPlanes, clusterKeys } = view.desired;
+  for (const user of names.replaced.map(userOf)) if (user !== null) await prepareRestart(world, view, on, user);
+  if (names.replaced.length > 0) await must(world, removePaths(names.replaced.map(kubeconfigPath)));
+  const trusted = isRotated(view, on) ? clusterKeys.get('kubernetes-ca') : undefined;
+  const command = kubeadmKubeconfigs([...names.missing, ...names.replaced], controlPlanes.get(on) ?? '', trusted);
+  await runPhase(world, 'init phase kubeconfig', command);
+}
+
+/** Returns the component of the control plane that uses a kubeconfig; null for the kubeconfigs of administrators. */
+export function userOf(name: string): Component | null {
+  return components.find((component) => component === `kube-${name}`) ?? null;
+}
+
+export function kubeconfigPath(name: string): string {
+  return `/etc/kubernetes/${name}.conf`;
+}
+
+function missing(view: View, on: HostId): readonly string[] {
   if (!isControlPlane(view, on)) return [];
   const there = factOf(view, on, 'node')?.kubeconfigs;
   return componentKubeconfigs.filter((name) => there?.has(name) !== true);
+}
+
+function old(view: View, on: HostId): readonly string[] {
+  return isControlPlane(view, on) ? oldKubeconfigs(view, on) : [];
 }

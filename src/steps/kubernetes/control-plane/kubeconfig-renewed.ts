@@ -1,26 +1,21 @@
-import { type Component, componentKubeconfigs, components } from '../../../desired/components.ts';
+import { componentKubeconfigs } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { removePaths } from '../../../ports/commands/files.ts';
-import { kubeadmKubeconfigs } from '../../../ports/commands/kubeadm.ts';
 import { isFounded } from '../../../ports/vault.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { endsSoon } from '../../../state/renewal.ts';
-import { must } from '../../lib/must.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
-import { runPhase } from '../kubeadm/kubeadm.ts';
-import { prepareRestart, restartPrepared } from './control-plane-component.ts';
+import { restartPrepared } from './control-plane-component.ts';
+import { kubeconfigPath, makeKubeconfigs, userOf } from './control-plane-kubeconfigs.ts';
 
 type Name = (typeof componentKubeconfigs)[number];
 
 /**
- * Renews a kubeconfig before its certificate expires, and restarts the component that uses it, because a component reads its kubeconfig only at startup. The
- * manifest for the restart is prepared before the kubeconfig is written. If the run is interrupted, the next run finds that manifest and restarts the
- * component.
+ * Renews a kubeconfig before its certificate expires, and restarts the component that uses it, because a component reads its kubeconfig only at startup.
  */
 export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   kind: 'kubeconfig-renewed',
@@ -38,7 +33,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
     return {
       is: 'needed',
       changes: [
-        { summary: `make ${pathOf(name)} again: its certificate ends on ${ends}` },
+        { summary: `make ${kubeconfigPath(name)} again: its certificate ends on ${ends}` },
         ...(component === null ? [] : [{ summary: `restart ${component}, which reads it` }]),
       ],
       risk: component !== null && isFounded(view.desired.cluster.phase) ? 'disruptive' : 'safe',
@@ -46,25 +41,10 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   },
   apply: async ({ name }, world, view, on) => {
     const component = userOf(name);
-    if (component !== null) await prepareRestart(world, view, on, component);
-    await must(world, removePaths([pathOf(name)]));
-    await runPhase(
-      world,
-      'init phase kubeconfig',
-      kubeadmKubeconfigs([name], view.desired.controlPlanes.get(on) ?? ''),
-    );
+    await makeKubeconfigs(world, view, on, { missing: [], replaced: [name] });
     if (component !== null) await restartPrepared(world, view, on, component);
   },
 });
-
-/** Returns the component of the control plane that uses a kubeconfig; null for the kubeconfigs of administrators. */
-export function userOf(name: string): Component | null {
-  return components.find((component) => component === `kube-${name}`) ?? null;
-}
-
-function pathOf(name: Name): string {
-  return `/etc/kubernetes/${name}.conf`;
-}
 
 function endOf(view: View, on: HostId, name: Name): string | null {
   if (!isControlPlane(view, on)) return null;

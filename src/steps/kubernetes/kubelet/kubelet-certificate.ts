@@ -4,6 +4,7 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { useKubeletCertificate } from '../../../ports/commands/kubeadm.ts';
+import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { isMade } from '../../../state/cluster-complete.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
@@ -40,29 +41,34 @@ export const kubeletCertificate = defineStep({
     return needed(changes, replaces ? restartRisk(view, on) : 'safe');
   },
   apply: async (_params, world, view, on) => {
-    const { algorithm, leafValidity } = view.desired.config.spec.pki;
-    const ca = await world.vault.clusterKey('kubernetes-ca');
-    const leaf = await world.pki.issue(
-      {
-        commonName: `system:node:${nodeOf(view, on).name}`,
-        organizations: ['system:nodes'],
-        ekus: ['clientAuth'],
-        dns: [],
-        ips: [],
-        algorithm,
-        validitySeconds: goDurationSeconds(leafValidity),
-      },
-      { certificate: ca.public, key: ca.key },
-    );
-    // The file name contains a timestamp, like the names that the kubelet gives to its own certificates.
-    const stamp = world.clock.now().toISOString().slice(0, 19).replaceAll(/[T:]/g, '-');
-    const path = `/var/lib/kubelet/pki/kubelet-client-${stamp}.pem`;
-    await world.host.putFiles([{ path, content: leaf.key.after(leaf.certificate), mode: '600' }], world.signal);
-    await must(world, useKubeletCertificate(path));
+    await issueKubeletCertificate(world, view, on);
     // If the kubelet does not run, another step starts it.
     if (runs(view, on)) await restartKubelet(world, view, on, runningConfig(view, on));
   },
 });
+
+/** Gives a kubelet a client certificate of the signing CA, which it uses from its next start on. */
+export async function issueKubeletCertificate(world: World, view: View, on: HostId): Promise<void> {
+  const { algorithm, leafValidity } = view.desired.config.spec.pki;
+  const ca = await world.vault.clusterKey('kubernetes-ca');
+  const leaf = await world.pki.issue(
+    {
+      commonName: `system:node:${nodeOf(view, on).name}`,
+      organizations: ['system:nodes'],
+      ekus: ['clientAuth'],
+      dns: [],
+      ips: [],
+      algorithm,
+      validitySeconds: goDurationSeconds(leafValidity),
+    },
+    { certificate: ca.public, key: ca.key },
+  );
+  // The file name contains a timestamp, like the names that the kubelet gives to its own certificates.
+  const stamp = world.clock.now().toISOString().slice(0, 19).replaceAll(/[T:]/g, '-');
+  const path = `/var/lib/kubelet/pki/kubelet-client-${stamp}.pem`;
+  await world.host.putFiles([{ path, content: leaf.key.after(leaf.certificate), mode: '600' }], world.signal);
+  await must(world, useKubeletCertificate(path));
+}
 
 function runs(view: View, on: HostId): boolean {
   return factOf(view, on, 'units').get(KUBELET)?.active === 'active';

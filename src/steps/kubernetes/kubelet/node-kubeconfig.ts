@@ -42,7 +42,8 @@ export function kubeconfigLost(view: View, on: HostId): boolean {
   return state.kubeletCertificate && (nodeFactOf(view, nodeOf(view, on).name) !== undefined || isNodeGone(view, on));
 }
 
-function kubeconfigOf(view: View, on: HostId): FileSpec {
+/** Returns a node's kubelet.conf. */
+export function kubeconfigOf(view: View, on: HostId): FileSpec {
   const { config, clusterKeys } = view.desired;
   const { name, address, role } = nodeOf(view, on);
   const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;

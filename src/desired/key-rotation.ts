@@ -1,0 +1,63 @@
+import { publicHalvesIn } from '../model/trusted.ts';
+import type { KeyRotation } from '../ports/key-rotation.ts';
+import { formerSigns } from '../ports/rotation.ts';
+import type { ClusterKeyName } from '../ports/vault.ts';
+import { paths } from './paths.ts';
+import type { Desired } from './types.ts';
+
+/** The names of Kubernetes' keys on the command line. */
+export const keyWords = {
+  'kubernetes-ca': 'kubernetes-ca',
+  'front-proxy-ca': 'front-proxy-ca',
+  'service-account': 'service-account-key',
+} as const satisfies Record<ClusterKeyName, string>;
+
+/** The names of Kubernetes' keys in sentences. */
+export const keyTitles: Readonly<Record<ClusterKeyName, string>> = {
+  'kubernetes-ca': 'the Kubernetes CA',
+  'front-proxy-ca': 'the front proxy’s CA',
+  'service-account': 'the service accounts’ key',
+};
+
+type Rotating = Pick<Desired, 'keyRotation'>;
+
+export function rotates({ keyRotation }: Rotating, name: ClusterKeyName): boolean {
+  return keyRotation?.others.has(name) === true;
+}
+
+/** Returns the command that goes on with a rotation. */
+export function commandOf({ others, back }: KeyRotation): string {
+  return `keelson rotate ${[...others.keys()].map((name) => keyWords[name]).join(' ')}${back === true ? ' --undo' : ''}`;
+}
+
+/** Returns the public half of the key that signs; empty when the vault has no such key. */
+export function signerOf({ clusterKeys }: Pick<Desired, 'clusterKeys'>, name: ClusterKeyName): string {
+  return publicHalvesIn(clusterKeys.get(name) ?? '')[0] ?? '';
+}
+
+/** Returns the public halves that belong to the cluster: the one that signs, and during a rotation the other one. */
+export function ownHalves(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string[] {
+  return [desired.clusterKeys.get(name), desired.keyRotation?.others.get(name)].filter((half) => half !== undefined);
+}
+
+/** Whether ca.crt has two certificates in the present pass. */
+export function hasTwoCas(desired: Rotating): boolean {
+  return rotates(desired, 'kubernetes-ca') && desired.keyRotation?.pass !== 'drop';
+}
+
+/**
+ * Returns the controller manager's arguments while two Kubernetes CAs are trusted. By default it signs with ca.crt, and refuses a file with two certificates
+ * (https://github.com/kubernetes/kubeadm/issues/1350). It also reads the CAs for pods from a file of its own, so that it can restart before ca.crt changes.
+ */
+export function rotationArguments(desired: Rotating): readonly { name: string; value: string }[] {
+  if (!hasTwoCas(desired)) return [];
+  return [
+    { name: 'cluster-signing-cert-file', value: paths.signingCa },
+    { name: 'root-ca-file', value: paths.trustedCas },
+  ];
+}
+
+/** Returns the certificate that API servers send after their own; empty when they send none. */
+export function chainOf({ keyRotation }: Rotating): string {
+  return keyRotation?.pass === 'issue' && !formerSigns(keyRotation) ? (keyRotation.cross ?? '') : '';
+}

@@ -1,0 +1,91 @@
+import { rotates, signerOf } from '../desired/key-rotation.ts';
+import type { Desired } from '../desired/types.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import { signerOfToken, tokenKeyId } from '../model/token-key.ts';
+import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
+import { listAll } from '../ports/kube-list.ts';
+import { refOf } from './kube-refs.ts';
+
+/** The copies of Kubernetes' CAs and tokens that the cluster's objects hold. They are read only during a rotation. */
+export interface KubeTrustFact {
+  /** The different texts that pods get as their ca.crt, in all namespaces. */
+  ofPods: readonly string[];
+  /** The CAs that extension API servers trust, for clients and for the front proxy; null when they are not published. */
+  ofExtensions: string | null;
+  /** The workloads of kubeadm and of the pod network, each with the rotation for which its pods have restarted. */
+  workloads: readonly { ref: KubeRef; restartedFor: string }[];
+  /** The Secrets with a token that the signing key has not signed. */
+  oldTokens: readonly KubeRef[];
+}
+
+export const CLUSTER_INFO: KubeRef = {
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  namespace: 'kube-public',
+  name: 'cluster-info',
+};
+export const EXTENSION_TRUST: KubeRef = {
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  namespace: 'kube-system',
+  name: 'extension-apiserver-authentication',
+};
+/** The annotation of a pod template that restarts its pods in a rotation. The workload itself gets it when all pods have restarted. */
+export const RESTARTED_FOR = 'keelson.dev/rotation';
+/** The annotation of cluster-info with the time from which new pods trust both CAs. */
+export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
+/** The line of a kubeconfig with the CAs, in base64. */
+export const AUTHORITY_LINE = /^( *certificate-authority-data: *)(\S+)/m;
+
+export function dataIn(object: KubeObject): Readonly<Record<string, string | undefined>> {
+  return (object.data ?? {}) as Readonly<Record<string, string | undefined>>;
+}
+
+/** Returns the CAs that cluster-info gives to machines that join; null when it has none. */
+export function joinAuthorities(clusterInfo: KubeObject | null): string | null {
+  const data = clusterInfo === null ? undefined : AUTHORITY_LINE.exec(dataIn(clusterInfo).kubeconfig ?? '')?.[2];
+  return data === undefined ? null : Buffer.from(data, 'base64').toString();
+}
+
+/** Returns the different texts that pods get as their ca.crt; null when the API server does not list them. */
+export async function readPodTrust(kube: KubeApi, call: KubeCall): Promise<readonly string[] | null> {
+  const fields = 'metadata.name=kube-root-ca.crt';
+  const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'ConfigMap' }, { fields });
+  return listed.is === 'ok' ? [...new Set(listed.objects.map((one) => dataIn(one)['ca.crt'] ?? ''))] : null;
+}
+
+/** Returns the Secrets with a token of a service account that this key has not signed; null when the API server does not list them. */
+export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: string): Promise<readonly KubeRef[] | null> {
+  const fields = 'type=kubernetes.io/service-account-token';
+  const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { fields });
+  if (listed.is !== 'ok') return null;
+  const isOld = (secret: KubeObject): boolean => {
+    const token = Buffer.from(dataIn(secret).token ?? '', 'base64').toString();
+    return token !== '' && signerOfToken(token) !== tokenKeyId(signer);
+  };
+  return listed.objects.filter(isOld).map(refOf);
+}
+
+/** Reads the copies. `own` has the objects of kubeadm and of the pod network. Returns null when the API server does not tell everything. */
+export async function readTrust(
+  desired: Desired,
+  kube: KubeApi,
+  call: KubeCall,
+  own: readonly KubeObject[],
+): Promise<KubeTrustFact | null> {
+  const [ofPods, extensions, oldTokens] = await Promise.all([
+    readPodTrust(kube, call),
+    kube.get(call, EXTENSION_TRUST),
+    rotates(desired, 'service-account') ? readOldTokens(kube, call, signerOf(desired, 'service-account')) : [],
+  ]);
+  if (ofPods === null || oldTokens === null || extensions.is === 'refused') return null;
+  const data = extensions.is === 'ok' ? dataIn(extensions.object) : null;
+  return {
+    ofPods,
+    ofExtensions: data === null ? null : `${data['client-ca-file'] ?? ''}${data['requestheader-client-ca-file'] ?? ''}`,
+    workloads: own
+      .filter(({ kind }) => kind === 'DaemonSet' || kind === 'Deployment')
+      .map((one) => ({ ref: refOf(one), restartedFor: one.metadata.annotations?.[RESTARTED_FOR] ?? '' })),
+    oldTokens,
+  };
+}

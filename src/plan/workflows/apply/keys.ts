@@ -1,0 +1,32 @@
+import { rotates } from '../../../desired/key-rotation.ts';
+import type { View } from '../../../facts/types.ts';
+import { OPERATOR } from '../../../model/ids.ts';
+import { kubeletKeys } from '../../../steps/rotation/kubelet-keys.ts';
+import { trustPublished } from '../../../steps/rotation/trust-published.ts';
+import { workersAtOnce } from '../../budget.ts';
+import type { Add } from '../../candidate.ts';
+
+/**
+ * Lists the steps that bring kubelets to the vault's keys during and after a rotation: those of control planes one by one, then as many workers at a time as
+ * may be away. A restart that fails thus reaches only a few nodes. Returns the keys of the last steps.
+ */
+export function giveKeys(view: View, after: readonly string[], add: Add): readonly string[] {
+  const why = 'it has to trust the API servers, and they have to trust it';
+  const { nodes } = view.desired;
+  let begin = after;
+  for (const { host } of nodes.filter(({ role }) => role === 'control-plane'))
+    begin = [add(kubeletKeys, host, begin, why)];
+  const atOnce = workersAtOnce(view);
+  const given: string[] = [];
+  for (const { host } of nodes.filter(({ role }) => role === 'worker')) {
+    const turn = given[given.length - atOnce];
+    given.push(add(kubeletKeys, host, turn === undefined ? begin : [turn], why));
+  }
+  return [...begin, ...given.slice(-atOnce)];
+}
+
+/** Lists the step for the cluster's objects during a rotation. For a new Kubernetes CA it waits while a worker is away, because a DaemonSet cannot restart its pod there. */
+export function publishKeys({ desired }: View, after: readonly string[], add: Add): readonly string[] {
+  const isDue = desired.keyRotation !== undefined && (desired.away.length === 0 || !rotates(desired, 'kubernetes-ca'));
+  return isDue ? [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')] : after;
+}

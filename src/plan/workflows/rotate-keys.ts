@@ -1,0 +1,62 @@
+import { signerOf } from '../../desired/key-rotation.ts';
+import type { View } from '../../facts/types.ts';
+import { OPERATOR } from '../../model/ids.ts';
+import { formerSigns, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
+import type { ClusterKeyName } from '../../ports/vault.ts';
+import { keysLacking } from '../../state/key-rotation.ts';
+import { keysEnded } from '../../steps/rotation/keys-ended.ts';
+import { keysMoved } from '../../steps/rotation/keys-moved.ts';
+import { wordOf } from '../../steps/rotation/pass-words.ts';
+import { type Candidate, candidateList } from '../candidate.ts';
+import type { Stage } from '../stage.ts';
+import type { IntentOf } from '../types.ts';
+import { applyCandidates } from './apply/index.ts';
+
+/** A placeholder for a new key, until the run has created it. */
+const NOT_MADE = '# the new key, which this run makes\n';
+
+/** Lists the steps for one pass of a rotation of Kubernetes' keys, in the same way as `rotationStages` does for etcd's CA. */
+export function keyRotationStages(view: View, { undo, keys = [], stolen }: IntentOf<'rotate'>): readonly Stage[] {
+  const { keyRotation } = view.desired;
+  const turns = undo === true && keyRotation?.back !== true;
+  if (keyRotation !== undefined && !turns && keysLacking(view).length > 0) return [passStage(view, [])];
+  const to = keyRotation === undefined ? ({ pass: 'trust' } as const) : stateAfter(keyRotation, turns);
+  if (to === null) return [];
+  if (to === 'ended') return [{ view, candidates: ending(view, []) }];
+  const { found, add } = candidateList();
+  const moved = add(keysMoved, OPERATOR, [], 'every command then knows which keys sign', {
+    to: wordOf(to),
+    names: keys.join(','),
+    stolen: stolen === true ? 'yes' : 'no',
+  });
+  return [{ view, candidates: found }, passStage(viewAt(view, to, keys, stolen === true), [moved])];
+}
+
+function passStage(view: View, after: readonly string[]): Stage {
+  const candidates = applyCandidates(view, after);
+  const last = view.desired.keyRotation?.pass === 'drop' ? ending(view, candidates) : [];
+  return { view, candidates: [...candidates, ...last] };
+}
+
+function ending({ desired }: View, before: readonly Candidate[]): readonly Candidate[] {
+  const { found, add } = candidateList();
+  const hosts = desired.nodes.map(({ host }) => host).join(',');
+  const needs = before.map(({ key }) => key);
+  add(keysEnded, OPERATOR, needs, 'nobody trusts them any more', { hosts });
+  return found;
+}
+
+/** Returns the view as it will be after the vault has moved to the rotation state `to`. */
+function viewAt({ desired, facts }: View, to: RotationState, names: readonly ClusterKeyName[], stolen: boolean): View {
+  const present = desired.keyRotation;
+  const staysSame = formerSigns(to) === (present === undefined || formerSigns(present));
+  const [clusterKeys, others] = [new Map(desired.clusterKeys), new Map<ClusterKeyName, string>()];
+  for (const name of names) {
+    const [signs, other] = [signerOf(desired, name), present?.others.get(name) ?? NOT_MADE];
+    const [first, second] = staysSame ? [signs, other] : [other, signs];
+    clusterKeys.set(name, trustedIn(to, first, second));
+    others.set(name, second);
+  }
+  const begun = present ?? { begunAt: 'now', ...(stolen ? {} : { cross: NOT_MADE }) };
+  return { facts, desired: { ...desired, clusterKeys, keyRotation: { ...begun, ...to, others } } };
+}

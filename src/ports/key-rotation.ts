@@ -1,0 +1,78 @@
+import { KeelsonError } from '../model/errors.ts';
+import { formerSigns, isSameState, mayFollow, type RotationState, trustedIn } from './rotation.ts';
+import type { ClusterKey, ClusterKeyName } from './vault.ts';
+
+/** The keys of Kubernetes that are to replace the present ones. */
+export interface NextKeys {
+  keys: ReadonlyMap<ClusterKeyName, ClusterKey>;
+  /**
+   * The next Kubernetes CA, certified by the former one (PEM). API servers send it with their own certificate in the pass `issue`, so that clients go on that
+   * trust only the former CA. Absent when the former key may be stolen.
+   */
+  cross?: string;
+}
+
+/** A rotation of Kubernetes' keys as the vault stores it, with all private keys. It has the same passes as a rotation of etcd's CA. */
+export interface KeyRotationRecord extends RotationState, Pick<NextKeys, 'cross'> {
+  /** ISO 8601. */
+  begunAt: string;
+  keys: ReadonlyMap<ClusterKeyName, { former: ClusterKey; next: ClusterKey }>;
+}
+
+/** A rotation of Kubernetes' keys that is in progress, without secrets. */
+export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
+  /** For each key that is being replaced, the public half of the pair that does not sign at present. */
+  others: ReadonlyMap<ClusterKeyName, string>;
+}
+
+/** Returns the pairs that sign in the present pass. `public` has all trusted public halves, the signing one first, as in the file on the machines. */
+export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName, ClusterKey> {
+  return new Map(
+    [...record.keys].map(([name, { former, next }]) => {
+      const [signs, other] = formerSigns(record) ? [former, next] : [next, former];
+      return [name, { key: signs.key, public: trustedIn(record, signs.public, other.public) }];
+    }),
+  );
+}
+
+/** Returns the pair that does not sign in the present pass; null when this key is not being replaced. */
+export function otherIn(record: KeyRotationRecord | null | undefined, name: ClusterKeyName): ClusterKey | null {
+  if (record === null || record === undefined) return null;
+  return record.keys.get(name)?.[formerSigns(record) ? 'next' : 'former'] ?? null;
+}
+
+export function keyRotationIn(record: KeyRotationRecord): KeyRotation {
+  const { keys, ...state } = record;
+  return { ...state, others: new Map([...keys.keys()].map((name) => [name, otherIn(record, name)?.public ?? ''])) };
+}
+
+/** Returns the record of a rotation that begins. Throws `vault.conflict` when one of the keys does not exist. */
+export function begunRecord(
+  present: ReadonlyMap<ClusterKeyName, ClusterKey>,
+  { keys, ...cross }: NextKeys,
+  begunAt: string,
+): KeyRotationRecord {
+  const pairs = [...keys].map(([name, next]) => {
+    const former = present.get(name);
+    if (former === undefined) throw conflict(`The vault holds no ${name} key that could be replaced.`);
+    return [name, { former, next }] as const;
+  });
+  return { pass: 'trust', begunAt, keys: new Map(pairs), ...cross };
+}
+
+/** Returns the record in the state `to`. Throws `vault.conflict` when that state is neither the present one nor a valid next one. */
+export function movedRecord(record: KeyRotationRecord | null | undefined, to: RotationState): KeyRotationRecord {
+  if (record === null || record === undefined) throw conflict('No rotation of Kubernetes’ keys is in progress.');
+  if (!isSameState(record, to) && !mayFollow(record, to))
+    throw conflict(`The rotation of Kubernetes’ keys is at the pass “${record.pass}”, which another one follows.`);
+  return { ...record, ...to };
+}
+
+/** Returns the keys that stay when a rotation ends at once, because no machine is left: those that sign at present. */
+export function cutShort(record: KeyRotationRecord): KeyRotationRecord {
+  return { ...record, pass: 'drop', ...(formerSigns(record) ? { back: true } : {}) };
+}
+
+function conflict(message: string): KeelsonError {
+  return new KeelsonError('vault.conflict', message);
+}

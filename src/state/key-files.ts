@@ -1,0 +1,87 @@
+import { clusterKeyFiles } from '../desired/cluster-keys.ts';
+import { type Component, componentKubeconfigs } from '../desired/components.ts';
+import { chainOf, hasTwoCas, ownHalves, signerOf } from '../desired/key-rotation.ts';
+import { paths } from '../desired/paths.ts';
+import type { View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
+import { publicHalvesIn } from '../model/trusted.ts';
+import { chainsTo, publicKeySha256 } from '../model/x509.ts';
+import type { RotationState } from '../ports/rotation.ts';
+import { type ClusterKeyName, clusterKeyNames } from '../ports/vault.ts';
+import { factOf } from './fact.ts';
+
+// What a control plane's files lack when Kubernetes' keys are being replaced, or were replaced earlier.
+
+/** The content of `paths.keyRotation`, by which an old copy of the vault is recognised. */
+export interface RotationMark extends RotationState {
+  begunAt: string;
+  /** For each key, the SHA-256 of each trusted public key, the signing one first. */
+  keys: Partial<Record<ClusterKeyName, readonly string[]>>;
+}
+
+/** Whether a rotation is in progress, or has changed this control plane's keys before. keelson then holds all its certificates and kubeconfigs to the vault's keys. */
+export function isRotated(view: View, on: HostId): boolean {
+  return view.desired.keyRotation !== undefined || factOf(view, on, 'files').text.has(paths.keyRotation);
+}
+
+/** Returns the files that a control plane has only because of the present pass. The mark comes first, because it has to be there before any key changes. */
+export function rotationFiles({ desired }: View): readonly { path: string; content: string; mode: string }[] {
+  const { keyRotation, clusterKeys } = desired;
+  if (keyRotation === undefined) return [];
+  const { begunAt, pass, back } = keyRotation;
+  const digests = (name: ClusterKeyName) => publicHalvesIn(clusterKeys.get(name) ?? '').map(publicKeySha256);
+  const keys = Object.fromEntries(clusterKeyNames.map((name) => [name, digests(name)]));
+  const mark = { path: paths.keyRotation, content: `${JSON.stringify({ begunAt, pass, back, keys })}\n`, mode: '600' };
+  if (!hasTwoCas(desired)) return [mark];
+  return [
+    mark,
+    { path: paths.signingCa, content: signerOf(desired, 'kubernetes-ca'), mode: '644' },
+    { path: paths.trustedCas, content: clusterKeys.get('kubernetes-ca') ?? '', mode: '644' },
+  ];
+}
+
+/** Whether ca.crt keeps its one certificate for now. It gets the second one after the machine's controller manager has restarted with a signer's file of its own. */
+export function keepsOneCa(view: View, on: HostId): boolean {
+  const present = factOf(view, on, 'files').text.get(paths.kubernetesCa);
+  return view.desired.keyRotation?.pass === 'trust' && present === signerOf(view.desired, 'kubernetes-ca');
+}
+
+/** Returns the kubeconfigs that were made for other CAs than those of the present pass. The order of the CAs also tells which of them has signed the client. */
+export function oldKubeconfigs(view: View, on: HostId): readonly (typeof componentKubeconfigs)[number][] {
+  const authorities = factOf(view, on, 'node')?.kubeconfigAuthorities;
+  if (!isRotated(view, on)) return [];
+  const wanted = view.desired.clusterKeys.get('kubernetes-ca');
+  return componentKubeconfigs.filter((name) => authorities?.has(name) === true && authorities.get(name) !== wanted);
+}
+
+/** Returns the components that have to restart when the machine gets the service accounts' keys, because they read them only when they start. */
+export function readersOfChangedKeys(view: View, on: HostId): readonly Component[] {
+  const { text, publicKeys } = factOf(view, on, 'files');
+  const files = clusterKeyFiles.find(({ name }) => name === 'service-account');
+  const wanted = view.desired.clusterKeys.get('service-account');
+  if (!isRotated(view, on) || files === undefined || wanted === undefined) return [];
+  if (publicKeys.get(files.key) !== publicKeySha256(wanted)) return ['kube-apiserver', 'kube-controller-manager'];
+  return text.get(files.public) === wanted ? [] : ['kube-apiserver'];
+}
+
+/** Whether a component has to restart after its keys or its kubeconfig have changed. The step that changes them prepares the restart, which then counts instead. */
+export function getsOtherKeys(view: View, on: HostId, component: Component): boolean {
+  const hasOldKubeconfig = oldKubeconfigs(view, on).some((name) => component === `kube-${name}`);
+  return hasOldKubeconfig || readersOfChangedKeys(view, on).includes(component);
+}
+
+/** Returns why a rotation needs another certificate in place of this one; null when it does not. */
+export function leafLacks(
+  view: View,
+  on: HostId,
+  text: string,
+  issuer: ClusterKeyName,
+  isServed: boolean,
+): string | null {
+  const { desired } = view;
+  if (!isRotated(view, on) || ownHalves(desired, issuer).length === 0) return null;
+  if (!chainsTo(text, signerOf(desired, issuer))) return 'another CA has signed it';
+  const cross = desired.keyRotation?.cross;
+  if (!isServed || cross === undefined || text.includes(cross) === (chainOf(desired) !== '')) return null;
+  return text.includes(cross) ? 'the former CA no longer vouches for it' : 'clients of the former CA would refuse it';
+}

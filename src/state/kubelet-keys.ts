@@ -1,0 +1,57 @@
+import { hasTwoCas, rotates, signerOf } from '../desired/key-rotation.ts';
+import { paths } from '../desired/paths.ts';
+import type { View } from '../facts/types.ts';
+import { digestOf } from '../model/canonical-json.ts';
+import { isMap, parseJson } from '../model/fields.ts';
+import type { HostId } from '../model/ids.ts';
+import { chainsTo } from '../model/x509.ts';
+import { factOf } from './fact.ts';
+
+/** What a node lacks when Kubernetes' keys are being replaced, or were replaced earlier. */
+export interface KubeletLacks {
+  /** Whether ca.crt has other CAs than the vault says. The kubelet checks its clients with them. */
+  caFile: boolean;
+  /** Whether kubelet.conf has other CAs. The kubelet checks the API servers with them. */
+  kubeconfig: boolean;
+  /** Whether another CA has signed the kubelet's own certificate. */
+  certificate: boolean;
+  /** Whether the kubelet has not restarted since kubelet.conf has changed. */
+  restart: boolean;
+  /** Whether the pods may still have tokens of the other key. A kubelet that starts gets new tokens for all its pods. */
+  tokens: boolean;
+  /** The files that only an earlier pass needed. */
+  left: readonly string[];
+}
+
+/** Returns the content of `paths.kubeletKeys`. It is written after the kubelet has restarted, and says what the kubelet has read. */
+export function kubeletMark({ desired: { clusterKeys, keyRotation } }: View): { cas: string; tokens: string } {
+  const { begunAt = '', back = false } = keyRotation ?? {};
+  const tokens = keyRotation?.pass === 'issue' ? `${begunAt}${back ? ' back' : ''}` : '';
+  return { cas: digestOf(clusterKeys.get('kubernetes-ca') ?? ''), tokens };
+}
+
+export function kubeletLacks(view: View, on: HostId): KubeletLacks {
+  const { desired } = view;
+  const { text } = factOf(view, on, 'files');
+  const node = factOf(view, on, 'node');
+  const written = parseJson(text.get(paths.kubeletKeys) ?? '');
+  const mark = isMap(written) ? written : {};
+  const wanted = kubeletMark(view);
+  const cas = desired.clusterKeys.get('kubernetes-ca');
+  const tokens = rotates(desired, 'service-account') && wanted.tokens !== '' && mark.tokens !== wanted.tokens;
+  // keelson does not look at the CAs of a node that no rotation has touched.
+  const isHeld = rotates(desired, 'kubernetes-ca') || tokens || text.has(paths.kubeletKeys);
+  const certificate = node?.kubeconfigCertificates.get('kubelet') ?? '';
+  return {
+    caFile: isHeld && text.get(paths.kubernetesCa) !== cas,
+    kubeconfig: isHeld && node?.kubeconfigAuthorities?.get('kubelet') !== cas,
+    certificate: isHeld && !chainsTo(certificate, signerOf(desired, 'kubernetes-ca')),
+    restart: isHeld && mark.cas !== wanted.cas,
+    tokens,
+    left: hasTwoCas(desired) ? [] : [paths.signingCa, paths.trustedCas].filter((path) => text.has(path)),
+  };
+}
+
+export function needsRestart({ kubeconfig, certificate, restart, tokens }: KubeletLacks): boolean {
+  return kubeconfig || certificate || restart || tokens;
+}

@@ -1,0 +1,30 @@
+import { AUTHORITY_LINE, CLUSTER_INFO } from '../../facts/kube-trust.ts';
+import { isClusterInfoOld } from '../../state/cluster-trust.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { needed } from '../lib/compare.ts';
+import { changeConfigMap } from '../lib/config-map.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+
+/** Writes the trusted Kubernetes CAs into the ConfigMap from which kubeadm takes them when a machine joins. Nothing else ever changes them there. */
+export const clusterInfo = defineStep({
+  kind: 'cluster-info',
+  traits: { changesCluster: true, seenByApi: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 5_000,
+  parse: noParams,
+  title: () => 'tell machines that join which CAs they trust',
+  reads: () => ['kube', 'vault'],
+  judge: (_params, view) =>
+    needed(isClusterInfoOld(view) ? [{ summary: 'change the CAs in ConfigMap kube-public/cluster-info' }] : []),
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const data = Buffer.from(view.desired.clusterKeys.get('kubernetes-ca') ?? '').toString('base64');
+    await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
+      text: text.replace(AUTHORITY_LINE, `$1${data}`),
+    }));
+  },
+});

@@ -1,0 +1,122 @@
+import pLimit from 'p-limit';
+import { keyTitles, signerOf } from '../../desired/key-rotation.ts';
+import type { Desired } from '../../desired/types.ts';
+import type { View } from '../../facts/types.ts';
+import { hasEnded } from '../../model/authority.ts';
+import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { tokenKeyId } from '../../model/token-key.ts';
+import { publicHalvesIn } from '../../model/trusted.ts';
+import { chainsTo } from '../../model/x509.ts';
+import type { KubeVisitor } from '../../ports/kube-api.ts';
+import type { ClusterKey } from '../../ports/vault.ts';
+import type { World } from '../../ports/world.ts';
+import { keysLacking } from '../../state/key-rotation.ts';
+import { waitUntil } from '../lib/wait.ts';
+
+/** API servers and kubelets read a changed CA file at once, or at the latest after a minute. */
+const RELOADED = { withinMs: 75_000, everyMs: 3_000, mayStop: true };
+const KUBELET_PORT = 10_250;
+const NOBODY = 'keelson-proof';
+/** A message names at most this many things. */
+const MOST_NAMED = 8;
+
+/** One question to one process. Returns what is wrong; null when the process has the keys of the pass. */
+interface Question {
+  on: HostId;
+  who: string;
+  ask: () => Promise<string | null>;
+}
+
+/**
+ * Rejects unless every API server and kubelet has the keys that the present pass requires. Each of them is asked on a new connection, with a client of each CA.
+ * API servers also show their own certificate, and the keys of which they accept tokens.
+ */
+export async function keysMustBeProved(world: World, view: View): Promise<void> {
+  const missing = keysLacking(view);
+  if (missing.length > 0) throw notProved(missing);
+  let open = await questions(world, view.desired);
+  let wrong: readonly string[] = [];
+  const few = pLimit(view.desired.config.spec.concurrency.hosts);
+  world.note('asking API servers and kubelets which keys they accept');
+  const late = await waitUntil(world, RELOADED, async () => {
+    const answers = await few.map(open, ({ ask }) =>
+      ask().catch((error: unknown) => {
+        world.signal.throwIfAborted();
+        return `does not answer: ${asKeelsonError(error).message}`;
+      }),
+    );
+    wrong = open.flatMap(({ on, who }, n) => (answers[n] === null ? [] : [`${who} on ${on} ${answers[n]}`]));
+    open = open.filter((_question, n) => answers[n] !== null);
+    return wrong[0] ?? null;
+  });
+  if (late !== null) throw notProved(wrong);
+}
+
+function notProved(missing: readonly string[]): KeelsonError {
+  const more = missing.length > MOST_NAMED ? `; and ${missing.length - MOST_NAMED} more` : '';
+  const message = `this pass of the rotation is not complete: ${missing.slice(0, MOST_NAMED).join('; ')}${more}`;
+  return new KeelsonError('rotate.not-proved', message);
+}
+
+async function questions(world: World, desired: Desired): Promise<readonly Question[]> {
+  const found: Question[] = [];
+  for (const name of desired.keyRotation?.others.keys() ?? []) {
+    if (name === 'service-account') {
+      found.push(...ofServers(desired, (on) => tokenKeysOn(world, desired, on)));
+      continue;
+    }
+    const other = await world.vault.otherClusterKey(name);
+    found.push(...(await ofClients(world, desired, name, await world.vault.clusterKey(name), true)));
+    // Nobody accepts clients of a CA that has expired, and none can be issued.
+    if (other !== null && !hasEnded(other.public, world.clock.now()))
+      found.push(...(await ofClients(world, desired, name, other, desired.keyRotation?.pass !== 'drop')));
+    if (name === 'kubernetes-ca') found.push(...ofServers(desired, (on) => servedOn(world, desired, on)));
+  }
+  return found;
+}
+
+function ofServers({ controlPlanes }: Desired, ask: (on: HostId) => Promise<string | null>): Question[] {
+  return [...controlPlanes.keys()].map((on) => ({ on, who: 'the API server', ask: () => ask(on) }));
+}
+
+/** Returns the questions whether a client of this CA is accepted. The front proxy's client has a fixed name, and speaks for a user. */
+async function ofClients(
+  { pki, kube, signal }: World,
+  desired: Desired,
+  name: 'kubernetes-ca' | 'front-proxy-ca',
+  ca: ClusterKey,
+  wanted: boolean,
+): Promise<Question[]> {
+  const isProxy = name === 'front-proxy-ca';
+  const leaf = { ekus: ['clientAuth'], dns: [], ips: [], algorithm: 'ecdsa-p256', validitySeconds: 600 } as const;
+  const commonName = isProxy ? 'front-proxy-client' : NOBODY;
+  const client = await pki.issue({ ...leaf, commonName }, { certificate: ca.public, key: ca.key });
+  const which = ca.public === desired.clusterKeys.get(name) ? 'the signing' : 'the other';
+  const ask = async (on: HostId, visitor: KubeVisitor): Promise<string | null> =>
+    (await kube.accepts({ on, signal }, visitor)) === wanted
+      ? null
+      : `${wanted ? 'refuses' : 'accepts'} clients of ${which} key of ${keyTitles[name]}`;
+  const servers = ofServers(desired, (on) => ask(on, isProxy ? { client, forUser: NOBODY } : { client }));
+  if (isProxy) return servers;
+  const { port = KUBELET_PORT } = desired.config.spec.kubelet;
+  const visitor = { client, kubeletPort: Number(port) };
+  return [
+    ...servers,
+    ...desired.nodes.map(({ host: on }) => ({ on, who: 'the kubelet', ask: () => ask(on, visitor) })),
+  ];
+}
+
+async function servedOn({ kube, signal }: World, desired: Desired, on: HostId): Promise<string | null> {
+  const shown = await kube.servedCertificate({ on, signal });
+  return chainsTo(shown, signerOf(desired, 'kubernetes-ca')) ? null : 'shows a certificate of the other CA';
+}
+
+async function tokenKeysOn({ kube, signal }: World, desired: Desired, on: HostId): Promise<string | null> {
+  const answer = await kube.tokenKeys({ on, signal });
+  if (answer.is !== 'ok') return `does not tell which tokens it accepts: ${answer.message}`;
+  const wanted = publicHalvesIn(desired.clusterKeys.get('service-account') ?? '').map(tokenKeyId);
+  if (wanted.some((id) => !answer.ids.includes(id))) return 'refuses tokens of a trusted key';
+  const other = tokenKeyId(desired.keyRotation?.others.get('service-account') ?? '');
+  return answer.ids.includes(other) && !wanted.includes(other) ? 'accepts tokens of the dropped key' : null;
+}

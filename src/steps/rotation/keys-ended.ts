@@ -1,0 +1,27 @@
+import type { HostId } from '../../model/ids.ts';
+import { hostsParam } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { keysMustBeProved } from './key-proof.ts';
+
+/** Finishes a rotation of Kubernetes' keys: proves that the nodes in `hosts` refuse the dropped keys, and then removes these keys from the vault. */
+export const keysEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
+  kind: 'keys-ended',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: (params) => ({ hosts: hostsParam(params) }),
+  title: () => 'see that the dropped keys are refused, and forget them',
+  reads: ({ hosts }) => [
+    ...hosts.flatMap((on) => [{ on, fact: 'files' } as const, { on, fact: 'node' } as const]),
+    'kube',
+    'vault',
+  ],
+  judge: (_params, { desired: { keyRotation } }) =>
+    keyRotation === undefined
+      ? { is: 'satisfied' }
+      : { is: 'needed', changes: [{ summary: 'remove the dropped keys from the vault' }] },
+  apply: async (_params, world, view) => {
+    await keysMustBeProved(world, view);
+    await world.vault.endKeyRotation();
+  },
+});

@@ -1,0 +1,129 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
+import { keyTitles, rotates } from '../../desired/key-rotation.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import { list } from '../../model/text.ts';
+import type { NextKeys } from '../../ports/key-rotation.ts';
+import { type ClusterKey, type ClusterKeyName, clusterKeyNames } from '../../ports/vault.ts';
+import type { World } from '../../ports/world.ts';
+import { readAt } from '../../state/certificates.ts';
+import { factOf } from '../../state/fact.ts';
+import { textParams, wordParam } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { keysMustBeProved } from './key-proof.ts';
+import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-words.ts';
+
+/** Programs read their token again once a minute. The kubelet needs some seconds to write all of them. */
+const TOKENS_READ_MS = 90_000;
+
+type Params = { to: Word; names: readonly ClusterKeyName[]; stolen: boolean };
+type Texts = Readonly<Record<ClusterKeyName, string>>;
+
+const titles: Readonly<Record<Word, (what: string) => string>> = {
+  trust: (what) => `pass 1 of 3: trust new keys beside the present ones: ${what}`,
+  issue: (what) => `pass 2 of 3: sign with the new keys: ${what}`,
+  drop: (what) => `pass 3 of 3: trust only the new keys: ${what}`,
+  'issue-back': (what) => `undo the rotation: sign with the former keys again: ${what}`,
+  'drop-back': (what) => `undo the rotation: trust only the former keys: ${what}`,
+};
+
+const issued: Texts = {
+  'kubernetes-ca': 'kubeconfigs of people go on working; give them new ones before the next pass: keelson kubeconfig',
+  'front-proxy-ca': 'extension API servers that read their CAs only when they start need a restart now',
+  'service-account': 'pods get new tokens; tokens that were copied elsewhere go on working until the next pass',
+};
+
+const dropped: Texts = {
+  'kubernetes-ca':
+    'kubeconfigs and client certificates of the dropped CA stop working; keelson kubeconfig makes new ones',
+  'front-proxy-ca': 'clients of the front proxy’s dropped CA are refused',
+  'service-account': 'tokens of the dropped key stop working, also those in Secrets and their copies',
+};
+
+/** What each pass means for everything that keelson does not manage. */
+const effects: Readonly<Record<Word, Texts>> = {
+  trust: {
+    'kubernetes-ca': 'create a Kubernetes CA; pods of your own that use the API need a restart before the last pass',
+    'front-proxy-ca': 'create a CA for the front proxy',
+    'service-account': 'create a key for service accounts; others who check their tokens must fetch the keys again',
+  },
+  issue: issued,
+  drop: dropped,
+  'issue-back': issued,
+  'drop-back': dropped,
+};
+
+const STOLEN =
+  'no pass waits: from pass 2 on, kubeconfigs of people and pods that have not restarted refuse the API servers; from pass 3 on, programs with a former token are refused';
+
+/**
+ * Records in the vault that a pass of the rotation of Kubernetes' keys begins. The previous pass must be proved first, unless the new pass undoes it. With
+ * `stolen` the former CA does not vouch for the new one, and nothing waits for pods.
+ */
+export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: 'yes' | 'no' }>({
+  kind: 'keys-moved',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: (params) => {
+    const given = textParams('names')(params).names.split(',');
+    const stolen = wordParam(params, 'stolen', ['yes', 'no']) === 'yes';
+    return { to: wordParam(params, 'to', passWords), names: clusterKeyNames.filter((n) => given.includes(n)), stolen };
+  },
+  title: ({ to, names }) => titles[to](list(names.map((name) => keyTitles[name]))),
+  reads: () => ['vault', 'kube'],
+  judge: ({ to, names, stolen }, { desired: { keyRotation } }) => {
+    if (keyRotation !== undefined && (to === 'trust' || wordOf(keyRotation) === to)) return { is: 'satisfied' };
+    const summaries = [
+      ...(stolen && to === 'trust' ? [STOLEN] : []),
+      ...names.map((name) => effects[to][name]),
+      ...(to === 'drop' ? ['this pass cannot be undone'] : []),
+    ];
+    return { is: 'needed', changes: summaries.map((summary) => ({ summary })) };
+  },
+  apply: async ({ to, names, stolen }, world, view) => {
+    if (to === 'trust') return world.vault.beginKeyRotation(await nextKeys(world, view, names, stolen));
+    const turns = view.desired.keyRotation?.back !== true && stateOf(to).back === true;
+    if (!turns) await keysMustBeProved(world, view);
+    if (!turns && !stolen && stateOf(to).pass === 'drop') await letPodsReadTokens(world, view);
+    await world.vault.moveKeyRotation(stateOf(to));
+  },
+});
+
+async function nextKeys(
+  { pki, vault, clock }: World,
+  { desired }: View,
+  names: readonly ClusterKeyName[],
+  stolen: boolean,
+): Promise<NextKeys> {
+  const { algorithm, caValidity } = desired.config.spec.pki;
+  const keys = new Map<ClusterKeyName, ClusterKey>();
+  for (const { name, commonName } of clusterKeyFiles.filter((file) => names.includes(file.name))) {
+    if (commonName === null) {
+      keys.set(name, await pki.createKeyPair(algorithm));
+      continue;
+    }
+    // Clients choose a CA by its name, so both CAs must have different ones.
+    const spec = { commonName: `${commonName}-${stampOf(clock.now())}`, algorithm };
+    const ca = await pki.createCa({ ...spec, validitySeconds: goDurationSeconds(caValidity) });
+    keys.set(name, { public: ca.certificate, key: ca.key });
+  }
+  const next = keys.get('kubernetes-ca');
+  if (next === undefined || stolen) return { keys };
+  const former = await vault.clusterKey('kubernetes-ca');
+  return { keys, cross: await pki.crossSign(next.public, { certificate: former.public, key: former.key }) };
+}
+
+async function letPodsReadTokens({ clock, note, idle }: World, view: View): Promise<void> {
+  if (!rotates(view.desired, 'service-account')) return;
+  const left = view.desired.nodes.map(({ host }) => {
+    const mark = factOf(view, host, 'files').at.get(paths.kubeletKeys);
+    const machineNow = readAt(view, host) + factOf(view, host, 'machine').clockSkewMs;
+    return mark?.is === 'file' ? mark.mtime * 1000 + TOKENS_READ_MS - machineNow : 0;
+  });
+  const ms = Math.min(TOKENS_READ_MS, Math.max(0, ...left));
+  if (ms === 0) return;
+  note(`waiting ${Math.ceil(ms / 1000)} s, until programs in pods have read their new tokens`);
+  await clock.sleep(ms, idle);
+}

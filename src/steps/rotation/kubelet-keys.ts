@@ -1,0 +1,59 @@
+import { paths } from '../../desired/paths.ts';
+import { KUBELET } from '../../desired/units.ts';
+import { removePaths } from '../../ports/commands/files.ts';
+import { kubeletLacks, kubeletMark, needsRestart } from '../../state/kubelet-keys.ts';
+import { restartReplacesPods } from '../../state/pod-cgroup.ts';
+import { issueKubeletCertificate } from '../kubernetes/kubelet/kubelet-certificate.ts';
+import { kubeconfigOf } from '../kubernetes/kubelet/node-kubeconfig.ts';
+import { runningConfig } from '../kubernetes/kubelet/node-kubelet.ts';
+import { restartKubelet } from '../kubernetes/kubelet/node-kubelet-config.ts';
+import { needed, restartRisk } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { defineStep } from '../lib/types.ts';
+
+/**
+ * Gives a node the Kubernetes CAs and the certificate that the vault says, and restarts its kubelet, which reads kubelet.conf only when it starts. The step runs
+ * after all control planes have their keys, so that the kubelet gets tokens of the signing key for its pods.
+ */
+export const kubeletKeys = defineStep({
+  kind: 'kubelet-keys',
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 10_000,
+  parse: noParams,
+  title: (_params, on) => `give the kubelet of ${on} the cluster’s present keys`,
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
+  judge: (_params, view, on) => {
+    const lacks = kubeletLacks(view, on);
+    const restarts = needsRestart(lacks);
+    const replaces = restarts && restartReplacesPods(view, on, runningConfig(view, on));
+    const pods = replaces ? ', which replaces the containers of its pods' : ' (containers go on)';
+    const summaries = [
+      ...(lacks.caFile ? [`change the CAs in ${paths.kubernetesCa}`] : []),
+      ...(lacks.kubeconfig ? ['change the CAs in /etc/kubernetes/kubelet.conf'] : []),
+      ...(lacks.certificate ? ['issue a client certificate for the kubelet'] : []),
+      ...(restarts ? [`restart ${KUBELET}${pods}${lacks.tokens ? ': it gets new tokens for its pods' : ''}`] : []),
+      ...lacks.left.map((path) => `remove ${path}`),
+    ];
+    return needed(
+      summaries.map((summary) => ({ summary })),
+      replaces ? restartRisk(view, on) : 'safe',
+    );
+  },
+  apply: async (_params, world, view, on) => {
+    const lacks = kubeletLacks(view, on);
+    const content = view.desired.clusterKeys.get('kubernetes-ca') ?? '';
+    const mark = { path: paths.kubeletKeys, mode: '600' };
+    // An empty mark tells the next run that the restart is still to come.
+    if (needsRestart(lacks)) await placeFiles(world, view, on, [{ ...mark, content: '{}\n' }]);
+    if (lacks.caFile) await placeFiles(world, view, on, [{ path: paths.kubernetesCa, content, mode: '644' }]);
+    if (lacks.left.length > 0) await must(world, removePaths(lacks.left));
+    if (!needsRestart(lacks)) return;
+    if (lacks.kubeconfig) await world.host.putFiles([kubeconfigOf(view, on)], world.signal);
+    if (lacks.certificate) await issueKubeletCertificate(world, view, on);
+    await restartKubelet(world, view, on, runningConfig(view, on));
+    await placeFiles(world, view, on, [{ ...mark, content: `${JSON.stringify(kubeletMark(view))}\n` }]);
+  },
+});

@@ -1,0 +1,61 @@
+import { RESTARTED_FOR } from '../../facts/kube-trust.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+
+/** How long to wait for one more pod. */
+const ROLLED_MS = 300_000;
+const POLL_MS = 1_000;
+
+interface Workload {
+  metadata: { generation?: number };
+  spec?: { updateStrategy?: { type?: string } };
+  status?: Readonly<Record<string, number | undefined>>;
+}
+
+/** Restarts the pods of a DaemonSet or a Deployment as `kubectl rollout restart` does, waits for them, and records `mark` in the workload. */
+export async function restartPods(world: World, call: KubeCall, ref: KubeRef, mark: string): Promise<void> {
+  const { clock } = world;
+  const annotations = { [RESTARTED_FOR]: mark };
+  const name = `${ref.kind} ${ref.namespace}/${ref.name}`;
+  await mustPatch(world, call, ref, { spec: { template: { metadata: { annotations } } } });
+  world.note(`waiting for the pods of ${name}`);
+  let [end, least] = [clock.monotonicMs() + ROLLED_MS, Number.POSITIVE_INFINITY];
+  for (;;) {
+    const got = await world.kube.get(call, ref);
+    const pending = got.is === 'ok' ? pendingIn(got.object) : Number.POSITIVE_INFINITY;
+    if (pending === 0) break;
+    if (pending < least) [least, end] = [pending, clock.monotonicMs() + ROLLED_MS];
+    if (clock.monotonicMs() >= end)
+      throw new KeelsonError('kube.component-down', `the pods of ${name} do not all run again after their restart`, {
+        action: 'Run keelson status, which says why they do not run. Then run the same command again.',
+      });
+    await clock.sleep(POLL_MS, world.idle);
+  }
+  await mustPatch(world, call, ref, { metadata: { annotations } });
+}
+
+/** Returns the number of pods that have not restarted, or do not run yet. */
+function pendingIn(object: KubeObject): number {
+  const { metadata, spec, status = {} } = object as KubeObject & Workload;
+  // Only the workload's owner restarts these pods.
+  if (spec?.updateStrategy?.type === 'OnDelete') return 0;
+  if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
+  const all = status.desiredNumberScheduled ?? status.replicas ?? 0;
+  const updated = status.updatedNumberScheduled ?? status.updatedReplicas ?? 0;
+  return all - updated + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
+}
+
+/** Sends a merge patch. An object that is gone needs none. */
+export async function mustPatch(
+  { kube }: World,
+  call: KubeCall,
+  ref: KubeRef,
+  patch: Readonly<Record<string, unknown>>,
+): Promise<void> {
+  const patched = await kube.mergePatch(call, ref, patch);
+  if (patched.is === 'ok' || patched.is === 'absent') return;
+  const message = `the API server does not change ${ref.kind} ${ref.namespace}/${ref.name}: ${patched.message}`;
+  throw new KeelsonError('kube.refused', message, { host: call.on });
+}

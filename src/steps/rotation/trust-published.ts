@@ -1,0 +1,76 @@
+import { rotates } from '../../desired/key-rotation.ts';
+import { CLUSTER_INFO, EXTENSION_TRUST, readPodTrust, TRUSTED_SINCE } from '../../facts/kube-trust.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { restartMark, trustLacks } from '../../state/cluster-trust.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { noParams } from '../lib/params.ts';
+import { type Check, defineStep } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
+import { mustPatch, restartPods } from './restart-pods.ts';
+
+/** A controller manager needs some seconds to become the leader, and then writes to every namespace. */
+const PUBLISHED = { withinMs: 300_000, everyMs: 1_000, mayStop: true };
+
+/**
+ * Brings the CAs and the tokens in the cluster's objects to the present pass of a rotation. Restarts the pods of kubeadm's add-ons and of the pod network,
+ * because most programs read their ca.crt only when they start.
+ */
+export const trustPublished = defineStep({
+  kind: 'trust-published',
+  traits: { changesCluster: true, seenByApi: true },
+  risk: 'disruptive',
+  attempts: 2,
+  // API servers publish their CAs at least once a minute.
+  settleMs: 90_000,
+  parse: noParams,
+  title: () => 'give pods and extension API servers the cluster’s present keys',
+  reads: () => ['kube', 'vault'],
+  judge: (_params, view): Check => {
+    const lacks = trustLacks(view);
+    const restarts = lacks === null ? restartMark(view) !== null : lacks.workloads.length > 0;
+    const summaries = [
+      ...((lacks?.pods ?? rotates(view.desired, 'kubernetes-ca'))
+        ? ['wait until all namespaces have the CAs for pods']
+        : []),
+      ...(lacks?.extensions === 'many'
+        ? [`remove ConfigMap kube-system/${EXTENSION_TRUST.name}, which API servers write again`]
+        : []),
+      ...(lacks === null || lacks.extensions === 'few' ? ['wait until extension API servers have the CAs'] : []),
+      ...(restarts ? ['restart the pods of kube-proxy, CoreDNS and the pod network, one after the other'] : []),
+      ...(lacks?.tokens ?? []).map(({ namespace, name }) => `give Secret ${namespace}/${name} a new token`),
+    ];
+    if (summaries.length === 0) return { is: 'satisfied' };
+    return { is: 'needed', changes: summaries.map((summary) => ({ summary })), risk: restarts ? 'disruptive' : 'safe' };
+  },
+  apply: async (_params, world, view) => {
+    const [cluster, lacks, mark] = [clusterOf(view), trustLacks(view), restartMark(view)];
+    if (cluster === null || lacks === null) return noApiServer(world, view);
+    const call = { on: cluster.through, signal: world.signal };
+    if (lacks.pods) await awaitNamespaces(world, view, call);
+    if (lacks.extensions === 'many') await world.kube.remove(call, EXTENSION_TRUST);
+    // The controller manager writes a new token into a Secret that has none.
+    for (const secret of lacks.tokens) await mustPatch(world, call, secret, { data: { token: null } });
+    if (mark === null || lacks.workloads.length === 0) return;
+    const isFirst = cluster.trust?.workloads.length === lacks.workloads.length;
+    if (view.desired.keyRotation?.pass === 'trust' && isFirst) {
+      const annotations = { [TRUSTED_SINCE]: world.clock.now().toISOString() };
+      await mustPatch(world, call, CLUSTER_INFO, { metadata: { annotations } });
+    }
+    for (const workload of lacks.workloads) await restartPods(world, call, workload, mark);
+  },
+});
+
+async function awaitNamespaces(world: World, { desired }: View, call: KubeCall): Promise<void> {
+  world.note('waiting for the controller manager');
+  const late = await waitUntil(world, PUBLISHED, async () => {
+    const texts = await readPodTrust(world.kube, call);
+    const isDone = texts?.every((cas) => cas === desired.clusterKeys.get('kubernetes-ca')) === true;
+    return isDone ? null : 'ConfigMap kube-root-ca.crt has other CAs in some namespaces';
+  });
+  if (late !== null)
+    throw new KeelsonError('rotate.not-proved', `the controller manager has not done its part: ${late}`);
+}

@@ -1,0 +1,33 @@
+import { KeelsonError } from '../model/errors.ts';
+import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
+import { failingAs, writeAtomic } from './files.ts';
+import type { OpenVault } from './open.ts';
+import { wantedRecipients } from './recipients.ts';
+import { encodeCaKey, encodeKeyRotation } from './records.ts';
+import type { Place } from './rotation.ts';
+import { seal } from './seal.ts';
+
+/** Writes the record of a rotation of Kubernetes' keys, and then the files of the keys that sign. While the record exists, only the record counts. */
+export async function recordKeyRotation(place: Place, vault: OpenVault, record: KeyRotationRecord): Promise<void> {
+  const recipients = wantedRecipients(vault.age, place.options.recipients);
+  const text = await seal(encodeKeyRotation(record, vault.identity.clusterUid), recipients);
+  await writeAtomic(place.fs, place.paths.keyRotation, text);
+  await writeSigners(place, vault, record);
+}
+
+/** Ends a rotation: writes the keys that stay, and then removes the record. */
+export async function endKeyRotation(place: Place, vault: OpenVault, record: KeyRotationRecord | null): Promise<void> {
+  if (record === null) return;
+  if (record.pass !== 'drop') throw new KeelsonError('vault.conflict', 'Both keys of the rotation are still trusted.');
+  await writeSigners(place, vault, record);
+  await failingAs(place.paths.keyRotation, () => place.fs.unlink(place.paths.keyRotation));
+}
+
+async function writeSigners({ fs, paths, options }: Place, vault: OpenVault, record: KeyRotationRecord): Promise<void> {
+  const recipients = wantedRecipients(vault.age, options.recipients);
+  for (const [name, pair] of signersIn(record)) {
+    const files = paths.clusterKeys[name];
+    await writeAtomic(fs, files.key, await seal(encodeCaKey(pair.key, vault.identity.clusterUid), recipients));
+    await writeAtomic(fs, files.public, pair.public);
+  }
+}
