@@ -4,31 +4,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type BackupSettings, backupSettings } from '../src/render/backup-files.ts';
 import { BACKUP_JOB } from '../src/render/backup-job.ts';
+import { etcdTools, machinePrograms } from './backup-stand-ins.ts';
 
 export const DAY = 86_400;
 const OURS = '1a2b3c4d-0000-4000-8000-000000000001';
 export const OTHERS = '5e6f7a8b-0000-4000-8000-000000000002';
-
-/** An etcd whose only key is a file. */
-const ETCDCTL = `#!/bin/sh
-case "$*" in
-  "get "*) cat "$STAND/key" ;;
-  "put keelson/backup "*) printf '%s\\n' "$3" >"$STAND/key" ;;
-  "endpoint status"*) echo '[{"Status":{"version":"3.6.8","dbSize":20480,"leader":1,"header":{"member_id":2}}}]' ;;
-  "endpoint hashkv"*) echo '[{"HashKV":{"hash":77,"compact_revision":1}}]' ;;
-  "snapshot save"*) echo data >"$3" ;;
-esac
-`;
-const ETCDUTL = '#!/bin/sh\n[ "$2" != status ] || echo \'{"hash":1,"revision":184220}\'\n';
-const AGE = '#!/bin/sh\nexec cat >"$4"\n';
-const DATE = '#!/bin/sh\nexec /bin/date -d "@$(($(/bin/date +%s) + ${AHEAD:-0}))" "$@"\n';
-/** Shows what is mounted by a list of folders, and other free space at each call. */
-const DF = `#!/bin/sh
-for path; do :; done
-mount=/
-while read -r one; do case "$path/" in "$one"/*) mount=$one ;; esac; done <"$STAND/mounted"
-printf 'Filesystem 1024-blocks Used Available Capacity Mounted on\\nx 99999999 %s 99999999 1%% %s\\n' "$(date +%N)" "$mount"
-`;
 
 export let folder: string;
 /** A mounted target. */
@@ -42,10 +22,8 @@ export function makeMachine(): void {
   put('key', '');
   put('mounted', `${target}\n`);
   put('machine/cluster.yaml', 'kind: Cluster\n');
-  const programs = { 'bin/age': AGE, 'bin/date': DATE, 'bin/df': DF, 'bin/etcd': '#!/bin/sh\nexec sleep 30\n' };
-  for (const [path, text] of Object.entries(programs)) put(path, text, 0o755);
-  for (const [name, text] of Object.entries({ etcdctl: ETCDCTL, etcdutl: ETCDUTL, etcd: programs['bin/etcd'] }))
-    put(`tools/usr/local/bin/${name}`, text, 0o755);
+  for (const [name, text] of Object.entries(machinePrograms)) put(`bin/${name}`, text, 0o755);
+  for (const [name, text] of Object.entries(etcdTools)) put(`tools/usr/local/bin/${name}`, text, 0o755);
   put('machine/job', BACKUP_JOB, 0o755);
   configure({});
 }

@@ -1,76 +1,97 @@
+import { once } from 'node:events';
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { fileText, setLineOf } from '../test/scenarios/life/etcd-set-events.ts';
-import { liveSetSeed } from '../test/scenarios/life/etcd-set-play.ts';
-import { lineOf } from '../test/scenarios/life/events.ts';
-import { hunt, plantedFaults } from '../test/scenarios/life/hunt.ts';
-import { liveSeed } from '../test/scenarios/life/play.ts';
-import { shrink, shrinkSet } from '../test/scenarios/life/shrink.ts';
-import { shapeText } from '../test/scenarios/sim/world.ts';
+import { Worker } from 'node:worker_threads';
+import { plantedFaults } from '../test/scenarios/life/hunt.ts';
+import type { Played, Task } from './soak/player.ts';
 
-// Plays simulated lives of clusters: `node tools/soak.ts --life --seeds 2000 [--from 1]`, or one with its whole trace: `--seed N`. Each that fails is made as short
-// as possible. With `--etcd-cluster` the lives are those of an etcd on Kubernetes. `--planted 600` plants each known fault in turn, and gives the lives that many
-// seconds to find it.
-const { values } = parseArgs({
+const USAGE = `Plays simulated lives of clusters, and prints each one that fails as the shortest sequence of events.
+
+  node tools/soak.ts --life --seeds 2000 [--from 1]   plays these lives
+  node tools/soak.ts --life --minutes 60 [--from 1]   plays lives for this long
+  node tools/soak.ts --life --seed 7                  plays one life, with its whole trace
+  node tools/soak.ts --planted 600 [WORDS]            plants each known fault, or those with these words, and gives lives 600 s to find it
+
+  --etcd-cluster   plays the lives of an etcd on Kubernetes
+  --jobs N         uses N processors (default: all)`;
+
+/** A thread remembers certificates and rendered files, so it is replaced after this many lives. */
+const MOST_TASKS = 1_000;
+
+const flag = { type: 'boolean', default: false } as const;
+const text = { type: 'string' } as const;
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
   options: {
-    seed: { type: 'string' },
-    seeds: { type: 'string', default: '2000' },
-    from: { type: 'string', default: '1' },
-    /** Lives are all that there is to play. */
-    life: { type: 'boolean', default: true },
-    'etcd-cluster': { type: 'boolean', default: false },
-    planted: { type: 'string' },
+    life: flag,
+    'etcd-cluster': flag,
+    help: flag,
+    seed: text,
+    seeds: text,
+    from: text,
+    minutes: text,
+    planted: text,
+    jobs: text,
   },
 });
-
-if (values.planted !== undefined) process.exit((await huntAll(Number(values.planted))) ? 0 : 1);
+if (values.help) end(USAGE, 0);
 
 const began = performance.now();
-const first = Number(values.seed ?? values.from);
-const count = values.seed === undefined ? Number(values.seeds) : 1;
-let [failed, days] = [0, 0];
-for (let seed = first; seed < first + count; seed += 1) await (values['etcd-cluster'] ? playSet(seed) : play(seed));
-const took = `${Math.round((performance.now() - began) / 1000)} s`;
-console.log(days === 0 ? took : `${(days / 365).toFixed(1)} years of clusters in ${took}`);
-console.log(`${count} seeds, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+const seen = { tasks: 0, failed: 0, days: 0, kinds: new Set<string>() };
+const tasks = values.planted === undefined ? lives() : hunts();
+await Promise.all(Array.from({ length: numberOf('jobs') ?? availableParallelism() }, work));
 
-async function play(seed: number): Promise<void> {
-  const lived = await liveSeed(seed);
-  days += lived.days;
-  if (values.seed !== undefined) console.log(lived.trace.join('\n'));
-  if (lived.violations.length === 0) return;
-  const { shape, isNew, events, violations } = await shrink(lived);
-  const born = `${isNew === true ? 'bare machines, ' : ''}${shapeText(shape)}, ${shape.source} ${shape.version ?? ''}`;
-  tell(`--life --seed ${seed}`, violations, born, events.map(lineOf));
+const seconds = (performance.now() - began) / 1000;
+const years = seen.days / 365;
+if (years > 0) console.log(`${years.toFixed(1)} years of clusters, ${Math.round((years * 3600) / seconds)} an hour`);
+const [what, wrong] = values.planted === undefined ? ['seeds', 'failed'] : ['planted faults', 'not found'];
+end(`${seen.tasks} ${what} in ${Math.round(seconds)} s, ${seen.failed} ${wrong}`, seen.failed === 0 ? 0 : 1);
+
+function* lives(): Generator<Task> {
+  const [one, minutes] = [numberOf('seed'), numberOf('minutes') ?? Number.POSITIVE_INFINITY];
+  const first = one ?? numberOf('from') ?? 1;
+  const usual = values.minutes === undefined ? 2000 : Number.POSITIVE_INFINITY;
+  const count = one === undefined ? (numberOf('seeds') ?? usual) : 1;
+  const is = values['etcd-cluster'] ? 'etcd-cluster' : 'life';
+  for (let seed = first; seed < first + count && performance.now() - began < minutes * 60_000; seed += 1)
+    yield { is, seed, known: [...seen.kinds], traces: one !== undefined };
 }
 
-async function playSet(seed: number): Promise<void> {
-  const lived = await liveSetSeed(seed);
-  const short = lived.violations.length === 0 ? lived : await shrinkSet(lived);
-  if (values.seed !== undefined) console.log(short.trace.join('\n'));
-  if (short.violations.length === 0) return;
-  const born = fileText(short.first).trim().split('\n').at(-1) ?? '';
-  tell(`--etcd-cluster --seed ${seed}`, short.violations, born, short.events.map(setLineOf));
+function* hunts(): Generator<Task> {
+  for (const fault of Object.keys(plantedFaults).filter((name) => name.includes(positionals.join(' '))))
+    yield { is: 'planted', fault, seconds: numberOf('planted') ?? 0 };
 }
 
-/** Prints which life finds each planted fault. Returns whether all were found. */
-async function huntAll(seconds: number): Promise<boolean> {
-  let missed = 0;
-  for (const [name, fault] of Object.entries(plantedFaults)) {
-    const start = performance.now();
-    const found = await hunt(fault, () => performance.now() - start < seconds * 1000);
-    const took = `${Math.round((performance.now() - start) / 1000)} s`;
-    if (found === null) missed += 1;
-    console.log(
-      `${name}: ${found === null ? 'NOT FOUND' : `life ${found.seed} breaks ${found.violations[0]?.split(':')[0]}`} after ${took}`,
-    );
+/** Gives one task after the other to a thread, until none is left. */
+async function work(): Promise<void> {
+  let [player, played] = [undefined as Worker | undefined, 0];
+  for (let next = tasks.next(); next.done !== true; next = tasks.next()) {
+    player ??= new Worker(new URL('./soak/player.ts', import.meta.url));
+    player.postMessage(next.value);
+    const [{ lines, failure, days }] = (await once(player, 'message')) as [Played];
+    for (const line of lines) console.log(line);
+    if (failure !== undefined) seen.kinds.add(failure);
+    Object.assign(seen, {
+      tasks: seen.tasks + 1,
+      failed: seen.failed + Number(failure !== undefined),
+      days: seen.days + days,
+    });
+    played += next.value.is === 'planted' ? MOST_TASKS : 1;
+    if (played % MOST_TASKS !== 0) continue;
+    await player.terminate();
+    player = undefined;
   }
-  console.log(`${Object.keys(plantedFaults).length} planted faults, ${missed} not found`);
-  return missed === 0;
+  await player?.terminate();
 }
 
-function tell(again: string, violations: readonly string[], born: string, events: readonly string[]): void {
-  failed += 1;
-  console.log(`${again}: ${violations.join('; ')}\n  ${born}`);
-  for (const [n, event] of events.entries()) console.log(`  ${n + 1}. ${event}`);
+function numberOf(name: 'seed' | 'seeds' | 'from' | 'minutes' | 'planted' | 'jobs'): number | undefined {
+  const given = values[name];
+  if (given !== undefined && !/^[1-9]\d*$/.test(given))
+    end(`--${name} is "${given}"; it must be a whole number above 0\n\n${USAGE}`, 2);
+  return given === undefined ? undefined : Number(given);
+}
+
+function end(last: string, code: number): never {
+  console.log(last);
+  process.exit(code);
 }

@@ -177,6 +177,63 @@ const planted: readonly Planted[] = [
     born: { shape: { ...older.shape, version: 'v1.34.2', changed: [gate] } },
     events: () => [{ is: 'edit', edit: { version: 'v1.35.4' } }, apply(), { is: 'edit', edit: { restores: gate } }],
   },
+  {
+    fault: 'a restore does not count the members that it cannot see',
+    invariant: 'one-founding',
+    born: etcd,
+    events: () => [
+      { is: 'split', near: ['etcd-2'], ms: 3_600_000 },
+      { is: 'edit', edit: { replaces: ['etcd-0', 'etcd-1'] } },
+      restore,
+    ],
+  },
+  {
+    fault: 'a restore does not ask whose the machines are',
+    invariant: 'others-left-alone',
+    born: etcd,
+    events: () => [{ is: 'given-away', host: 'etcd-1' }, restore],
+  },
+  {
+    fault: 'a restore deletes the data that it replaces',
+    invariant: 'no-write-lost',
+    born: etcd,
+    events: () => [{ is: 'wait', ms: 10_000 }, restore],
+  },
+  {
+    fault: 'new keys sign before they are trusted',
+    invariant: 'one-authority',
+    born: stacked,
+    events: () => [{ is: 'run', intent: { kind: 'rotate', keys: ['service-account'] }, cuts: [], events: [] }],
+  },
+  {
+    fault: 'certificates come from the other CA during a rotation',
+    invariant: 'comes-to-its-end',
+    born: etcd,
+    events: () => [
+      { is: 'run', intent: { kind: 'rotate' }, cuts: [], events: [] },
+      { is: 'age', days: 350 },
+    ],
+  },
+  {
+    fault: 'a backup from the future stands for all later ones',
+    invariant: 'timers-work',
+    born: { shape: { ...shapeOf('1', 'preinstalled'), changed: ['backups to a file server'] } },
+    events: () =>
+      [30 * 86_400_000, 0].flatMap((aheadMs) => [
+        { is: 'clock', host: 'etcd-0', aheadMs },
+        { is: 'age', days: 1 },
+      ]),
+  },
+  {
+    fault: 'the lock of a killed run stops renewals for ever',
+    invariant: 'timers-work',
+    born: { shape: { ...etcd.shape, changed: ['renewal and maintenance by the machines'] } },
+    events: (life) => [
+      strikes(edits('etcd-0')),
+      apply({ cuts: [{ at: 30 + 4 * life, form: 'reply-lost' }] }),
+      { is: 'age', days: 366 },
+    ],
+  },
 ];
 
 async function firstViolation({ fault, invariant, born, events }: Planted): Promise<string | undefined> {

@@ -18,6 +18,7 @@ export const invariants = [
   'others-left-alone',
   'versions-fit',
   'servers-back',
+  'timers-work',
   'status-tells',
   'comes-to-its-end',
 ] as const;

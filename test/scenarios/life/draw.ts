@@ -1,16 +1,21 @@
 import { hostId } from '../../../src/model/ids.ts';
+import { clusterKeyNames } from '../../../src/ports/vault.ts';
 import { type Cut, cutForms } from '../../../src/testing/sim/gate.ts';
 import type { Away } from '../../../src/testing/sim/links.ts';
 import { commandFaults } from '../../../src/testing/sim/machine.ts';
 import { type Rng, rng } from '../../../src/testing/sim/random.ts';
 import { driftNames, nodeDriftNames } from '../sim/drift.ts';
 import { builders, type Fault } from '../sim/fault.ts';
-import type { UnderFire } from '../sim/under-fire.ts';
+import { backupFiles } from '../sim/restoring.ts';
+import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
 import { allListed, listed, membersOf } from './edits.ts';
 import { fits, type LifeEvent } from './events.ts';
 import type { Born, Life } from './life.ts';
+
+/** The settings that give the machines timers. */
+const timerSettings = ['backups to a file server', 'renewal and maintenance by the machines'] as const;
 
 /** The settings that an operator changes. keelson refuses some of them. */
 const settings: [ConfigChange, ...ConfigChange[]] = [
@@ -24,6 +29,7 @@ const settings: [ConfigChange, ...ConfigChange[]] = [
   'the port of the API server',
   'the address of etcd-1',
   'backups by the machines',
+  ...timerSettings,
 ];
 
 const DAY = 86_400_000;
@@ -39,6 +45,10 @@ const features = {
   },
   'more machines': (r) => ({ is: 'edit', edit: { adds: r.pick(['cp', 'etcd', 'worker', 'lb']) } }),
   'fewer machines': (r, { shape }) => ({ is: 'edit', edit: { removes: oneOf(r, allListed(shape)) } }),
+  'others in their place': (_r, { shape, sim }) => {
+    const replaces = membersOf(shape).filter((host) => !sim.answers(hostId(host)));
+    return replaces.length === 0 ? null : { is: 'edit', edit: { replaces } };
+  },
   settings: (r, { shape: { changed = [] } }) =>
     r.chance(0.3) && changed[0] !== undefined
       ? { is: 'edit', edit: { restores: changed[r.below(changed.length)] ?? changed[0] } }
@@ -48,7 +58,12 @@ const features = {
   upgrades: (r, { shape }) =>
     shape.version === undefined ? null : { is: 'edit', edit: { version: r.pick(['v1.36.3', 'v1.36.3', 'v1.35.4']) } },
   backups: () => ({ is: 'back-up' }),
-  restore: (r, life) => ({ is: 'restore', ...underFire(r, life) }),
+  renewals: (r, life) => ({ is: 'renew', ...underFire(r, life) }),
+  restore: (r, life) => ({
+    is: 'restore',
+    ...(r.chance(0.6) ? { file: r.pick(backupFiles) } : {}),
+    ...underFire(r, life),
+  }),
   undo: (r, life) => ({ is: 'run', intent: { kind: 'put-back' }, ...underFire(r, life) }),
   'discard old data': () => ({ is: 'run', intent: { kind: 'discard-old' }, cuts: [], events: [] }),
   reboots: (r, life) => {
@@ -59,10 +74,7 @@ const features = {
   wipes: (r, { shape }) => strikes({ is: 'wipe', host: oneOf(r, membersOf(shape)) }),
   deaths: (r, { shape }) => strikes({ is: 'destroy', host: oneOf(r, allListed(shape)) }),
   'new machines': (r, life) => (life.dead.length === 0 ? null : strikes({ is: 'replace', host: oneOf(r, life.dead) })),
-  drifts: (r, { shape }) => {
-    const host = oneOf(r, allListed(shape));
-    return strikes({ is: 'drift', host, drift: host.startsWith('cp-') ? r.pick(nodeDriftNames) : r.pick(driftNames) });
-  },
+  drifts: (r, { shape }) => strikes(drift(r, oneOf(r, allListed(shape)))),
   kubectl: (r, { shape }) => {
     const host = oneOf(r, [...listed(shape, 'cp'), ...listed(shape, 'worker')]);
     return host === '' ? null : strikes({ is: 'kubectl', verb: 'delete node', host });
@@ -82,9 +94,15 @@ const features = {
     const hosts = [oneOf(r, allListed(shape)), oneOf(r, allListed(shape))] as const;
     return { is: 'apart', hosts, ms: 5_000 + r.below(600_000) };
   },
+  splits: (r, { shape }) => {
+    const near = allListed(shape).filter(() => r.chance(0.4));
+    return near.length === 0 ? null : { is: 'split', near, ms: 60_000 + r.below(3_600_000) };
+  },
   'own clock': (r) => ({ is: 'own-clock', aheadMs: r.pick([-1, 1]) * r.pick([90_000, 7_200_000, 30 * DAY]) }),
   'full disks': (r, { shape }) => ({ is: 'full-disk', host: oneOf(r, allListed(shape)) }),
-  clocks: (r, { shape }) => {
+  clocks: (r, { shape, sim }) => {
+    const wrong = [...sim.machines.values()].find(({ clockSkewMs }) => clockSkewMs !== 0);
+    if (wrong !== undefined && r.chance(0.5)) return { is: 'clock', host: wrong.id, aheadMs: 0 };
     const aheadMs = r.pick([-1, 1]) * r.pick([90_000, 7_200_000, 30 * DAY]);
     return { is: 'clock', host: oneOf(r, allListed(shape)), aheadMs };
   },
@@ -97,7 +115,11 @@ const features = {
   minutes: (r) => ({ is: 'wait', ms: 1_000 + r.below(120_000) }),
   months: (r) => ({ is: 'age', days: r.pick([1, 30, 200, 310, 366]) }),
   rotations: (r, life) => {
-    const intent = { kind: 'rotate' as const, ...(r.chance(0.2) ? { undo: true as const } : {}) };
+    const begun = life.sim.vault.keyRotation?.keys.keys();
+    const drawn = life.shape.nodes === undefined || r.chance(0.3) ? [] : clusterKeyNames.filter(() => r.chance(0.7));
+    const keys = begun !== undefined && r.chance(0.9) ? [...begun] : drawn;
+    const flags = r.chance(0.2) ? { undo: true as const } : r.chance(0.2) ? { stolen: true as const } : {};
+    const intent = { kind: 'rotate' as const, ...flags, ...(keys.length === 0 ? {} : { keys }) };
     return { is: 'run', intent, ...(r.chance(0.5) ? underFire(r, life) : { cuts: [], events: [] }) };
   },
 } satisfies Record<string, (r: Rng, life: Life) => LifeEvent | null>;
@@ -132,20 +154,24 @@ export function fateOf(seed: number): Fate {
   const r = rng(Math.imul(seed, 2_654_435_761) ^ 0x3c6ef372);
   const text = r.pick(shapes);
   const changesVersion = text.includes('-') && r.chance(0.3);
-  const shape: Shape = changesVersion
+  const plain: Shape = changesVersion
     ? {
         ...shapeOf(text, text.includes('@') ? 'packages' : r.pick(['bundle', 'packages'])),
         version: r.pick(['v1.35.4', 'v1.36.3']),
       }
     : shapeOf(text, 'preinstalled');
+  const shape = r.chance(0.15) ? { ...plain, changed: timerSettings } : plain;
   const names = Object.keys(features) as Feature[];
   // Swarm testing: what is rare among everything comes up often where most other things are absent.
   const share = r.pick([0.2, 0.4, 0.6]);
-  const on = names.filter((name) => name.startsWith('apply') || r.chance(share));
+  const on = names.filter((name) => name.startsWith('apply') || r.chance(name === 'months' ? 0.8 : share));
   const weighted = on.flatMap((name) => Array<Feature>(r.pick([1, 1, 2, 4])).fill(name));
   const draw = (life: Life): LifeEvent => {
+    const { rotation, keyRotation } = life.sim.vault;
     for (let tries = 0; tries < 20; tries += 1) {
-      const event = features[weighted[r.below(weighted.length)] ?? 'apply'](r, life);
+      // A rotation needs three commands to come to its end.
+      const goesOn = (rotation || keyRotation) && r.chance(0.4);
+      const event = features[goesOn ? 'rotations' : (weighted[r.below(weighted.length)] ?? 'apply')](r, life);
       if (event !== null && fits(life, event)) return event;
     }
     return { is: 'apply', cuts: [], events: [] };
@@ -159,14 +185,22 @@ function callNumber(r: Rng): number {
   return Math.ceil(Math.exp(r.next() * Math.log(1_300)));
 }
 
-function underFire(r: Rng, { shape }: Life): UnderFire {
+function underFire(r: Rng, life: Life): UnderFire {
   const cut = (): Cut => ({
     at: r.chance(0.5) ? callNumber(r) : 1 + r.below(600),
     form: r.pick(cutForms),
     ...(r.chance(0.35) ? { survived: true } : {}),
   });
-  const event = () => ({ at: callNumber(r), ...absence(r, oneOf(r, allListed(shape))) });
-  return { cuts: r.chance(0.8) ? [cut()] : [], events: r.chance(0.3) ? [event()] : [] };
+  const event = (): CallEvent => {
+    const [at, host] = [callNumber(r), oneOf(r, allListed(life.shape))];
+    if (r.chance(0.1)) return { at, is: 'interrupt' };
+    return { at, ...(r.chance(0.25) && !life.dead.includes(host) ? drift(r, host) : absence(r, host)) };
+  };
+  return { cuts: r.chance(0.7) ? [cut()] : [], events: r.chance(0.4) ? [event()] : [] };
+}
+
+function drift(r: Rng, host: string): Fault {
+  return { is: 'drift', host, drift: host.startsWith('cp-') ? r.pick(nodeDriftNames) : r.pick(driftNames) };
 }
 
 function absence(r: Rng, host: string): Fault {

@@ -4,6 +4,8 @@ import { type Balancer, type ConfigChange, type Shape, shapeText } from '../sim/
 export type Edit =
   | { adds: Role }
   | { removes: string }
+  /** Other machines take the places of these members. */
+  | { replaces: readonly string[] }
   | { changes: ConfigChange }
   | { restores: ConfigChange }
   | { version: string }
@@ -42,6 +44,7 @@ export function allListed(shape: Shape): string[] {
 export function edited(shape: Shape, edit: Edit): Shape | null {
   const { nodes, changed = [] } = shape;
   if ('becomes' in edit) return edit.becomes;
+  if ('replaces' in edit) return edit.replaces.reduce<Shape | null>(withAnother, shape);
   if ('version' in edit) return shape.version === edit.version ? null : { ...shape, version: edit.version };
   if ('balancer' in edit) return withBalancer(shape, edit.balancer);
   if ('changes' in edit)
@@ -78,11 +81,17 @@ export function edited(shape: Shape, edit: Edit): Shape | null {
 
 export function editLine(edit: Edit): string {
   if ('becomes' in edit) return `cluster.yaml becomes ${shapeText(edit.becomes)} ${edit.becomes.version ?? ''}`;
+  if ('replaces' in edit) return `cluster.yaml gets other machines instead of ${edit.replaces.join(' and ')}`;
   if ('version' in edit) return `cluster.yaml gets kubernetesVersion ${edit.version}`;
   if ('balancer' in edit) return `cluster.yaml gets the load balancer ${edit.balancer}`;
   if ('changes' in edit) return `cluster.yaml changes ${edit.changes}`;
   if ('restores' in edit) return `cluster.yaml no longer changes ${edit.restores}`;
   return 'removes' in edit ? `cluster.yaml loses ${edit.removes}` : `cluster.yaml gets one more ${edit.adds}`;
+}
+
+function withAnother(shape: Shape | null, host: string): Shape | null {
+  const more = shape === null ? null : edited(shape, { adds: host.startsWith('cp') ? 'cp' : 'etcd' });
+  return more === null ? null : edited(more, { removes: host });
 }
 
 /** Changes the kind of keelson's own load balancer. keelson refuses those that need another endpoint. */

@@ -39,7 +39,7 @@ export interface SetLife {
   file: SetFile;
   /** etcd.yaml as it was after each `apply` that came to its end, the latest first. */
   applied: [SetFile, ...SetFile[]];
-  /** Each of these brings a lost node back. */
+  /** Each of these brings a lost or cordoned node back. */
   readonly lostNodes: (() => void)[];
 }
 
@@ -48,8 +48,9 @@ export type SetEvent =
   | { is: 'edit'; to: Partial<SetFile> }
   | { is: 'take-back' }
   | { is: 'apply' | 'restore'; killedAt?: number }
-  | { is: 'gitops' }
-  | { is: 'wipe' | 'mount-late' | 'lose-node'; pod: string }
+  /** `back` counts the applies that came to their end since those manifests were rendered. */
+  | { is: 'gitops'; back?: number }
+  | { is: 'wipe' | 'mount-late' | 'lose-node' | 'cordon'; pod: string }
   | { is: 'nodes-back' | 'lose-ca' }
   | { is: 'quota'; on: boolean }
   | { is: 'wait'; seconds: number };
@@ -66,7 +67,8 @@ export const setFeatures = {
   settings: (r) => ({ is: 'edit', to: { more: r.pick(fields.more) } }),
   'take back': () => ({ is: 'take-back' }),
   restores: (r) => ({ is: 'restore', ...(r.chance(0.6) ? { killedAt: 1 + r.below(30) } : {}) }),
-  gitops: () => ({ is: 'gitops' }),
+  gitops: (r, { applied }) => ({ is: 'gitops', back: r.below(Math.min(2, applied.length)) }),
+  cordons: (r, life) => ({ is: 'cordon', pod: podOf(r, life) }),
   wipes: (r, life) => ({ is: 'wipe', pod: podOf(r, life) }),
   'late disks': (r, life) => ({ is: 'mount-late', pod: podOf(r, life) }),
   'lost nodes': (r, life) =>
@@ -85,7 +87,9 @@ export async function happensToSet(life: SetLife, event: SetEvent): Promise<void
     if (titles(await planned(sim, fileText(life.file))).length === 0 && life.file !== life.applied[0])
       life.applied.unshift(life.file);
   } else if (event.is === 'restore') await restored(sim, fileText(life.file), sim.start(event.killedAt));
-  else if (event.is === 'gitops') sim.kubectlApply(etcdSetObjects(configOf(fileText(life.applied[0]))));
+  else if (event.is === 'gitops')
+    sim.kubectlApply(etcdSetObjects(configOf(fileText(life.applied[event.back ?? 0] ?? life.applied[0]))));
+  else if (event.is === 'cordon') life.lostNodes.push(sim.cordon(event.pod));
   else if (event.is === 'wipe') sim.wipe(event.pod);
   else if (event.is === 'mount-late') sim.mountLate(event.pod);
   else if (event.is === 'lose-node') life.lostNodes.push(sim.loseNode(event.pod));
@@ -109,7 +113,9 @@ export function setLineOf(event: SetEvent): string {
     case 'restore':
       return `keelson ${event.is}${event.killedAt === undefined ? '' : ` (killed at write ${event.killedAt})`}`;
     case 'gitops':
-      return 'GitOps applies the manifests of the last complete apply again';
+      return `GitOps applies the manifests of the last complete apply${event.back === 1 ? ' but one' : ''} again`;
+    case 'cordon':
+      return `the node of ${event.pod} takes no new pods`;
     case 'wipe':
       return `${event.pod} loses its data`;
     case 'mount-late':
@@ -117,7 +123,7 @@ export function setLineOf(event: SetEvent): string {
     case 'lose-node':
       return `the node of ${event.pod} is deleted`;
     case 'nodes-back':
-      return 'the deleted nodes come back';
+      return 'the deleted and cordoned nodes come back';
     case 'lose-ca':
       return 'cert-manager loses the CA, and makes another one';
     case 'quota':

@@ -1,8 +1,9 @@
+import { keyWords } from '../../../src/desired/key-rotation.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Intent } from '../../../src/plan/types.ts';
 import { age } from '../sim/ageing.ts';
 import { apply } from '../sim/apply.ts';
-import { fresh, noted, releaseLock } from '../sim/commands.ts';
+import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
 import { type Fault, strike } from '../sim/fault.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { reset } from '../sim/reset.ts';
@@ -24,6 +25,9 @@ import { goneMachines } from './take-away.ts';
 import { type WorldEvent, worldKinds } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
+const DAY_MS = 86_400_000;
+/** The timers fire after at most this many days: more often than certificates are due, and much less often than on real machines. */
+const BETWEEN_TIMERS = 50;
 
 /** A command that has an intent of its own. */
 export interface RunAct extends UnderFire {
@@ -40,6 +44,8 @@ export type LifeEvent =
   | ApplyAct
   | RestoreAct
   | RunAct
+  /** `keelson certificates renew`. */
+  | ({ is: 'renew' } & UnderFire)
   | { is: 'back-up' }
   | { is: 'fault'; fault: Fault }
   | { is: 'kubeadm-reset'; host: string }
@@ -79,13 +85,13 @@ const kinds: Kinds<LifeEvent> = {
     line: (act) => `keelson apply${fire(act)}`,
   },
   restore: {
-    fits: ({ restores }) => restores.hasBackup,
+    fits: ({ restores }, { file }) => (file === undefined ? restores.hasBackup : restores.has(file)),
     happens: (life, act) => {
       life.hasRestored = true;
       life.backsUpSince = null;
       return restoreUnderFire(life.sim, life, { act, restores: life.restores, mutation: life.mutation });
     },
-    line: (act) => `keelson restore${fire(act)}`,
+    line: (act) => `keelson restore${act.file === undefined ? '' : ` ${act.file}`}${fire(act)}`,
   },
   run: {
     fits: ({ restores }, { intent }) => intent.kind !== 'put-back' || restores.begun,
@@ -99,6 +105,18 @@ const kinds: Kinds<LifeEvent> = {
       await sim.clock.drive(command, HOURS);
     },
     line: (act) => `keelson ${commandOf(act.intent)}${fire(act)}`,
+  },
+  renew: {
+    fits: ({ sim }) => sim.handedOver,
+    happens: async ({ sim, shape, mutation }, act) => {
+      // Simulated certificates begin at midnight, so those of today count as new.
+      const issuedBefore = new Date(Math.floor(sim.clock.wallMs() / DAY_MS) * DAY_MS - 3_600_000).toISOString();
+      const subject = { ...subjectOf(shape), renewal: { issuedBefore, hosts: [] } };
+      const run = (process: Process, cancel: AbortSignal) =>
+        runOne(sim, process, shape, { ...mutation, cancel, subject });
+      await sim.clock.drive(underFire(sim, act, mutation, run), HOURS);
+    },
+    line: (act) => `keelson certificates renew${fire(act)}`,
   },
   'back-up': {
     fits: always,
@@ -162,9 +180,11 @@ const kinds: Kinds<LifeEvent> = {
   age: {
     fits: always,
     happens: async (life, { days }) => {
-      const { sim, watch } = life;
+      const { sim, watch, timers } = life;
       watch.end();
-      await age(sim, days);
+      const step = timers.areSet ? BETWEEN_TIMERS : days;
+      for (let left = days; left > 0; left -= step) await age(sim, Math.min(left, step), () => timers.renew());
+      timers.backUp();
       watch.begin();
       if (sim.handedOver) await checkStatus(life, false);
     },
@@ -201,7 +221,10 @@ function commandOf(intent: RunAct['intent']): string {
   if (intent.kind === 'put-back') return 'restore --undo';
   if (intent.kind === 'discard-old') return 'restore --discard-old';
   if (intent.kind === 'back-up') return 'backup create --to-targets';
-  if (intent.kind === 'rotate') return intent.undo === true ? 'rotate etcd-ca --undo' : 'rotate etcd-ca';
+  if (intent.kind === 'rotate') {
+    const flags = (['undo', 'stolen'] as const).filter((flag) => intent[flag]).map((flag) => `--${flag}`);
+    return ['rotate', ...(intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca']), ...flags].join(' ');
+  }
   return `reboot ${intent.which === 'named' ? intent.hosts.join(' ') : intent.which === 'all' ? '--all' : ''}`.trim();
 }
 
@@ -235,5 +258,6 @@ function faultLine(fault: Fault): string {
     return `another machine takes the place of ${fault.host}, and keelson hosts trust --replace ${fault.host}`;
   if (fault.is === 'wipe') return `${fault.host} loses etcd’s data`;
   if (fault.is === 'in-kubeadm') return `${fault.what} when kubeadm on ${fault.host} comes to ${fault.place}`;
-  return JSON.stringify(fault);
+  if (fault.is === 'restart-leader') return `etcd’s leader has no power for ${seconds(fault.backMs)}`;
+  return `the vault is ${fault.to}`;
 }

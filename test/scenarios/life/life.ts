@@ -5,12 +5,13 @@ import type { Mutation } from '../sim/commands.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { MemberWatch } from '../sim/member-watch.ts';
 import { Restores } from '../sim/restoring.ts';
-import { newCluster, type Shape, shapeText } from '../sim/world.ts';
+import { newCluster, type Shape, shapeText, subjectOf } from '../sim/world.ts';
 import { type Checkout, Desks, type Takeover } from './desks.ts';
 import { allListed } from './edits.ts';
+import { Timers } from './timers.ts';
 
 /** What nobody can do without in a copy of the vault. */
-export const records = ['identity', 'ca', 'rotation', 'inventory', 'joining'] as const;
+export const records = ['identity', 'ca', 'rotation', 'keyRotation', 'inventory', 'joining'] as const;
 
 /** What a life begins with. */
 export interface Born {
@@ -25,6 +26,7 @@ export class Life {
   readonly sim: SimCluster;
   readonly restores: Restores;
   readonly watch: MemberWatch;
+  readonly timers: Timers;
   readonly mutation: Mutation;
   /** cluster.yaml as it is. */
   shape: Shape;
@@ -47,6 +49,7 @@ export class Life {
     this.mutation = mutation;
     this.restores = new Restores(sim);
     this.watch = new MemberWatch(sim);
+    this.timers = new Timers(sim, mutation);
     this.newest = this.checkout;
     this.#desks = new Desks(this.newest);
   }
@@ -68,7 +71,7 @@ export class Life {
   applies(): void {
     this.applied = this.shape;
     this.restores.over();
-    const backsUp = this.shape.changed?.includes('backups by the machines') === true;
+    const backsUp = subjectOf(this.shape).config.spec.backup !== undefined;
     this.backsUpSince = backsUp ? (this.backsUpSince ?? this.sim.clock.monotonicMs()) : null;
   }
 

@@ -2,6 +2,7 @@ import type { Mutation } from '../sim/commands.ts';
 import { fateOf } from './draw.ts';
 import { fits, happens, type LifeEvent } from './events.ts';
 import { heal } from './heal.ts';
+import { keepingData } from './kept-data.ts';
 import { type Born, Life, records } from './life.ts';
 import { takeAway } from './take-away.ts';
 
@@ -43,16 +44,16 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
     for (let event = next(life); event !== null && !life.isOver; event = next(life)) {
       events.push(event);
       const before = { ...sim.vault };
-      await happens(life, event);
+      await (mayRemoveData(event) ? happens(life, event) : keepingData(sim, () => happens(life, event)));
       // Only an apply that comes to its end writes it.
-      if (sim.vault.inventory !== before.inventory && event.is === 'apply') life.applies();
+      if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew')) life.applies();
       if (event.is !== 'colleague' && records.some((name) => sim.vault[name] !== before[name]))
         life.newest = life.checkout;
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.
       if (sim.handedOver && !life.restores.hasBackup) await happens(life, { is: 'back-up' });
     }
-    if (sim.violations.length === 0) await (life.isOver ? takeAway(life) : heal(life));
+    if (sim.violations.length === 0) await (life.isOver ? takeAway(life) : keepingData(sim, () => heal(life)));
   } catch (error) {
     sim.violate('comes-to-its-end', `the simulation ended: ${error instanceof Error ? error.stack : String(error)}`);
   }
@@ -60,4 +61,10 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
   life.watch.end();
   const days = (sim.clock.monotonicMs() - began) / 86_400_000;
   return { ...born, events, violations: sim.check(), trace: sim.trace, days };
+}
+
+/** Whether the event is a fault of the world, or a command with which a person asks for the removal of data. */
+function mayRemoveData(event: LifeEvent): boolean {
+  if (event.is === 'run') return event.intent.kind === 'discard-old';
+  return !['apply', 'renew', 'restore', 'from-member'].includes(event.is);
 }

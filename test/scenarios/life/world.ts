@@ -16,6 +16,8 @@ export type WorldEvent =
   | { is: 'power-cut'; backMs: number }
   /** Two machines do not reach each other for a while. */
   | { is: 'apart'; hosts: readonly [string, string]; ms: number }
+  /** The network falls in two, and the operator is on the side of these machines. */
+  | { is: 'split'; near: readonly string[]; ms: number }
   | { is: 'full-disk'; host: string }
   /** The clock of the operator's computer. */
   | { is: 'own-clock'; aheadMs: number }
@@ -42,12 +44,24 @@ export const worldKinds: Kinds<WorldEvent> = {
     },
     line: ({ hosts, ms }) => `${hosts.join(' and ')} do not reach each other for ${seconds(ms)}`,
   },
+  split: {
+    fits: ({ shape }, { near }) => allListed(shape).some((host) => !near.includes(host)),
+    happens: ({ sim }, { near, ms }) => {
+      for (const far of [...sim.machines.keys()].filter((id) => !near.includes(id))) {
+        sim.cutOff(far, 'operator');
+        for (const host of near) sim.part(far, hostId(host));
+        void sim.clock.sleep(ms).then(() => sim.heal(far));
+      }
+    },
+    line: ({ near, ms }) =>
+      `the network falls in two for ${seconds(ms)}, and the operator sees only ${near.join(', ')}`,
+  },
   'own-clock': {
     fits: () => true,
     happens: ({ sim }, { aheadMs }) => {
       sim.deskAheadMs = aheadMs;
     },
-    line: ({ aheadMs }) => `the operator’s clock is ${seconds(Math.abs(aheadMs))} ${aheadMs < 0 ? 'behind' : 'ahead'}`,
+    line: ({ aheadMs }) => `the operator’s clock is ${skewText(aheadMs)}`,
   },
   'full-disk': {
     fits: isUp,
@@ -63,8 +77,7 @@ export const worldKinds: Kinds<WorldEvent> = {
       const machine = sim.machines.get(hostId(host));
       if (machine !== undefined) machine.clockSkewMs = aheadMs;
     },
-    line: ({ host, aheadMs }) =>
-      `the clock of ${host} is ${seconds(Math.abs(aheadMs))} ${aheadMs < 0 ? 'behind' : 'ahead'}`,
+    line: ({ host, aheadMs }) => `the clock of ${host} is ${skewText(aheadMs)}`,
   },
   'given-away': {
     fits: (life, event) => isUp(life, event) && allListed(life.shape).includes(event.host),
@@ -72,6 +85,10 @@ export const worldKinds: Kinds<WorldEvent> = {
     line: ({ host }) => `${host} is cleared, and belongs to another cluster`,
   },
 };
+
+function skewText(aheadMs: number): string {
+  return aheadMs === 0 ? 'right' : `${seconds(Math.abs(aheadMs))} ${aheadMs < 0 ? 'behind' : 'ahead'}`;
+}
 
 function giveAway(sim: Life['sim'], host: string): void {
   const id = hostId(host);

@@ -2,7 +2,7 @@ import type { Ports } from '../../../src/engine/types.ts';
 import { readLock, unlock } from '../../../src/operations/lock.ts';
 import type { Policy } from '../../../src/plan/policy.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import { type Applied, apply, describeApplied } from './apply.ts';
+import { type Applied, type ApplyOptions, apply, describeApplied } from './apply.ts';
 import type { Restores } from './restoring.ts';
 import { policy, type Shape } from './world.ts';
 
@@ -10,6 +10,8 @@ import { policy, type Shape } from './world.ts';
 export interface Mutation {
   policy?: Policy;
   ports?: (ports: Ports, sim: SimCluster) => Ports;
+  /** Changes the scripts that the machines' timers run. */
+  script?: (text: string) => string;
 }
 
 /** One process of an operator. */
@@ -29,15 +31,14 @@ export async function runOne(
   sim: SimCluster,
   process: Process,
   shape: Shape,
-  options: Mutation & { cancel?: AbortSignal },
+  options: Mutation & Pick<ApplyOptions, 'cancel' | 'subject'>,
 ): Promise<Applied> {
   const applied = await noted(
     sim,
     process,
     'apply',
     apply(process, shape, {
-      ...(options.policy === undefined ? {} : { policy: options.policy }),
-      ...(options.cancel === undefined ? {} : { cancel: options.cancel }),
+      ...options,
       unshown: (step) => sim.violate('shown-is-run', `step ${step} was taken, and nobody was shown it`),
     }),
   );

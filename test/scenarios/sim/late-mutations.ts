@@ -2,12 +2,17 @@ import { Readable } from 'node:stream';
 import { paths } from '../../../src/desired/paths.ts';
 import type { Ports } from '../../../src/engine/types.ts';
 import type { View } from '../../../src/facts/types.ts';
+import type { ErrorCode } from '../../../src/model/codes.ts';
+import type { Policy } from '../../../src/plan/policy.ts';
+import type { Intent } from '../../../src/plan/types.ts';
 import { writeCommand } from '../../../src/ports/command.ts';
+import { removePaths } from '../../../src/ports/commands/files.ts';
 import { endStaticPod } from '../../../src/ports/commands/reset.ts';
 import type { Machine } from '../../../src/ports/machine.ts';
 import { isToJoin } from '../../../src/state/new-member.ts';
 import type { Step } from '../../../src/steps/lib/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { args } from '../../../src/testing/sim/handler.ts';
 import type { Mutation } from './commands.ts';
 import { eachMachine, satisfied } from './mutations.ts';
 import { policy, START } from './world.ts';
@@ -55,7 +60,67 @@ export const lateMutations = {
       kinds: policy.kinds.map((kind) => (kind.kind === 'etcd-certificates' ? restarting(kind) : kind)),
     },
   },
+  'a restore does not count the members that it cannot see': unrefused('restore', 'restore.may-live'),
+  'a restore does not ask whose the machines are': unrefused('restore', 'safety.foreign-host'),
+  'a restore deletes the data that it replaces': {
+    ports: (ports) => ({ ...ports, machines: eachMachine(ports, deletingAside) }),
+  },
+  'new keys sign before they are trusted': {
+    policy: { ...policy, kinds: policy.kinds.map((kind) => (kind.kind === 'keys-moved' ? unproved(kind) : kind)) },
+  },
+  'certificates come from the other CA during a rotation': {
+    ports: ({ vault, ...ports }) => ({
+      ...ports,
+      vault: { ...vault, etcdCa: async () => (await vault.otherEtcdCa()) ?? vault.etcdCa() },
+    }),
+  },
+  'a backup from the future stands for all later ones': without('[ "$2" -le $(($(date +%s) + 300)) ]'),
+  'the lock of a killed run stops renewals for ever': without('[ "${age#-}" -lt $limit ]'),
 } satisfies Record<string, Mutation>;
+
+/** Returns the step in a form that begins a rotation with its second pass. */
+function unproved(step: Step): Step {
+  return {
+    ...step,
+    bind: (params, on) => {
+      const bound = step.bind(params, on);
+      const apply: typeof bound.apply = async (world, view) => {
+        await bound.apply(world, view);
+        if (view.desired.keyRotation === undefined) await world.vault.moveKeyRotation({ pass: 'issue' });
+      };
+      return { ...bound, apply };
+    },
+  };
+}
+
+/** Returns a keelson in which one command lacks one refusal. */
+function unrefused(kind: Intent['kind'], code: ErrorCode): Mutation {
+  const refusals: Policy['refusals'] = (view, intent) =>
+    policy.refusals(view, intent).filter((found) => intent.kind !== kind || found.code !== code);
+  return { policy: { ...policy, refusals } };
+}
+
+/** Returns a keelson whose scripts take this condition for true. */
+function without(condition: string): Mutation {
+  return { script: (text) => text.replace(condition, 'true') };
+}
+
+/** Returns a machine on which data that was put aside is removed at once. */
+function deletingAside(machine: Machine): Machine {
+  return {
+    ...machine,
+    bind: (binding) => {
+      const host = machine.bind(binding);
+      const run: typeof host.run = async (command, signal) => {
+        const result = await host.run(command, signal);
+        const [directory, from] = args(command);
+        if (command.builder === 'put-aside') await host.run(removePaths([`${directory}/.etcd-before-${from}`]), signal);
+        return result;
+      };
+      return { ...host, run };
+    },
+  };
+}
 
 /** Returns the step in a form that asks nobody else, and counts as done on a machine when it has been tried there. */
 function heedless(step: Step): Step {

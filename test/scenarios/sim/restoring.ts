@@ -100,10 +100,19 @@ export function restoreWith(
   });
 }
 
+/** The words with which an operator tells `keelson restore` which backup to take. */
+export const backupFiles = ['latest', 'the-first.backup', '--undo'] as const;
+export type BackupFile = (typeof backupFiles)[number];
+
 /** The backups of one simulated cluster, and what becomes of it when they are restored. */
 export class Restores {
   readonly #sim: SimCluster;
+  /** All backups, the newest first. */
+  readonly #all: Saved[] = [];
+  /** The backup that the next restore takes. */
   #saved: Saved | null = null;
+  /** What etcd had before the last restore of data that was in use. */
+  #wayBack: Saved | null = null;
   /** `begun`: a restore was cut off, and the same command has to run again. */
   #is: 'none' | 'begun' | 'done' = 'none';
 
@@ -123,8 +132,29 @@ export class Restores {
   async save(process: SimProcess, shape: Shape): Promise<void> {
     const saved = await save(this.#sim, process, shape);
     if (saved === null) return;
+    this.#all.unshift(saved);
     this.#saved = saved;
     this.#is = 'none';
+  }
+
+  /** Saves what etcd has, as `keelson restore` does before it begins. */
+  async saveBefore(process: SimProcess, shape: Shape): Promise<void> {
+    if (this.#sim.vault.identity?.etcd.restoredOn !== undefined) return;
+    this.#wayBack = (await save(this.#sim, process, shape)) ?? this.#wayBack;
+  }
+
+  has(file: BackupFile): boolean {
+    return this.#find(file) !== null;
+  }
+
+  /** Names the backup that the next restores take. */
+  choose(file: BackupFile): void {
+    this.#saved = this.#find(file) ?? this.#saved;
+    if (this.#is === 'done') this.#is = 'none';
+  }
+
+  #find(file: BackupFile): Saved | null {
+    return file === '--undo' ? this.#wayBack : ((file === 'latest' ? this.#all[0] : this.#all.at(-1)) ?? null);
   }
 
   /** Saves what the member with the latest log has, although etcd has no quorum, as `keelson restore --from-member` does first. */

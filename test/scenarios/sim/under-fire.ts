@@ -13,6 +13,7 @@ import {
   runOne,
 } from './commands.ts';
 import { type Fault, strike } from './fault.ts';
+import type { BackupFile } from './restoring.ts';
 import type { Shape } from './world.ts';
 
 const HOURS = 6 * 3_600_000;
@@ -36,9 +37,10 @@ export interface ApplyAct extends UnderFire {
   rival?: { at: number; steals: boolean };
 }
 
-/** `keelson restore` with the last backup, without the apply that follows. */
+/** `keelson restore`, without the apply that follows. Without `file` it takes the same backup as the restore before, or the last one that was made since. */
 export interface RestoreAct extends UnderFire {
   is: 'restore';
+  file?: BackupFile;
 }
 
 /** Lets a command run while faults strike. */
@@ -101,6 +103,10 @@ export async function restoreUnderFire(
   { shape }: { shape: Shape },
   { act, restores, mutation }: Restoring & { act: RestoreAct },
 ): Promise<void> {
+  if (act.file !== undefined) {
+    restores.choose(act.file);
+    if (act.file !== '--undo') await restores.saveBefore(fresh(sim, sim.desk, mutation), shape);
+  }
   const run = (process: Process) => restoreOne(sim, process, shape, { restores, mutation });
   await sim.clock.drive(underFire(sim, act, mutation, run), HOURS);
 }

@@ -150,6 +150,13 @@ const configChanges = {
       ],
     };
   },
+  'backups to a file server': (spec: Spec) => {
+    spec.backup = { schedule: '6h', keep: { last: 1 }, to: [{ kind: 'folder', path: '/mnt/backups' }] };
+  },
+  'renewal and maintenance by the machines': (spec: Spec) => {
+    spec.pki = { autoRenew: true };
+    spec.etcd = { ...spec.etcd, maintenance: { schedule: '0 3 * * sun' } };
+  },
   'five workers at a time': (spec: Spec) => {
     spec.upgrade = { maxUnavailable: 5 };
   },
