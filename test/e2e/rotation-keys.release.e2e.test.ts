@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { apiClient, operatorAccess } from './api-client.ts';
 import { startApiLoad } from './api-load.ts';
 import { createHaCluster, type HaCluster, seconds, tell } from './ha-cluster.ts';
@@ -26,7 +26,7 @@ describe('three control planes with their etcd, and a worker', () => {
     ha = await createHaCluster('rotation-keys');
     await startShop(ha.machine('cp-0'));
     await applyObjects(ha.machine('cp-0'), TOKEN_SECRET);
-    await expect.poll(inSecret).not.toBe('');
+    await vi.waitUntil(inSecret, { timeout: 60_000, interval: 500 });
     [former, formerToken] = [halvesIn(ha.cluster), await inSecret()];
   }, 900_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
