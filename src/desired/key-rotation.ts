@@ -26,8 +26,9 @@ export function rotates({ keyRotation }: Rotating, name: ClusterKeyName): boolea
 }
 
 /** Returns the command that goes on with a rotation. */
-export function commandOf({ others, back }: KeyRotation): string {
-  return `keelson rotate ${[...others.keys()].map((name) => keyWords[name]).join(' ')}${back === true ? ' --undo' : ''}`;
+export function commandOf({ others, back, stolen }: KeyRotation): string {
+  const flag = back === true ? ' --undo' : stolen === true ? ' --stolen' : '';
+  return `keelson rotate ${[...others.keys()].map((name) => keyWords[name]).join(' ')}${flag}`;
 }
 
 /** Returns the public half of the key that signs; empty when the vault has no such key. */

@@ -34,6 +34,8 @@ export const EXTENSION_TRUST: KubeRef = {
 export const RESTARTED_FOR = 'keelson.dev/rotation';
 /** The annotation of cluster-info with the time from which new pods trust both CAs. */
 export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
+/** The annotation of cluster-info that names the last rotation that has ended, by the time of its beginning. An older backup lacks it. */
+export const LAST_ROTATION = 'keelson.dev/last-rotation';
 /** The line of a kubeconfig with the CAs, in base64. */
 export const AUTHORITY_LINE = /^( *certificate-authority-data: *)(\S+)/m;
 

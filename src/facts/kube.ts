@@ -10,7 +10,7 @@ import { DNS, dnsFact, readDnsPods } from './kube-dns.ts';
 import { podsOn } from './kube-pods.ts';
 import { keyOf, refOf } from './kube-refs.ts';
 import { readRights } from './kube-rights.ts';
-import { CLUSTER_INFO, joinAuthorities, readTrust } from './kube-trust.ts';
+import { CLUSTER_INFO, joinAuthorities, LAST_ROTATION, readTrust } from './kube-trust.ts';
 import { workloadFact } from './kube-workloads.ts';
 import type {
   KubeClusterFact,
@@ -124,10 +124,12 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     const own = [...there, ...network.map(({ found }) => found)];
     const trust = desired.keyRotation === undefined ? undefined : await readTrust(desired, kube, call, own);
     if (trust === null) return null;
-    const joining = joinAuthorities(madeBy('ConfigMap', 'cluster-info'));
+    const info = madeBy('ConfigMap', 'cluster-info');
+    const [joining, lastRotation] = [joinAuthorities(info), info?.metadata.annotations?.[LAST_ROTATION]];
     return {
       through: call.on,
       ...(joining === null ? {} : { joinAuthorities: joining }),
+      ...(lastRotation === undefined ? {} : { lastRotation }),
       ...(trust === undefined ? {} : { trust }),
       nodes: new Map(nodes.objects.map((node) => [node.metadata.name, nodeFact(node)])),
       pods,

@@ -391,6 +391,8 @@ export interface KubeClusterFact {
   joinTokens: readonly string[];
   /** The CAs (PEM) that cluster-info gives to machines that join; absent when it has none. */
   joinAuthorities?: string;
+  /** When the last rotation of Kubernetes' keys began that the cluster's objects have been through; absent if there was none. */
+  lastRotation?: string;
   /** Present only during a rotation of Kubernetes' keys. */
   trust?: KubeTrustFact;
   /** kubeadm's ClusterConfiguration, from its ConfigMap in the cluster. */

@@ -26,10 +26,18 @@ export function machinesTarget(context: Context): Target {
     machines: ports.machines,
     operator,
     servesOthers: nodesOf(subject.config).length === 0,
-    rotatesKeys: async () => {
+    rotation: async () => {
       // The plan says what is wrong with a vault that cannot be read.
       const vault = await ports.vault.read().catch(() => null);
-      return vault?.is === 'open' && vault.keyRotation !== undefined;
+      if (vault?.is !== 'open') return null;
+      const { keyRotation } = vault;
+      const running = keyRotation ?? vault.rotation;
+      if (running === undefined) return null;
+      return {
+        ...(keyRotation === undefined ? {} : { keys: [...keyRotation.others.keys()] }),
+        ...(running.back === true ? { undo: true } : {}),
+        ...(keyRotation?.stolen === true ? { stolen: true } : {}),
+      };
     },
     waitsFor: machines.asked,
     status: async (signal) => {

@@ -44,14 +44,16 @@ const WAITS_FOR_OTHERS =
  * confirmed. An unfinished rotation can stay paused for days. The same request resumes it.
  */
 export async function rotate(target: Target, request: RotateRequest): Promise<RunReport | null> {
-  const [first, second] = await intentsOf(target, request);
-  const ended = await runPasses(target, first, request);
-  if (second === undefined || !ended.isOver) return ended.report;
-  const words = (second.keys ?? []).map((name) => keyWords[name]).join(' ');
-  request.note?.(
-    `\netcd has its new CA. The keys of Kubernetes follow. To go on with them later, run keelson rotate ${words}.`,
-  );
-  return (await runPasses(target, second, request)).report;
+  const [first, ...later] = await intentsOf(target, request);
+  let ended = await runPasses(target, first, request);
+  for (const intent of later) {
+    if (!ended.isOver) break;
+    const words = intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca'];
+    const command = ['keelson rotate', ...words, ...(intent.stolen === true ? ['--stolen'] : [])].join(' ');
+    request.note?.(`\nThat rotation has ended, and the next one follows. To begin it later, run ${command}.`);
+    ended = await runPasses(target, intent, request);
+  }
+  return ended.report;
 }
 
 async function runPasses(
@@ -118,17 +120,26 @@ export async function previewRotation(
 async function intentsOf(
   target: Target,
   { names = ['etcd-ca'], undo, stolen, note }: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'note'>,
-): Promise<readonly [Rotate, Rotate?]> {
+): Promise<readonly [Rotate, ...Rotate[]]> {
   const isAll = names.includes('all');
   const etcd: Rotate = { kind: 'rotate', ...(undo === true ? { undo } : {}), ...(stolen === true ? { stolen } : {}) };
   const keys = clusterKeyNames.filter(
     (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
   );
-  if (keys.length === 0) return [etcd];
-  if (!isAll && !names.includes('etcd-ca')) return [{ ...etcd, keys }];
-  if ((await target.rotatesKeys?.()) !== true) return undo === true ? [etcd] : [etcd, { ...etcd, keys }];
+  const ofKeys = { ...etcd, keys };
+  const asked: readonly [Rotate, ...Rotate[]] =
+    keys.length === 0 ? [etcd] : isAll || names.includes('etcd-ca') ? [etcd, ofKeys] : [ofKeys];
+  const running = (await target.rotation?.()) ?? null;
+  if (stolen === true && running !== null && running.stolen !== true) {
+    note?.(
+      'The thief may have the new keys of the rotation in progress, too. It is finished, and then a new one begins.',
+    );
+    return [{ ...running, kind: 'rotate', stolen }, ...asked];
+  }
+  if (asked.length === 1) return asked;
+  if (running?.keys === undefined) return undo === true ? [etcd] : asked;
   note?.('A rotation of Kubernetes’ keys is in progress. This command goes on with it, and leaves etcd’s CA as it is.');
-  return [{ ...etcd, keys }];
+  return [ofKeys];
 }
 
 function isLast({ steps }: Plan): boolean {

@@ -20,8 +20,8 @@ export interface Target extends AsyncDisposable {
   readonly operator: (command: string) => Promise<Operator>;
   /** Whether etcd serves clients that keelson does not manage. This is true if cluster.yaml has no control plane. */
   readonly servesOthers?: boolean;
-  /** Whether a rotation of Kubernetes' keys is in progress. Absent where there are no such keys. */
-  readonly rotatesKeys?: () => Promise<boolean>;
+  /** Returns the intent that goes on with the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
+  readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
   readonly status: (signal: AbortSignal) => Promise<TargetStatus>;

@@ -10,10 +10,12 @@ export interface NextKeys {
    * trust only the former CA. Absent when the former key may be stolen.
    */
   cross?: string;
+  /** Whether the rotation began after a theft. Only then are the next keys known to be safe from it. */
+  stolen?: true;
 }
 
 /** A rotation of Kubernetes' keys as the vault stores it, with all private keys. It has the same passes as a rotation of etcd's CA. */
-export interface KeyRotationRecord extends RotationState, Pick<NextKeys, 'cross'> {
+export interface KeyRotationRecord extends RotationState, Omit<NextKeys, 'keys'> {
   /** ISO 8601. */
   begunAt: string;
   keys: ReadonlyMap<ClusterKeyName, { former: ClusterKey; next: ClusterKey }>;
@@ -49,7 +51,7 @@ export function keyRotationIn(record: KeyRotationRecord): KeyRotation {
 /** Returns the record of a rotation that begins. Throws `vault.conflict` when one of the keys does not exist. */
 export function begunRecord(
   present: ReadonlyMap<ClusterKeyName, ClusterKey>,
-  { keys, ...cross }: NextKeys,
+  { keys, ...rest }: NextKeys,
   begunAt: string,
 ): KeyRotationRecord {
   const pairs = [...keys].map(([name, next]) => {
@@ -57,7 +59,7 @@ export function begunRecord(
     if (former === undefined) throw conflict(`The vault holds no ${name} key that could be replaced.`);
     return [name, { former, next }] as const;
   });
-  return { pass: 'trust', begunAt, keys: new Map(pairs), ...cross };
+  return { pass: 'trust', begunAt, keys: new Map(pairs), ...rest };
 }
 
 /** Returns the record in the state `to`. Throws `vault.conflict` when that state is neither the present one nor a valid next one. */

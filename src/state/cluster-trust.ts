@@ -2,6 +2,7 @@ import { rotates } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { KubeTrustFact } from '../facts/kube-trust.ts';
 import type { View } from '../facts/types.ts';
+import { isMap, parseJson } from '../model/fields.ts';
 import { publicHalvesIn } from '../model/trusted.ts';
 import type { KubeRef } from '../ports/kube-api.ts';
 import { clusterOf } from './cluster-view.ts';
@@ -65,12 +66,18 @@ function extensionsLack({ desired }: View, { ofExtensions }: KubeTrustFact): Tru
  * that has always had the same CA is left alone.
  */
 export function isClusterInfoOld(view: View): boolean {
-  const { desired, facts } = view;
+  const { desired } = view;
   const present = clusterOf(view)?.joinAuthorities;
   if (present === undefined || present === desired.clusterKeys.get('kubernetes-ca')) return false;
-  const wasRotated = [...desired.controlPlanes.keys()].some((on) => {
+  return lastRotationOf(view) !== null || desired.keyRotation !== undefined;
+}
+
+/** Returns when the last rotation began that has reached the control planes; null if there was none. */
+export function lastRotationOf({ desired, facts }: View): string | null {
+  const times = [...desired.controlPlanes.keys()].flatMap((on) => {
     const files = facts.hosts.get(on)?.files;
-    return files?.is === 'known' && files.value.text.has(paths.keyRotation);
+    const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
+    return isMap(mark) && typeof mark.begunAt === 'string' ? [mark.begunAt] : [];
   });
-  return wasRotated || desired.keyRotation !== undefined;
+  return times.toSorted().at(-1) ?? null;
 }

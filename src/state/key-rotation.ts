@@ -46,7 +46,7 @@ function ofControlPlane(view: View, on: HostId): readonly string[] {
   ];
   return [
     ...old.map((path) => `${path} on ${on} is not that of this pass`),
-    ...components
+    ...[...components, 'kube-vip' as const]
       .filter((name) => isThere(files, nextManifest(name)))
       .map((name) => `${name} on ${on} has not restarted`),
   ];

@@ -66,6 +66,7 @@ import { rightsGiven } from './objects/rights-given.ts';
 import { machineRebooted } from './reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded } from './reboot/reboot-recorded.ts';
 import { clusterInfo } from './rotation/cluster-info.ts';
+import { formerKeysCleared } from './rotation/former-keys-cleared.ts';
 import { keysEnded } from './rotation/keys-ended.ts';
 import { keysMoved } from './rotation/keys-moved.ts';
 import { kubeletKeys } from './rotation/kubelet-keys.ts';
@@ -188,6 +189,7 @@ export const stepKinds: readonly Step[] = [
   clusterInfo,
   kubeletKeys,
   trustPublished,
+  formerKeysCleared,
   keysEnded,
   resetHost,
   vaultRetire,

@@ -183,6 +183,7 @@ const keyRotationSchema = z.strictObject({
   back: z.literal(true).exactOptional(),
   begunAt: time,
   cross: z.string().exactOptional(),
+  stolen: z.literal(true).exactOptional(),
   keys: z.array(z.strictObject({ name: z.enum(clusterKeyNames), former: keySchema, next: keySchema })).min(1),
 });
 

@@ -1,10 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
+import { EXTENSION_TRUST } from '../../src/facts/kube-trust.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { tokenKeyId } from '../../src/model/token-key.ts';
 import { certificatesIn } from '../../src/model/trusted.ts';
 import { chainsTo } from '../../src/model/x509.ts';
+import { rotate as command } from '../../src/operations/rotate.ts';
 import { readRotation } from '../../src/operations/rotation-status.ts';
+import { makePlan } from '../../src/operations/run.ts';
 import { type ClusterKeyName, clusterKeyNames } from '../../src/ports/vault.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { cutForms } from '../../src/testing/sim/gate.ts';
@@ -17,6 +20,7 @@ import { become } from './sim/changing.ts';
 import { runningCluster } from './sim/founded.ts';
 import { Restores } from './sim/restoring.ts';
 import { onePass, rotate } from './sim/rotation.ts';
+import { targetOf } from './sim/target.ts';
 import { present } from './sim/versions.ts';
 import { policy, type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
@@ -38,6 +42,11 @@ async function passes(
   wanted: Parameters<typeof onePass>[2] = all,
 ): Promise<void> {
   for (let n = 0; n < count; n += 1) expect(describeApplied(await onePass(sim, shape, wanted))).toBe('done');
+}
+
+/** Returns the steps of all runs so far. */
+function stepsOf(sim: SimCluster) {
+  return [...sim.journals.values()].flat().flatMap((event) => (event.type === 'run.started' ? event.plan.steps : []));
 }
 
 async function status(sim: SimCluster, shape: Shape) {
@@ -110,10 +119,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     expect(describeApplied(await rotate(sim, stacked, { keys: [name] }))).toBe('done');
     await expectSettled(sim, stacked);
     expect(clusterKeyNames.filter((one) => half(sim, one) !== before.get(one))).toEqual([name]);
-    const steps = [...sim.journals.values()]
-      .flat()
-      .flatMap((event) => (event.type === 'run.started' ? event.plan.steps : []));
-    const programs = steps.flatMap(({ title }) => /^(?:run|give the) (kube[a-z-]+) /.exec(title)?.[1] ?? []);
+    const programs = stepsOf(sim).flatMap(({ title }) => /^(?:run|give the) (kube[a-z-]+) /.exec(title)?.[1] ?? []);
     expect([...new Set(programs)].toSorted()).toEqual(restarted);
   });
 
@@ -148,6 +154,60 @@ describe('a rotation of Kubernetes’ keys', () => {
     expect((await status(sim, grown)).keyRotation?.missing).toEqual([]);
     expect(describeApplied(await rotate(sim, grown, all))).toBe('done');
     await expectSettled(sim, grown);
+  });
+
+  it('gives a control plane that joins in the second pass a certificate that clients of the former CA accept', async () => {
+    const sim = await runningCluster(stacked, 1);
+    await passes(sim, stacked, 2);
+    const grown = edited(stacked, { adds: 'cp' }) ?? stacked;
+    become(sim, grown);
+    const served = new Set<number>();
+    const onCall = () => {
+      const text = textOn(sim, 'cp-3', `${PKI}/apiserver.crt`);
+      if (text !== undefined) served.add(certificatesIn(text).length);
+    };
+    expect(describeApplied(await sim.clock.drive(apply(sim.process({ onCall }), grown)))).toBe('done');
+    expect([...served]).toEqual([2]);
+  });
+
+  it('restarts kube-vip whenever it gets another admin.conf', async () => {
+    const shape = shapeOf('external-3+2+1@kube-vip', 'preinstalled');
+    const sim = await runningCluster(shape, 1);
+    const intent = { kind: 'rotate', keys: ['kubernetes-ca'] } as const;
+    for (let pass = 0; pass < 3; pass += 1) {
+      const { ports, exit } = sim.process();
+      const { result } = await sim.clock.drive(makePlan(subjectOf(shape), ports, intent, new AbortController().signal));
+      exit();
+      expect(JSON.stringify(result).match(/restart kube-vip/g)).toHaveLength(2);
+      await passes(sim, shape, 1, { keys: intent.keys });
+    }
+    await expectSettled(sim, shape);
+  });
+
+  it.each([
+    { begun: {}, isKept: false },
+    { begun: { stolen: true as const }, isKept: true },
+  ])('after a theft in its second pass, keeps the new keys only if it began with $begun', async ({ begun, isKept }) => {
+    const shape = shapeOf('stacked-1+1', 'preinstalled');
+    const sim = await runningCluster(shape, 1);
+    await passes(sim, shape, 2, { ...all, ...begun });
+    const [next = ''] = certificatesIn(half(sim, 'kubernetes-ca'));
+    const request = { names: ['all' as const], stolen: true, confirm: async () => true, unasked: true };
+    expect((await sim.clock.drive(command(targetOf(sim, shape), request), 12 * 3_600_000))?.outcome).toBe('done');
+    expect(half(sim, 'kubernetes-ca') === next).toBe(isKept);
+    expect(sim.vault.keyRotation).toBeNull();
+    expect(await keep(sim, shape)).toBe('nothing-to-do');
+  });
+
+  it('refuses a copy of the vault from the rotation before, although it knows all keys', async () => {
+    const sim = await runningCluster(stacked, 1);
+    await passes(sim, stacked, 1, { keys: ['service-account'] });
+    const old = { ...sim.vault };
+    await passes(sim, stacked, 2, { keys: ['service-account'] });
+    await passes(sim, stacked, 1, { keys: ['front-proxy-ca'] });
+    await passes(sim, stacked, 1, { keys: ['front-proxy-ca'], undo: true });
+    sim.vault = old;
+    expect(await keep(sim, stacked)).toMatch(/^safety\.vault-old/);
   });
 
   it.each([0, 1, 2])('refuses a copy of the vault that was made after %i passes', async (count) => {
@@ -191,14 +251,20 @@ describe('a rotation of Kubernetes’ keys', () => {
     expect(present(sim)?.find(ref)?.data).toEqual({});
   });
 
-  it('is not taken back by a backup from before it: machines still join', async () => {
+  it('is not taken back by a backup from before it: machines still join, and objects lose the former keys', async () => {
     const sim = await runningCluster(stacked, 1);
+    const { namespace = '', name, ...kind } = EXTENSION_TRUST;
+    const data = { 'requestheader-client-ca-file': half(sim, 'front-proxy-ca') };
+    present(sim)?.put({ ...kind, metadata: { namespace, name }, data }, 'kube-apiserver');
     const restores = new Restores(sim);
     await restores.save(sim.process(), stacked);
+    present(sim)?.remove(EXTENSION_TRUST);
     await passes(sim, stacked, 3);
     expect(describeApplied(await sim.clock.drive(restores.run(sim.process(), stacked, policy)))).toBe('done');
     const grown = edited(stacked, { adds: 'worker' }) ?? stacked;
     expect(await keep(sim, stacked)).toBe('done');
+    expect(present(sim)?.find(EXTENSION_TRUST)).toBeUndefined();
+    expect(stepsOf(sim).filter(({ kind }) => kind === 'former-keys-cleared')).toHaveLength(1);
     become(sim, grown);
     expect(await keep(sim, grown)).toBe('done');
     await expectSettled(sim, grown);

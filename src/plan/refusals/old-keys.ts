@@ -29,6 +29,7 @@ function isLater(view: View, mark: RotationMark): boolean {
   const { desired } = view;
   const { keyRotation } = desired;
   if (keyRotation?.begunAt === mark.begunAt) return rankOf(mark) > rankOf(keyRotation);
+  if (keyRotation !== undefined && mark.begunAt > keyRotation.begunAt) return true;
   // A vault that was recovered during a rotation knows only the keys that sign, and is not old.
   const isAfterApply = mark.begunAt > (inventoryIn(view)?.appliedAt ?? '');
   return clusterKeyNames.some((name) => {

@@ -23,7 +23,7 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
   if (keyRotation !== undefined && keys.join() !== [...keyRotation.others.keys()].join()) return [another(keyRotation)];
   const wrong = keyRotation === undefined ? [] : wrongDirection(view, keyRotation, undo === true);
   if (wrong.length > 0) return wrong;
-  const pending = unready(view, what);
+  const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;
   // An interrupted pass may have to bring an API server back.
   const mends = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
@@ -40,6 +40,17 @@ export const upgradeInRotation: PlanRefusal = (view) => {
 };
 
 const ETCD = 'Run keelson rotate etcd-ca.';
+
+/** API servers tell which tokens they accept only if their issuer is an https URL. */
+function unprovable({ desired }: View, keys: readonly string[]): Finding[] {
+  const args = desired.config.spec.controlPlane?.apiServer.extraArgs ?? [];
+  const issuer = args.find(({ name }) => name === 'service-account-issuer')?.value;
+  if (!keys.includes('service-account') || issuer === undefined || issuer.startsWith('https://')) return [];
+  const message = `keelson could not prove a new key for service accounts: their issuer ${issuer} is no https URL`;
+  return [
+    notNow(message, 'Put a service-account-issuer with an https URL before it in extraArgs, and run keelson apply.'),
+  ];
+}
 
 function wrongDirection({ desired, facts }: View, keyRotation: KeyRotation, undo: boolean): Finding[] {
   const { pass, back, others } = keyRotation;

@@ -27,8 +27,9 @@ renew_by_kubeadm() {
     alone kubeadm certs renew "$name" --config "$here/kubeadm.yaml" || not_renewed $? "$name"
     renewed="$renewed $name"
     case $name in
-      # These two read the file only when they start.
+      # These three read the file only when they start.
       controller-manager.conf | scheduler.conf) restart "kube-${name%.conf}" ;;
+      admin.conf) [ ! -e /etc/kubernetes/manifests/kube-vip.yaml ] || restart kube-vip ;;
     esac
   done
 }

@@ -49,7 +49,7 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) return { is: 'blocked', finding: nic };
     const files = factOf(view, on, 'files');
-    const left = isThere(files, NEXT) ? [{ summary: `remove ${NEXT}, left by an interrupted run` }] : [];
+    const left = isThere(files, NEXT) ? [{ summary: 'finish the restart that an interrupted run has begun' }] : [];
     return needed([...fileChanges(files, kubeVipFile(view, nic, config)), ...left]);
   },
   apply: async ({ config }, world, view, on) => {
@@ -60,7 +60,7 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
     const files = factOf(view, on, 'files');
     const runs = clusterOf(view)?.nodes.has(nodeOf(view, on).name) === true && isThere(files, file.path);
     const old = files.text.get(file.path);
-    if (runs && old !== undefined && old !== file.content) {
+    if (runs && old !== undefined && (old !== file.content || isThere(files, NEXT))) {
       const before = (await podOf(world, view, on))?.uid;
       await placeFiles(world, view, on, [{ ...file, path: NEXT }]);
       await must(world, exchangeComponent('kube-vip', NEXT, file.path));
@@ -78,6 +78,25 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
 });
 
 const NEXT = nextManifest('kube-vip');
+
+/** Whether kube-vip runs on this machine. It reads admin.conf only when it starts. */
+export function hasKubeVip(view: View, on: HostId): boolean {
+  return view.desired.loadBalancer?.kind === 'kube-vip' && factOf(view, on, 'files').text.has(paths.kubeVipManifest);
+}
+
+/** Runs `replace`, which gives the machine another admin.conf, and restarts kube-vip. After an interruption the prepared manifest says that the restart is due. */
+export async function withKubeVipRestart(
+  world: World,
+  view: View,
+  on: HostId,
+  replace: () => Promise<void>,
+): Promise<void> {
+  const content = factOf(view, on, 'files').text.get(paths.kubeVipManifest) ?? '';
+  await placeFiles(world, view, on, [{ path: NEXT, mode: '600', content }]);
+  await replace();
+  await must(world, exchangeComponent('kube-vip', NEXT, paths.kubeVipManifest));
+}
+
 /** How long to wait for the new pod, whose image may have to be pulled. */
 const STARTS_MS = 180_000;
 /** How long the pod has to run without a break. A pod that exits because of its settings also runs for a moment after each start. */

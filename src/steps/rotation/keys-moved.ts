@@ -110,7 +110,8 @@ async function nextKeys(
     keys.set(name, { public: ca.certificate, key: ca.key });
   }
   const next = keys.get('kubernetes-ca');
-  if (next === undefined || stolen) return { keys };
+  if (stolen) return { keys, stolen };
+  if (next === undefined) return { keys };
   const former = await vault.clusterKey('kubernetes-ca');
   return { keys, cross: await pki.crossSign(next.public, { certificate: former.public, key: former.key }) };
 }

@@ -139,7 +139,8 @@ export function checkMade(sim: SimCluster): string[] {
     for (const [name, unit] of machine.units) {
       // The haproxy and keepalived services may remain, disabled and stopped, when these programs run in pods instead.
       const isLeft = !unit.enabled && /^(?:haproxy|keepalived)\./.test(name);
-      const idle = isLeft || (name === 'kubelet.service' && balancers.has(id));
+      // The services of keelson's timers run only while their job does.
+      const idle = isLeft || /^keelson-.*\.service$/.test(name) || (name === 'kubelet.service' && balancers.has(id));
       if (unit.state !== 'active' && !idle) found.push(`${name} on ${id} is ${unit.state}`);
       for (const [path, text] of unit.readAtStart)
         if (machine.files.get(path)?.content !== text) found.push(`${name} on ${id} runs without what ${path} says`);

@@ -160,7 +160,8 @@ export function fateOf(seed: number): Fate {
         version: r.pick(['v1.35.4', 'v1.36.3']),
       }
     : shapeOf(text, 'preinstalled');
-  const shape = r.chance(0.15) ? { ...plain, changed: timerSettings } : plain;
+  // The simulation's bundle does not bring the program age.
+  const shape = r.chance(0.15) && plain.source !== 'bundle' ? { ...plain, changed: timerSettings } : plain;
   const names = Object.keys(features) as Feature[];
   // Swarm testing: what is rare among everything comes up often where most other things are absent.
   const share = r.pick([0.2, 0.4, 0.6]);

@@ -1,16 +1,20 @@
 import { rotates } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
+import { lastRotationOf } from '../../../state/cluster-trust.ts';
+import { formerKeysCleared } from '../../../steps/rotation/former-keys-cleared.ts';
 import { kubeletKeys } from '../../../steps/rotation/kubelet-keys.ts';
 import { trustPublished } from '../../../steps/rotation/trust-published.ts';
 import { workersAtOnce } from '../../budget.ts';
 import type { Add } from '../../candidate.ts';
+import { goingMachines } from './leaving.ts';
 
 /**
  * Lists the steps that bring kubelets to the vault's keys during and after a rotation: those of control planes one by one, then as many workers at a time as
  * may be away. A restart that fails thus reaches only a few nodes. Returns the keys of the last steps.
  */
 export function giveKeys(view: View, after: readonly string[], add: Add): readonly string[] {
+  if (formerKeyStillSigns(view)) return [];
   const why = 'it has to trust the API servers, and they have to trust it';
   const { nodes } = view.desired;
   let begin = after;
@@ -26,7 +30,17 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
 }
 
 /** Lists the step for the cluster's objects during a rotation. For a new Kubernetes CA it waits while a worker is away, because a DaemonSet cannot restart its pod there. */
-export function publishKeys({ desired }: View, after: readonly string[], add: Add): readonly string[] {
-  const isDue = desired.keyRotation !== undefined && (desired.away.length === 0 || !rotates(desired, 'kubernetes-ca'));
-  return isDue ? [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')] : after;
+export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
+  const { desired } = view;
+  if (desired.keyRotation === undefined)
+    return lastRotationOf(view) === null
+      ? after
+      : [...after, add(formerKeysCleared, OPERATOR, after, 'extension API servers would trust them')];
+  const waits = formerKeyStillSigns(view) || (desired.away.length > 0 && rotates(desired, 'kubernetes-ca'));
+  return waits ? after : [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')];
+}
+
+/** Whether a control plane that leaves may still hand out tokens and CAs of the pass before. Kubelets and pods then get theirs in the next plan. */
+function formerKeyStillSigns(view: View): boolean {
+  return view.desired.keyRotation?.pass === 'issue' && goingMachines(view).some(({ role }) => role === 'control-plane');
 }

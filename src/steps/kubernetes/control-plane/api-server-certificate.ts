@@ -9,6 +9,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
 import { ISSUED, kubeadmCertificates } from '../../../ports/commands/kubeadm.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
+import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
@@ -34,15 +35,28 @@ export const apiServerCertificate = defineStep({
   title: (_params, on) => `issue the API server’s certificates on ${on} for the names in cluster.yaml`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on) => needed(toIssue(view, on).flatMap(({ changes }) => changes)),
-  apply: async (_params, world, view, on) => {
-    const config = (view.desired.controlPlanes.get(on) ?? '').replace(
-      'kind: ClusterConfiguration\n',
-      `kind: ClusterConfiguration\ncertificatesDir: ${ISSUED}\n`,
-    );
-    const names = toIssue(view, on).map(({ name }) => name);
-    await runPhase(world, 'init phase certs', kubeadmCertificates(names, config, chainOf(view.desired)));
-  },
+  apply: (_params, world, view, on) =>
+    issueCertificates(
+      world,
+      view,
+      on,
+      toIssue(view, on).map(({ name }) => name),
+    ),
 });
+
+/** Lets kubeadm issue the certificates with these names. */
+export async function issueCertificates(
+  world: World,
+  { desired }: View,
+  on: HostId,
+  names: readonly string[],
+): Promise<void> {
+  const config = (desired.controlPlanes.get(on) ?? '').replace(
+    'kind: ClusterConfiguration\n',
+    `kind: ClusterConfiguration\ncertificatesDir: ${ISSUED}\n`,
+  );
+  await runPhase(world, 'init phase certs', kubeadmCertificates(names, config, chainOf(desired)));
+}
 
 /** Returns the certificates to issue, each with its name in kubeadm and the reasons. */
 function toIssue(view: View, on: HostId): { name: string; changes: readonly Change[] }[] {

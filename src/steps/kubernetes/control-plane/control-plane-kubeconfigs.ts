@@ -10,7 +10,8 @@ import { isRotated, oldKubeconfigs } from '../../../state/key-files.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
-import { defineStep } from '../../lib/types.ts';
+import { type Change, defineStep } from '../../lib/types.ts';
+import { hasKubeVip, withKubeVipRestart } from '../../load-balancer/kube-vip.ts';
 import { runPhase } from '../kubeadm/kubeadm.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
@@ -32,6 +33,7 @@ export const controlPlaneKubeconfigs = defineStep({
     const check = needed([
       ...missing(view, on).map((name) => ({ summary: `create ${kubeconfigPath(name)} (600)` })),
       ...others,
+      ...kubeVipRestart(view, on, old(view, on)),
     ]);
     return check.is === 'needed' && others.length > 0
       ? { ...check, title: `make the kubeconfigs on ${on} for the present CAs` }
@@ -54,10 +56,20 @@ export async function makeKubeconfigs(
 ): Promise<void> {
   const { controlPlanes, clusterKeys } = view.desired;
   for (const user of names.replaced.map(userOf)) if (user !== null) await prepareRestart(world, view, on, user);
-  if (names.replaced.length > 0) await must(world, removePaths(names.replaced.map(kubeconfigPath)));
   const trusted = isRotated(view, on) ? clusterKeys.get('kubernetes-ca') : undefined;
   const command = kubeadmKubeconfigs([...names.missing, ...names.replaced], controlPlanes.get(on) ?? '', trusted);
-  await runPhase(world, 'init phase kubeconfig', command);
+  const make = async (): Promise<void> => {
+    if (names.replaced.length > 0) await must(world, removePaths(names.replaced.map(kubeconfigPath)));
+    await runPhase(world, 'init phase kubeconfig', command);
+  };
+  await (kubeVipRestart(view, on, names.replaced).length > 0 ? withKubeVipRestart(world, view, on, make) : make());
+}
+
+/** Returns the restart of kube-vip as a change, if it uses one of these kubeconfigs. */
+export function kubeVipRestart(view: View, on: HostId, replaced: readonly string[]): Change[] {
+  return replaced.includes('admin') && hasKubeVip(view, on)
+    ? [{ summary: 'restart kube-vip, which reads admin.conf' }]
+    : [];
 }
 
 /** Returns the component of the control plane that uses a kubeconfig; null for the kubeconfigs of administrators. */

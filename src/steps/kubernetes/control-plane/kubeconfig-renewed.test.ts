@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { componentManifests, nextManifest } from '../../../desired/components.ts';
+import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { hostId } from '../../../model/ids.ts';
 import { createIssuer } from '../../../pki/issuer.ts';
@@ -22,12 +23,15 @@ const lasting = async (days: number): Promise<string> => {
 
 const MANIFEST = componentManifests['kube-scheduler'];
 
-async function viewAfter(days: number, name: string): Promise<View> {
+async function viewAfter(days: number, name: string, hasKubeVip = false): Promise<View> {
   const node = { ...controlPlaneNode, kubeconfigCertificates: new Map([[name, await lasting(90)]]) };
   const labels = { 'node-role.kubernetes.io/control-plane': '' };
-  const view = nodesView(stackedConfig({ source: 'preinstalled' }), {
+  const controlPlane = '    loadBalancer: { kind: kube-vip, virtualIP: 10.77.0.100 }\n';
+  const more = hasKubeVip ? { controlPlane, endpoint: '10.77.0.100:6443' } : {};
+  const files = filesFact({ [hasKubeVip ? paths.kubeVipManifest : MANIFEST]: 'a manifest\n' });
+  const view = nodesView(stackedConfig({ source: 'preinstalled', ...more }), {
     vault: openVault('handed-over'),
-    hosts: { 'cp-0': { node, files: filesFact({ [MANIFEST]: 'a manifest\n' }) } },
+    hosts: { 'cp-0': { node, files } },
     kube: { cluster: { nodes: new Map([['cp-0', kubeNode({ labels })]]) } },
   });
   const seen = view.facts.hosts.get(on);
@@ -58,7 +62,10 @@ describe('a kubeconfig', () => {
     ]);
   });
 
-  it('goes only when the manifest lies ready with which the component starts again', async () => {
+  it.each([
+    ['scheduler', 'kube-scheduler'],
+    ['admin', 'kube-vip'],
+  ] as const)('%s.conf goes only when the manifest lies ready with which %s starts again', async (name, pod) => {
     const did: string[] = [];
     const world = worldWith({
       clock: manualClock(),
@@ -74,13 +81,8 @@ describe('a kubeconfig', () => {
         },
       },
     });
-    const step = kubeconfigRenewed.bind({ name: 'scheduler' }, on);
-    await expect(step.apply(world, await viewAfter(70, 'scheduler'))).rejects.toThrow();
-    expect(did).toEqual([
-      `put ${nextManifest('kube-scheduler')}`,
-      'remove-paths',
-      'kubeadm-kubeconfigs',
-      'exchange-component',
-    ]);
+    const step = kubeconfigRenewed.bind({ name }, on);
+    await expect(step.apply(world, await viewAfter(70, name, pod === 'kube-vip'))).rejects.toThrow();
+    expect(did).toEqual([`put ${nextManifest(pod)}`, 'remove-paths', 'kubeadm-kubeconfigs', 'exchange-component']);
   });
 });

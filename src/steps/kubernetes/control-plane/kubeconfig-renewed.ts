@@ -10,7 +10,7 @@ import { endsSoon } from '../../../state/renewal.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { restartPrepared } from './control-plane-component.ts';
-import { kubeconfigPath, makeKubeconfigs, userOf } from './control-plane-kubeconfigs.ts';
+import { kubeconfigPath, kubeVipRestart, makeKubeconfigs, userOf } from './control-plane-kubeconfigs.ts';
 
 type Name = (typeof componentKubeconfigs)[number];
 
@@ -35,6 +35,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
       changes: [
         { summary: `make ${kubeconfigPath(name)} again: its certificate ends on ${ends}` },
         ...(component === null ? [] : [{ summary: `restart ${component}, which reads it` }]),
+        ...kubeVipRestart(view, on, [name]),
       ],
       risk: component !== null && isFounded(view.desired.cluster.phase) ? 'disruptive' : 'safe',
     };

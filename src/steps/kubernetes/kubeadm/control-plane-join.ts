@@ -1,6 +1,6 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { components } from '../../../desired/components.ts';
-import { hasTwoCas } from '../../../desired/key-rotation.ts';
+import { chainOf, hasTwoCas } from '../../../desired/key-rotation.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, kubeadmNodeOf } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
@@ -22,6 +22,7 @@ import { must } from '../../lib/must.ts';
 import { waitParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
+import { issueCertificates } from '../control-plane/api-server-certificate.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
@@ -82,6 +83,8 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
+    // kubeadm keeps a certificate that it finds. One that it issues itself would be refused by clients of the former CA.
+    if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;
       world.note('kubeadm join: preparing the machine and starting its kubelet');
