@@ -4,12 +4,14 @@ import { type Component, componentManifests, components, nextManifest } from '..
 import type { ComponentsFact, KubeServerFact, NodeFact, View } from '../../../facts/types.ts';
 import { hostId } from '../../../model/ids.ts';
 import { othersServe } from '../../../plan/rules/others-serve.ts';
+import { manualClock } from '../../../testing/manual-clock.ts';
 import { filesFact, nodeFact } from '../../../testing/views/facts.ts';
 import { goodServer, kubeNode } from '../../../testing/views/nodes.ts';
 import { plannedStep } from '../../../testing/views/plan.ts';
 import { openVault } from '../../../testing/views/scene.ts';
 import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
-import { controlPlaneComponent } from './control-plane-component.ts';
+import { done, worldWith } from '../../../testing/world.ts';
+import { controlPlaneComponent, started } from './control-plane-component.ts';
 
 const on = hostId('cp-1');
 const MARK = { 'node-role.kubernetes.io/control-plane': '' };
@@ -168,5 +170,36 @@ describe('the rule that others go on', () => {
   it('looks at the processes of what has no port of its own', () => {
     const params = { component: 'kube-scheduler' };
     expect(told({ servers: { 'cp-2': away } }, { params })).toEqual([]);
+  });
+});
+
+describe('an API server that has been restarted four times before', () => {
+  /** Waits for a server whose process shows its arguments only after a minute. */
+  function awaited(runs: boolean): Promise<void> {
+    const clock = manualClock();
+    const words = [
+      'runs|etcd',
+      ...(runs ? ['runs|kube-apiserver'] : []),
+      'log|kube-apiserver|4|Error: no such flag',
+      'log|kube-controller-manager|4|leaderelection lost',
+    ];
+    const run = async ({ builder }: { builder: string }) => {
+      const state = clock.monotonicMs() > 60_000 ? `process=1|${API}\narguments=1|${digestOf(API)}\n` : '';
+      return { ...done(), stdout: builder === 'node-words' ? words.join('\n') : builder === 'node-state' ? state : '' };
+    };
+    const world = worldWith({
+      clock,
+      host: { id: on, run, runAll: (commands) => Promise.all(commands.map(run)) },
+      kube: { readyz: async () => ({ is: 'ok', ready: true, failing: [] }) },
+    });
+    return clock.drive(started(world, viewOf({}), on, API, digestOf(API)));
+  }
+
+  it('may take its time while it runs', async () => {
+    await expect(awaited(true)).resolves.toBeUndefined();
+  });
+
+  it('is named as the cause when it does not run', async () => {
+    await expect(awaited(false)).rejects.toThrow('kube-apiserver on cp-1 exits as soon as it starts: no such flag');
   });
 });

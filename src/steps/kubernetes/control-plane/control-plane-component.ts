@@ -199,7 +199,8 @@ export async function started(
     looked = now;
     const words = await wordsOf(world, (text) => text);
     const ended = words?.logs.get(component)?.[0]?.instance ?? 0;
-    if (ended >= ENDED_TIMES) throw down(on, component, state, words);
+    // The count includes earlier restarts with the same manifest. A component that runs may only be slow.
+    if (ended >= ENDED_TIMES && words?.running.has(component) === false) throw down(on, component, state, words);
     return state;
   });
   if (late !== null) throw down(on, component, late, await wordsOf(world, (text) => text));
@@ -210,7 +211,8 @@ export async function started(
  * about the container.
  */
 function down(on: HostId, component: Component, state: string, words: NodeWords | null): KeelsonError {
-  const cause = words === null ? null : causeIn(words, on, '');
+  // Controller manager and scheduler exit while their API server is away, so they are never the cause.
+  const cause = words === null ? null : causeIn(words, on, '', ['etcd', 'kube-apiserver', component]);
   const complaint = words === null ? null : complaintOf(words, component);
   const why = complaint === null ? state : `${state}. Its log says: ${complaint}`;
   const message = `${component} on ${on} does not come up with its new manifest: ${cause?.message ?? why}`;
