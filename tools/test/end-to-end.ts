@@ -49,7 +49,7 @@ export async function runEndToEnd(options: EndToEndOptions): Promise<Tally> {
   if (lab.failed > 0) return lab;
   const clusters = files.filter((file) => makesClusters(readFileSync(join(root, file), 'utf8')));
   const others = files.filter((file) => !clusters.includes(file));
-  // The long tests without machines run beside the first file.
+  // The long tests without machines run beside the first files.
   const alone = await runLane(options, idlestFirst(clusters));
   const besides = await Promise.all(Array.from({ length: LANES }, () => runLane(options, others)));
   await sweepAbandoned(undefined, say);

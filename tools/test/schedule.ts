@@ -36,12 +36,12 @@ export function longestFirst(files: readonly string[]): string[] {
   return files.toSorted((a, b) => minutesOf(b) - minutesOf(a) || (a < b ? -1 : 1));
 }
 
-/** This file waits for Kubernetes' own time limits, and leaves half of the processors idle. */
-const IDLEST = 'test/e2e/cluster.e2e.test.ts';
+/** These files wait for Kubernetes' own time limits, and leave half of the processors idle. */
+const IDLEST = ['test/e2e/cluster.e2e.test.ts', 'test/e2e/etcd-set.e2e.test.ts'];
 
-/** Puts the file that leaves processors idle first, and keeps the order otherwise. */
+/** Puts the files that leave processors idle first, and keeps the order otherwise. */
 export function idlestFirst(files: readonly string[]): string[] {
-  return files.toSorted((a, b) => Number(b === IDLEST) - Number(a === IDLEST));
+  return files.toSorted((a, b) => Number(IDLEST.includes(b)) - Number(IDLEST.includes(a)));
 }
 
 /** `part` of `parts` that take about as long as one another; from 1. */
