@@ -62,6 +62,15 @@ export function hasEnded(ca: string, at: Date): boolean {
   return certificate !== null && certificate.notAfter <= at.toISOString();
 }
 
+/** Whether the CA may certify another CA for any names: it has no name constraints, and its path length is not 0. */
+export function mayCertifyCas(pem: string): boolean {
+  const extensions = extensionsOf(fieldsOf(pem));
+  const basic = extensions.find(({ oid }) => oid === BASIC_CONSTRAINTS);
+  if (basic === undefined || extensions.some(({ oid }) => oid === NAME_CONSTRAINTS)) return false;
+  const pathLength = derChildren(readDer(basic.value)).find(({ tag }) => tag === derTag.integer);
+  return pathLength === undefined || pathLength.content.some((byte) => byte !== 0);
+}
+
 export function timeProblems({ notBefore, notAfter }: ParsedCertificate, at: Date): string[] {
   const now = at.toISOString();
   if (notAfter <= now) return [`it expired at ${notAfter}`];
@@ -88,6 +97,7 @@ interface Extension {
   value: Uint8Array;
 }
 
+const BASIC_CONSTRAINTS = '2.5.29.19';
 const NAME_CONSTRAINTS = '2.5.29.30';
 /** Extensions that Go enforces, or at least parses. */
 const KNOWN = new Set(

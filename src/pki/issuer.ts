@@ -7,7 +7,7 @@ import { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { CaSpec, CertificatePair, Issuer, LeafSpec } from '../ports/issuer.ts';
+import type { CaSpec, CertificatePair, Issuer, LeafSpec, SigningPair } from '../ports/issuer.ts';
 import { loadCa, type SigningCa, signingCa } from './ca.ts';
 import { bitString, derNull, oid, sequence } from './der.ts';
 import { type KeyPair, makeKeyPair, readPrivateKey } from './keys.ts';
@@ -41,7 +41,7 @@ export function createIssuer(options: IssuerOptions): Issuer {
     return ca;
   }
 
-  async function issue(spec: LeafSpec, pair: CertificatePair): Promise<CertificatePair> {
+  async function issue(spec: LeafSpec, pair: SigningPair): Promise<CertificatePair> {
     checkLeaf(spec);
     const now = options.clock.now();
     const { notBefore, notAfter } = validity(now, spec.validitySeconds, spec.backdateSeconds ?? BACKDATE_SECONDS);
@@ -52,7 +52,7 @@ export function createIssuer(options: IssuerOptions): Issuer {
     const subject = subjectName({ commonName: spec.commonName, organizations: spec.organizations ?? [] });
     const extensions = leafExtensions({ ...spec, authorityKeyId: ca.subjectKeyId });
     const fields = { serial: serial(random), issuer: ca.subject, subject, ...times, spki: key.spki, extensions };
-    return { certificate: signed(fields, ca.privateKey), key: key.privateKey };
+    return { certificate: `${signed(fields, ca.privateKey)}${pair.chain ?? ''}`, key: key.privateKey };
   }
 
   return {
@@ -106,7 +106,7 @@ export const kubernetesClient: ClientSubject = { commonName: 'keelson', organiza
 /** Issues a client certificate that exists only in memory and expires after ten minutes. */
 export function ephemeralClientCertificate(
   subject: ClientSubject,
-  ca: CertificatePair,
+  ca: SigningPair,
   clock: Clock,
 ): Promise<CertificatePair> {
   return createIssuer({ clock }).issue(

@@ -8,6 +8,12 @@ export interface CertificatePair {
   key: Secret;
 }
 
+/** A CA that issues certificates. */
+export interface SigningPair extends CertificatePair {
+  /** This CA's certificate from another CA (PEM). It follows each leaf, so that whoever trusts only that other CA accepts the leaf. */
+  chain?: string;
+}
+
 export interface CaSpec {
   commonName: string;
   algorithm: KeyAlgorithm;
@@ -46,7 +52,7 @@ export interface Issuer {
   /** Encrypts a file in the format of the Secret kubeadm-certs, in base64. `certificateKey` has 64 hexadecimal digits. */
   readonly encryptForUpload: (text: Secret | string, certificateKey: Secret) => string;
   /** Rejects with `pki.ca-unusable` when the CA is expired, is no CA, or its key does not belong to it. */
-  readonly issue: (spec: LeafSpec, ca: CertificatePair) => Promise<CertificatePair>;
+  readonly issue: (spec: LeafSpec, ca: SigningPair) => Promise<CertificatePair>;
   /**
    * Reads and checks the user's own CA: signs one leaf of each required kind as a test, and discards these leaves. Rejects with `pki.ca-unusable` and names all
    * problems.

@@ -1,4 +1,4 @@
-import type { CertificatePair } from './issuer.ts';
+import type { CertificatePair, SigningPair } from './issuer.ts';
 
 /**
  * The passes of a CA rotation, during which the cluster keeps working:
@@ -16,7 +16,7 @@ export interface RotationState {
 }
 
 /** A rotation in progress, without secrets. */
-export interface Rotation extends RotationState {
+export interface Rotation extends RotationState, Pick<RotationRecord, 'cross'> {
   /** ISO 8601. */
   begunAt: string;
   /** PEM of the CA that does not sign at present. */
@@ -30,6 +30,11 @@ export interface RotationRecord extends RotationState {
   begunAt: string;
   former: CertificatePair;
   next: CertificatePair;
+  /**
+   * The next CA, certified by the former one (PEM). It follows each leaf of the next CA, so that members and API servers need no restart before the pass `drop`.
+   * Absent when they restart in the pass `trust`, too.
+   */
+  cross?: string;
   /** An existing client certificate of the former CA. It is set only when that CA's key is lost, and `former.key` is then empty. */
   lent?: CertificatePair;
 }
@@ -45,8 +50,8 @@ export interface LentClient {
 /** The two CAs of a rotation. */
 interface Authorities {
   /** The signing CA. While both CAs are trusted, `certificate` contains both, the signing CA first, as in the file on the machines. */
-  signs: CertificatePair;
-  other: CertificatePair;
+  signs: SigningPair;
+  other: SigningPair;
 }
 
 /** Returns the client certificate that keelson uses because the former CA's key is lost. Returns null when no key is lost. */
@@ -59,8 +64,16 @@ export function formerSigns({ pass, back }: RotationState): boolean {
   return pass === 'trust' || back === true;
 }
 
+/** Returns the certificate that has to follow each leaf in the present pass; empty when there is none. */
+export function chainIn(rotation: (RotationState & { cross?: string }) | null | undefined): string {
+  return rotation?.cross === undefined || formerSigns(rotation) ? '' : rotation.cross;
+}
+
 export function authoritiesIn(record: RotationRecord): Authorities {
-  const { former, next } = record;
+  const { former, cross, pass, back } = record;
+  // At the end of the way back keelson tests who still trusts the next CA itself. With the chain every member would accept it.
+  const isVouched = cross !== undefined && !(pass === 'drop' && back === true);
+  const next = isVouched ? { ...record.next, chain: cross } : record.next;
   const [signs, other] = formerSigns(record) ? [former, next] : [next, former];
   return { signs: { ...signs, certificate: trustedIn(record, signs.certificate, other.certificate) }, other };
 }
@@ -71,13 +84,14 @@ export function trustedIn({ pass }: RotationState, signs: string, other: string)
 }
 
 export function rotationIn(record: RotationRecord): Rotation {
-  const { pass, back, begunAt, lent } = record;
+  const { pass, back, begunAt, lent, cross } = record;
   const other = authoritiesIn(record).other.certificate;
   return {
     pass,
     ...(back === undefined ? {} : { back }),
     begunAt,
     other,
+    ...(cross === undefined ? {} : { cross }),
     ...(lent === undefined ? {} : { keyLost: true as const }),
   };
 }

@@ -1,7 +1,7 @@
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
-import type { CertificatePair } from './issuer.ts';
+import type { CertificatePair, SigningPair } from './issuer.ts';
 import type { KeyRotation, NextKeys } from './key-rotation.ts';
 import type { LentClient, Rotation, RotationState } from './rotation.ts';
 
@@ -251,15 +251,15 @@ export interface Vault {
    * Returns etcd's signing CA. The key is empty if it is lost. During a rotation, `certificate` also contains the other trusted CA. Rejects with `vault.absent`
    * when the vault has no CA.
    */
-  readonly etcdCa: () => Promise<CertificatePair>;
-  /** Begins a rotation from etcd's present CA to `next`. Rejects with `vault.conflict` while a rotation is in progress. */
-  readonly beginRotation: (next: CertificatePair) => Promise<void>;
+  readonly etcdCa: () => Promise<SigningPair>;
+  /** Begins a rotation from etcd's present CA to `next`. `cross` is the present CA's certificate for `next`. Rejects with `vault.conflict` while a rotation is in progress. */
+  readonly beginRotation: (next: CertificatePair, cross?: string) => Promise<void>;
   /** Advances the rotation to the state `to`. Does nothing if it is already in that state. Rejects with `vault.conflict` if `to` is not a valid next state. */
   readonly moveRotation: (to: RotationState) => Promise<void>;
   /** Finishes the rotation, and deletes the CA that is no longer trusted. Does nothing when no rotation is in progress. */
   readonly endRotation: () => Promise<void>;
   /** Returns the non-signing CA of the rotation; null when no rotation is in progress. */
-  readonly otherEtcdCa: () => Promise<CertificatePair | null>;
+  readonly otherEtcdCa: () => Promise<SigningPair | null>;
   /**
    * Returns the stored client certificate that keelson uses when the former CA's key is lost, and no new one can be issued. Returns null when no key is lost.
    */

@@ -4,7 +4,7 @@ import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
 import { chainsTo, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
-import { formerSigns } from '../ports/rotation.ts';
+import { chainIn, formerSigns } from '../ports/rotation.ts';
 import { factOf, isThere } from './fact.ts';
 import { isToJoin } from './new-member.ts';
 import { endsSoon } from './renewal.ts';
@@ -65,7 +65,10 @@ function isNoFile(fact: ReturnType<FilesFact['at']['get']>): boolean {
 
 function signature(view: View, pem: string, certificate: ParsedCertificate): LeafProblem[] {
   const ca = view.desired.caCertificate;
-  if (ca !== null && chainsTo(pem, ca)) return [];
+  if (ca !== null && chainsTo(pem, ca))
+    return pem.includes(chainIn(view.desired.rotation))
+      ? []
+      : [{ is: 'damaged', why: 'it lacks the chain to the former CA' }];
   if (ca !== null && isTrusted(pem, ca)) return [{ is: 'other', why: 'the CA that is being replaced has signed it' }];
   const ours = ca === null ? null : tryParseCertificate(ca);
   const claimsOurs = ours !== null && ours.ski !== null && certificate.aki === ours.ski;

@@ -1,10 +1,24 @@
 import { etcdCa, etcdClientCertificateOf } from '../desired/certificates.ts';
 import { certificatesOfVault, successorOf } from '../desired/upkeep.ts';
 import type { View } from '../facts/types.ts';
-import { hasEnded } from '../model/authority.ts';
+import { hasEnded, mayCertifyCas } from '../model/authority.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
+import { chainIn } from '../ports/rotation.ts';
 import { factOf, newerThan } from './fact.ts';
+
+/** How long the former CA has to last. Members that trust only that CA refuse each other when it expires, and a rotation may pause. */
+const VOUCHES_MS = 365 * 86_400_000;
+
+/** Whether the present CA can vouch for the next one, so that members and API servers restart only in the last pass. */
+export function canVouch({ desired, facts: { vault } }: View): boolean {
+  const { caCertificate, config, hosts } = desired;
+  // kubeadm issues and renews leaves on a machine that has the CA's key, and writes them without the chain.
+  if ([...hosts.values()].some(({ holdsCaKey }) => holdsCaKey)) return false;
+  // The former CA would lift the constraints that a company has put on its own CA.
+  if (config.spec.pki.ca !== undefined || caCertificate === null || vault.is !== 'known') return false;
+  return !hasEnded(caCertificate, new Date(Date.parse(vault.at) + VOUCHES_MS)) && mayCertifyCas(caCertificate);
+}
 
 /**
  * Whether the member must restart to trust the CAs of the current rotation pass, because etcd reads its CAs only at start. keelson finds this out by testing
@@ -18,8 +32,8 @@ export function memberLags({ desired: { rotation }, facts }: View, on: HostId): 
   if (facts.etcd.is === 'known' && hasEnded(rotation.other, new Date(facts.etcd.at))) return false;
   const trustsBoth = rotation.pass !== 'drop';
   const { acceptsOther } = endpoint;
-  // The member was not tested, because the rotation starts with this plan. It cannot trust the new CA yet.
-  if (acceptsOther === undefined) return trustsBoth;
+  // The member was not tested, because the rotation starts with this plan. It accepts the new CA only if the former one vouches for it.
+  if (acceptsOther === undefined) return trustsBoth && rotation.cross === undefined;
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
 }
 
@@ -29,6 +43,7 @@ export function serverLags(view: View, on: HostId): boolean {
   // The pass `issue` only changes which of the two trusted CAs comes first.
   if (rotation === undefined || rotation.pass === 'issue' || caCertificate === null || !controlPlanes.has(on))
     return false;
+  if (rotation.pass === 'trust' && rotation.cross !== undefined) return false;
   // A stacked member restarts together with its API server.
   if (config.spec.etcd.topology === 'stacked' && memberLags(view, on)) return false;
   const files = factOf(view, on, 'files');
@@ -71,7 +86,10 @@ function lackingFiles(view: View, on: HostId): string[] {
   const next = certificatesOfVault(desired, on).map(successorOf);
   for (const { certPath } of [...leaves, ...next]) {
     const pem = text.get(certPath);
-    if (pem !== undefined && !chainsTo(pem, caCertificate)) found.push(`another CA has signed ${certPath} on ${on}`);
+    if (pem === undefined) continue;
+    if (!chainsTo(pem, caCertificate)) found.push(`another CA has signed ${certPath} on ${on}`);
+    else if (!pem.includes(chainIn(desired.rotation)))
+      found.push(`${certPath} on ${on} lacks the chain to the former CA`);
   }
   if (serverLags(view, on)) found.push(`the API server on ${on} has not started again since etcd’s CA changed`);
   return found;

@@ -16,6 +16,7 @@ etcd-ca.key.age     Sealed. The CA's private key, and by default its only copy.
                     every machine has been given a new CA.
 rotation.age        Sealed, only while etcd's CA is being replaced: both CAs with their keys, and how far this has come.
                     Lost: the CA in etcd-ca.* goes on, but the rotation can neither end nor be undone by keelson.
+                    If etcd-ca.key.age is absent, this file has the only key: take it from a copy, or run "keelson vault recover".
 kubernetes-ca.*, front-proxy-ca.*, service-account.*
                     Of a whole Kubernetes cluster: what its control planes share. Certificates and public keys in clear,
                     private keys sealed. Every control plane has them, too: "keelson vault recover" takes them from there.

@@ -153,6 +153,7 @@ const rotationSchema = z.strictObject({
     begunAt: time,
     former: pairSchema,
     next: pairSchema,
+    cross: z.string().exactOptional(),
     lent: pairSchema.exactOptional(),
   }),
 });

@@ -97,8 +97,10 @@ export async function readRemains({
   const certificate = await readOptional(fs, paths.caCertificate);
   const key = (await sealed(paths.caKey, decodeCaKey))?.key;
   const rotation = (await sealed(paths.rotation, decodeRotation))?.record;
-  const rotated =
-    rotation === undefined ? [] : [rotation.former, rotation.next].filter((pair) => isPair(pair.certificate, pair.key));
+  // Members may know a cross-signed CA only by its chain, which a new vault does not keep. So that CA counts as lost, and is replaced.
+  const pairs =
+    rotation === undefined ? [] : [rotation.former, ...(rotation.cross === undefined ? [rotation.next] : [])];
+  const rotated = pairs.filter((pair) => isPair(pair.certificate, pair.key));
   return {
     identity: await sealed(paths.cluster, decodeIdentity),
     inventory: await clear(paths.inventory, decodeInventory),

@@ -1,8 +1,15 @@
 import { KeelsonError } from '../model/errors.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
-import { authoritiesIn, isSameState, mayFollow, type RotationRecord, type RotationState } from '../ports/rotation.ts';
-import { type FileSystem, failingAs, writeAtomic } from './files.ts';
+import {
+  authoritiesIn,
+  chainIn,
+  isSameState,
+  mayFollow,
+  type RotationRecord,
+  type RotationState,
+} from '../ports/rotation.ts';
+import { type FileSystem, failingAs, readOptional, writeAtomic } from './files.ts';
 import type { OpenVault, vaultPaths } from './open.ts';
 import { wantedRecipients } from './recipients.ts';
 import { encodeCaKey, encodeInventory, encodeRotation } from './records.ts';
@@ -19,6 +26,7 @@ export async function beginRotation(
   vault: OpenVault,
   next: CertificatePair,
   begunAt: string,
+  cross?: string,
 ): Promise<void> {
   const { caCertificate, caKey, rotation } = vault;
   if (rotation !== null || vault.keyRotation !== null) throw conflict('A rotation is in progress already.');
@@ -28,6 +36,7 @@ export async function beginRotation(
     begunAt,
     former: { certificate: caCertificate, key: caKey },
     next,
+    ...(cross === undefined ? {} : { cross }),
   });
 }
 
@@ -46,7 +55,8 @@ export async function endRotation(place: Place, vault: OpenVault): Promise<void>
   const { rotation } = vault;
   if (rotation === null) return;
   if (rotation.pass !== 'drop') throw conflict('Both CAs of the rotation are still trusted.');
-  await writeAuthority(place, vault, rotation);
+  const { cross: _cross, ...ended } = rotation;
+  await writeAuthority(place, vault, ended);
   await failingAs(place.paths.rotation, () => place.fs.unlink(place.paths.rotation));
 }
 
@@ -62,7 +72,10 @@ async function writeAuthority(place: Place, vault: OpenVault, rotation: Rotation
   const { fs, paths, options } = place;
   const { signs } = authoritiesIn(rotation);
   const recipients = wantedRecipients(vault.age, options.recipients);
-  await writeAtomic(fs, paths.caKey, await seal(encodeCaKey(signs.key, vault.identity.clusterUid), recipients));
+  // While leaves need the chain, only the record has the key. A vault that has lost the record would issue leaves without the chain, which members refuse.
+  if (chainIn(rotation) === '')
+    await writeAtomic(fs, paths.caKey, await seal(encodeCaKey(signs.key, vault.identity.clusterUid), recipients));
+  else if ((await readOptional(fs, paths.caKey)) !== null) await failingAs(paths.caKey, () => fs.unlink(paths.caKey));
   await writeAtomic(fs, paths.caCertificate, signs.certificate);
   const { inventory } = vault;
   const caFingerprint256 = parseCertificate(signs.certificate).fingerprint256;

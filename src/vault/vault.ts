@@ -9,7 +9,7 @@ import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { begunRecord, cutShort, keyRotationIn, movedRecord, otherIn } from '../ports/key-rotation.ts';
-import { authoritiesIn, formerSigns, lentIn, rotationIn } from '../ports/rotation.ts';
+import { authoritiesIn, chainIn, formerSigns, lentIn, rotationIn } from '../ports/rotation.ts';
 import {
   type ClusterIdentity,
   type ClusterKey,
@@ -149,9 +149,11 @@ export function createVault(options: VaultOptions): Vault {
       if (vault.caCertificate === null || vault.caKey === null) {
         throw new KeelsonError('vault.absent', 'The vault holds no etcd CA.', { where: paths.caKey });
       }
+      if (vault.rotation !== null) return authoritiesIn(vault.rotation).signs;
       return { certificate: vault.caCertificate, key: vault.caKey };
     },
-    beginRotation: (next) => change((vault) => beginRotation(context, vault, next, options.clock.now().toISOString())),
+    beginRotation: (next, cross) =>
+      change((vault) => beginRotation(context, vault, next, options.clock.now().toISOString(), cross)),
     moveRotation: (to) => change((vault) => moveRotation(context, vault, to)),
     endRotation: () => change((vault) => endRotation(context, vault)),
     otherEtcdCa: async () => {
@@ -350,7 +352,8 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
         where: path,
       });
     });
-  if (vault.caKey !== null) await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));
+  if (vault.caKey !== null && chainIn(vault.rotation) === '')
+    await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));
   if (vault.rotation !== null) await replace(paths.rotation, encodeRotation(vault.rotation, vault.identity.clusterUid));
   if (vault.keyRotation !== null)
     await replace(paths.keyRotation, encodeKeyRotation(vault.keyRotation, vault.identity.clusterUid));

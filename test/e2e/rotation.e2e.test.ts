@@ -11,13 +11,14 @@ import { createNodes, withVirtualIp } from './nodes.ts';
 import { expectNothingLost, watchCluster } from './watched-cluster.ts';
 
 const MEMBERS = ['etcd-0', 'etcd-1', 'etcd-2'];
+const CONTROL_PLANES = ['cp-0', 'cp-1'];
 const LONGEST_GAP_MS = 5_000;
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createNodes({
     name: 'e2e-rotation',
-    machines: [...MEMBERS, 'cp-0', 'cp-1'].map((name) => ({ name })),
+    machines: [...MEMBERS, ...CONTROL_PLANES].map((name) => ({ name })),
     config: (file, lab) => {
       withVirtualIp(file, lab);
     },
@@ -36,7 +37,16 @@ async function underLoad(name: string, work: () => Promise<unknown>): Promise<Lo
   return load;
 }
 
-it('etcd’s CA is replaced while clients write: no write is lost, and the former certificates are refused', {
+/** Returns the process ids of the members and the API servers. */
+function processes(): Promise<readonly string[]> {
+  const pidOf = async (name: string, program: string) => (await cluster.machine(name).exec(['pidof', program])).stdout;
+  return Promise.all([
+    ...MEMBERS.map((name) => pidOf(name, 'etcd')),
+    ...CONTROL_PLANES.map((name) => pidOf(name, 'kube-apiserver')),
+  ]);
+}
+
+it('etcd’s CA is replaced with one rolling restart: no write is lost, and the former certificates are refused', {
   timeout: 900_000,
 }, async () => {
   const machine = cluster.machine('etcd-0');
@@ -54,16 +64,25 @@ it('etcd’s CA is replaced while clients write: no write is lost, and the forme
   const access = await operatorAccess(cluster);
   const api = await startApiLoad(access, { name: 'rotation' });
 
+  const first = await processes();
+  const restarted = async () => (await processes()).filter((pid, n) => pid !== first[n]).length;
+
   const loads = [await underLoad('trust', () => onePass('pass 2 of 3'))];
   expect(await progress()).toMatchObject({ pass: 'trust', missing: [] });
   loads.push(await underLoad('issue', () => onePass('pass 3 of 3')));
   expect(await progress()).toMatchObject({ pass: 'issue', missing: [] });
+  expect(await restarted()).toBe(0);
+  // A client that knows only the former CA can still open a connection.
+  const unaware = etcdGateway('etcd-0', machine.address, former);
+  await unaware.put('case/unaware', 'yes');
+  unaware.close();
   // An ordinary plan goes by the rotation, and has nothing to do.
   expect((await cluster.document(0, ['plan'])).steps).toEqual([]);
   loads.push(
     await underLoad('drop', () => cluster.keelsonEnds(0, ['rotate', 'etcd-ca', '--yes'], { timeoutMs: 300_000 })),
   );
   expect(await progress()).toBeUndefined();
+  expect(await restarted()).toBe(first.length);
 
   const { reads, writes } = api.longest();
   tell(`through the API servers: longest gap of reads ${seconds(reads)}, of writes ${seconds(writes)}`);

@@ -1,11 +1,14 @@
 import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
+import { hasEnded } from '../../model/authority.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { list } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
+import { chainIn } from '../../ports/rotation.ts';
 import type { StatusCheck } from './types.ts';
 
 const NUMBERS = { trust: 1, issue: 2, drop: 3 };
+const WARNS_MS = 90 * 86_400_000;
 
 /** Reports a rotation that waits for its next pass. */
 export const rotations: StatusCheck = ({ view, locks }) => {
@@ -24,9 +27,11 @@ export const rotations: StatusCheck = ({ view, locks }) => {
   const former = tryParseCertificate((pass === 'trust' ? caCertificate : rotation.other) ?? '');
   const end = former === null ? '' : `; the former CA expires on ${former.notAfter.slice(0, 10)}`;
   const number = NUMBERS[pass];
-  return [
-    finding('status.rotation', 'info', `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`),
-  ];
+  const message = `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`;
+  const { vault } = view.facts;
+  const endsSoon = vault.is === 'known' && hasEnded(rotation.other, new Date(Date.parse(vault.at) + WARNS_MS));
+  if (chainIn(rotation) === '' || !endsSoon) return [finding('status.rotation', 'info', message)];
+  return [finding('status.rotation', 'warning', `${message}, and etcd stops then unless the rotation has ended`)];
 };
 
 function ofKeys(rotation: KeyRotation): Finding {

@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, type Rotation, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
-import { lacking } from '../../state/rotation.ts';
+import { canVouch, lacking } from '../../state/rotation.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
 import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
 import { rotationMoved } from '../../steps/rotation/rotation-moved.ts';
@@ -19,7 +19,7 @@ const NOT_MADE = '# the certificate of the new CA, which this run makes\n';
  * Lists the steps for one pass of a CA rotation. The vault defines the wanted state of each pass, and the steps of `apply` bring that state to the machines. An
  * interrupted pass is finished before the next pass begins.
  */
-export function rotationStages(view: View, { undo }: IntentOf<'rotate'>): readonly Stage[] {
+export function rotationStages(view: View, { undo, stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const { rotation } = view.desired;
   const turns = undo === true && rotation?.back !== true;
   if (rotation !== undefined && !turns && lacking(view).length > 0) return [passStage(view, [])];
@@ -27,8 +27,10 @@ export function rotationStages(view: View, { undo }: IntentOf<'rotate'>): readon
   if (to === null) return [];
   if (to === 'ended') return [{ view, candidates: ending(view, []) }];
   const { found, add } = candidateList();
-  const moved = add(rotationMoved, OPERATOR, [], 'every command then knows which CA signs', { to: wordOf(to) });
-  return [{ view, candidates: found }, passStage(viewAt(view, to), [moved])];
+  const vouches = rotation === undefined && stolen !== true && canVouch(view);
+  const params = { to: wordOf(to), ...(vouches ? { cross: 'yes' as const } : {}) };
+  const moved = add(rotationMoved, OPERATOR, [], 'every command then knows which CA signs', params);
+  return [{ view, candidates: found }, passStage(viewAt(view, to, vouches ? NOT_MADE : rotation?.cross), [moved])];
 }
 
 function passStage(view: View, after: readonly string[]): Stage {
@@ -53,13 +55,18 @@ function keysOf(candidates: readonly Candidate[]): readonly string[] {
 }
 
 /** Returns the view as it will be after the vault has moved to the rotation state `to`. */
-function viewAt({ desired, facts }: View, to: RotationState): View {
+function viewAt({ desired, facts }: View, to: RotationState, cross: string | undefined): View {
   const { rotation } = desired;
   const [signs = ''] = certificatesIn(desired.caCertificate ?? '');
   const other = rotation?.other ?? desired.configuredCa ?? NOT_MADE;
   const staysSame = formerSigns(to) === (rotation === undefined || formerSigns(rotation));
   const [first, second] = staysSame ? [signs, other] : [other, signs];
-  const next: Rotation = { ...to, begunAt: rotation?.begunAt ?? '', other: second };
+  const next: Rotation = {
+    ...to,
+    begunAt: rotation?.begunAt ?? '',
+    other: second,
+    ...(cross === undefined ? {} : { cross }),
+  };
   const caCertificate = trustedIn(to, first, second);
   const { vault } = facts;
   const wanted = { ...desired, caCertificate, rotation: next };

@@ -3,6 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { hasEnded } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { chainsTo } from '../../model/x509.ts';
+import { chainIn } from '../../ports/rotation.ts';
 import type { World } from '../../ports/world.ts';
 import { lacking } from '../../state/rotation.ts';
 
@@ -38,6 +39,7 @@ function asked({ etcd, signal, clock }: World, { desired }: View): Promise<strin
           ? []
           : [`${place} ${wanted ? 'refuses' : 'accepts'} certificates of the other CA`]),
         ...(chainsTo(shown.value.pem, caCertificate) ? [] : [`${place} shows a certificate of the other CA`]),
+        ...(shown.value.chain.join('').includes(chainIn(rotation)) ? [] : [`${place} shows no chain to the former CA`]),
       ];
     });
   });

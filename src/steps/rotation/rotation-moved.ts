@@ -39,27 +39,42 @@ const texts: Readonly<Record<Word, { title: string; changes: readonly string[] }
   },
 };
 
+/** The changes that differ when the former CA vouches for the new one. */
+const vouched: Readonly<Partial<Record<Word, readonly string[]>>> = {
+  trust: ['the present CA vouches for the new one; nothing restarts before the last pass'],
+  issue: [
+    'the new CA signs from now on; nothing restarts',
+    'other clients of etcd go on; before the next pass they need the new ca.crt, a new certificate and a restart: keelson certificates client',
+  ],
+  'issue-back': ['the former CA signs from now on; nothing restarts'],
+  'drop-back': [
+    'API servers restart one by one; a member restarts only if it has started during the rotation',
+    'certificates that the new CA has issued to other clients work until they expire',
+  ],
+};
+
 /**
  * Records in the vault that a pass of the rotation of etcd's CA begins. The recorded pass tells every later command which CA signs, and which CAs are trusted.
- * The previous pass must be verified as complete first, unless the new pass undoes it.
+ * The previous pass must be verified as complete first, unless the new pass undoes it. With `cross` the former CA vouches for the new one.
  */
-export const rotationMoved = defineStep<{ to: Word }, { to: Word }>({
+export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word; cross?: 'yes' }>({
   kind: 'rotation-moved',
   risk: 'safe',
   attempts: 1,
   settleMs: 0,
-  parse: (params) => ({ to: wordParam(params, 'to', passWords) }),
+  parse: (params) => ({ to: wordParam(params, 'to', passWords), cross: Object(params).cross === 'yes' }),
   title: ({ to }) => texts[to].title,
   reads: () => ['vault', 'etcd'],
-  judge: ({ to }, { desired: { rotation, config } }) => {
+  judge: ({ to, cross }, { desired: { rotation, config } }) => {
     const isDone = rotation !== undefined && (to === 'trust' || wordOf(rotation) === to);
     if (isDone) return { is: 'satisfied' };
     const { ca } = config.spec.pki;
     const made = ca === undefined ? 'create a CA, its key sealed in the vault' : `seal the CA in ${ca.certificate}`;
-    const changes = [...(to === 'trust' ? [made] : []), ...texts[to].changes];
+    const effects = (cross || rotation?.cross !== undefined ? vouched[to] : undefined) ?? texts[to].changes;
+    const changes = [...(to === 'trust' ? [made] : []), ...effects];
     return { is: 'needed', changes: changes.map((summary): Change => ({ summary })) };
   },
-  apply: async ({ to }, world, view) => {
+  apply: async ({ to, cross }, world, view) => {
     if (to !== 'trust') {
       const turns = view.desired.rotation?.back !== true && stateOf(to).back === true;
       if (!turns) await mustBeProved(world, view);
@@ -72,7 +87,8 @@ export const rotationMoved = defineStep<{ to: Word }, { to: Word }>({
       ca === undefined
         ? await world.pki.createCa(nextCa(view, world.clock.now()))
         : await world.pki.loadCa(ca, leavesOfAll(view.desired.hosts));
-    await world.vault.beginRotation(next);
+    const chain = cross ? await world.pki.crossSign(next.certificate, await world.vault.etcdCa()) : undefined;
+    await world.vault.beginRotation(next, chain);
   },
 });
 

@@ -11,11 +11,13 @@ import type {
   MemberStatus,
   Reply,
 } from '../../ports/etcd-admin.ts';
-import { authoritiesIn } from '../../ports/rotation.ts';
+import type { SigningPair } from '../../ports/issuer.ts';
+import { authoritiesIn, lentIn } from '../../ports/rotation.ts';
 import type { SimEtcd } from './etcd.ts';
 import type { Call } from './gate.ts';
 import type { SimMachine } from './machine.ts';
 import type { MemberData } from './raft.ts';
+import { isAccepted } from './trust.ts';
 import type { VaultStore } from './vault.ts';
 
 export interface EtcdAdminWorld {
@@ -92,9 +94,10 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       ) {
         return failed('tls', `${host} serves no valid certificate`);
       }
-      const { ca } = world.vault();
-      const [signs = ''] = certificatesIn(ca?.certificate ?? '');
-      if (!certificatesIn(etcd.trustsOf(host)).includes(signs))
+      const { ca, rotation } = world.vault();
+      // keelson shows a member's own certificate, with its chain, while the key of the signing CA is lost.
+      const lent = lentIn(rotation);
+      if (lent?.signs === true ? !isAccepted(lent.client.certificate, etcd.trustsOf(host)) : !acceptsFrom(host, ca))
         return failed('tls', `${host} refuses the certificate of keelson`);
       if (!isTrusted(machine.files.get(`${PKI}/server.crt`)?.content ?? '', ca?.certificate ?? ''))
         return failed('tls', `${host} shows a certificate of another CA`);
@@ -106,6 +109,13 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
     const reply = await world.call({ what: `etcd ${what}`, host, effect, onLost: lost, onIssue });
     if (reply.is === 'failed' && reply.reason === 'timeout') await world.sleep(DEADLINE_MS);
     return reply;
+  }
+
+  /** Whether the member accepts the certificates that this CA issues now. */
+  function acceptsFrom(host: HostId, ca: SigningPair | null): boolean {
+    const [signs = ''] = certificatesIn(ca?.certificate ?? '');
+    const trusts = etcd.trustsOf(host);
+    return certificatesIn(trusts).includes(signs) || (ca?.chain !== undefined && isTrusted(ca.chain, trusts));
   }
 
   function quorate<T>(what: string, endpoint: EtcdEndpoint, body: (data: MemberData) => Reply<T>): Promise<Reply<T>> {
@@ -124,7 +134,7 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       const content = files?.get(file)?.content;
       const key = files?.get(file.replace(/crt$/, 'key'))?.content;
       if (content === undefined || !world.belongTogether(content, key)) return failed('tls', 'no valid certificate');
-      return okay({ pem: content, chain: [] });
+      return okay({ pem: content, chain: certificatesIn(content).slice(1) });
     });
   }
 
@@ -256,8 +266,8 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       ask('other CA', e, () => {
         const { rotation } = world.vault();
         if (!rotation) return failed('other', 'there is no other CA');
-        const other = authoritiesIn(rotation).other.certificate;
-        return okay(!hasEnded(other, world.now()) && certificatesIn(etcd.trustsOf(e.host)).includes(other));
+        const { other } = authoritiesIn(rotation);
+        return okay(!hasEnded(other.certificate, world.now()) && acceptsFrom(e.host, other));
       }),
     servedPeerCertificate: (e) => served('peer certificate', e, `${PKI}/peer.crt`),
   };

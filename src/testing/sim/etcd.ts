@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { HostId } from '../../model/ids.ts';
 import { remembered } from '../../model/remembered.ts';
-import { isTrusted } from '../../model/trusted.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { beginMember, firstEntries, flagsOf, idOf } from './bootstrap.ts';
 import { SimCorruption } from './etcd-corruption.ts';
@@ -14,6 +13,7 @@ import type { Rng } from './random.ts';
 import { recordEtcd, restoreEtcd } from './record-etcd.ts';
 import type { RecordedEtcd } from './recorded.ts';
 import { unitOf } from './systemd.ts';
+import { isAccepted } from './trust.ts';
 import { refusedByEtcd } from './versions.ts';
 
 const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
@@ -362,7 +362,7 @@ export class SimEtcd {
     }
     if (linked) return true;
     if (!this.#hasPeerPair(a) || !this.#hasPeerPair(b)) return false;
-    if (!isTrusted(this.#peerOf(a), other.trusts) || !isTrusted(this.#peerOf(b), one.trusts)) return false;
+    if (!isAccepted(this.#peerOf(a), other.trusts) || !isAccepted(this.#peerOf(b), one.trusts)) return false;
     // It is enough that one member has the other's correct address, because a connection carries messages in both directions.
     if (!this.#finds(a, b) && !this.#finds(b, a)) return false;
     one.links.add(other);

@@ -38,7 +38,7 @@ export function fixtureIssuer(
     issue: (spec, ca) => {
       const issuedOn = laterDay();
       const dated: DatedLeaf = issuedOn === undefined ? spec : { ...spec, issuedOn };
-      return numbered(`${ca.certificate} ${JSON.stringify(dated)}`, () => real.issue(dated, ca));
+      return numbered(`${ca.certificate}${ca.chain ?? ''} ${JSON.stringify(dated)}`, () => real.issue(dated, ca));
     },
     loadCa: (files, leaves) => outside(real.loadCa(files, leaves)),
   };

@@ -2,7 +2,6 @@ import { componentManifests, components } from '../../desired/components.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { remembered } from '../../model/remembered.ts';
-import { isTrusted } from '../../model/trusted.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
@@ -15,7 +14,7 @@ import { PODS_MOVE_MS } from './pod-cgroups.ts';
 import { settlePods, showStaticPod } from './pods.ts';
 import type { RecordedKubernetes } from './recorded.ts';
 import { settleUnits, unitOf } from './systemd.ts';
-import { distrust, type TokenKeys, tokenKeysOn } from './trust.ts';
+import { distrust, isAccepted, type TokenKeys, tokenKeysOn } from './trust.ts';
 import { skewsOf } from './version-skew.ts';
 import { gitVersion, podStarts, versionOfPod } from './versions.ts';
 
@@ -343,7 +342,7 @@ export class SimKube {
     const own = machine.files.get(ETCD_CLIENT)?.content ?? '';
     const { trusts = '' } = this.#servers.get(machine.id) ?? {};
     // A missing or damaged certificate file causes no refusal, because connections that are already open keep working.
-    const isRefused = (one: string, by: string): boolean => tryParseCertificate(one) !== null && !isTrusted(one, by);
+    const isRefused = (one: string, by: string): boolean => tryParseCertificate(one) !== null && !isAccepted(one, by);
     return !isRefused(shown, trusts) && !isRefused(own, this.#options.etcd.trustsOf(member.id));
   }
 

@@ -2,12 +2,19 @@ import { createPublicKey } from 'node:crypto';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import { remembered } from '../../model/remembered.ts';
-import { isTrusted, publicHalvesIn } from '../../model/trusted.ts';
-import { publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
+import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
+import { chainsTo, publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
 import { authorityIn, KUBECONFIG, KUBELET_CERTIFICATE, kubeletOf } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 
 const PKI = '/etc/kubernetes/pki';
+
+/** Whether a program with these CAs accepts a file with a leaf, which may be followed by the certificate of its issuer. */
+export function isAccepted(shown: string, trusted: string): boolean {
+  if (isTrusted(shown, trusted)) return true;
+  const [, issuer] = certificatesIn(shown);
+  return issuer !== undefined && chainsTo(shown, issuer) && isTrusted(issuer, trusted);
+}
 
 /** The service accounts' keys with which an API server has started. */
 export interface TokenKeys {

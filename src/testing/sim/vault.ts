@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
-import type { CertificatePair } from '../../ports/issuer.ts';
+import type { SigningPair } from '../../ports/issuer.ts';
 import {
   begunRecord,
   cutShort,
@@ -39,7 +39,7 @@ import {
 export interface VaultStore {
   identity: ClusterIdentity | null;
   /** The CA that signs etcd's certificates. During a rotation, `certificate` is a bundle: this CA first, then the other trusted CA. */
-  ca: CertificatePair | null;
+  ca: SigningPair | null;
   rotation?: RotationRecord | null;
   keyRotation?: KeyRotationRecord | null;
   clusterKeys: ReadonlyMap<ClusterKeyName, ClusterKey>;
@@ -165,12 +165,18 @@ export function simVault(
         if (ca === null) throw new KeelsonError('vault.absent', 'there is no CA');
         return ca;
       }),
-    beginRotation: (next) =>
+    beginRotation: (next, cross) =>
       call('begin rotation', () => {
         mustBeIdle();
         const { ca } = current();
         if (ca === null) throw new KeelsonError('vault.conflict', 'there is no CA');
-        rotate({ pass: 'trust', begunAt: '2026-01-01T00:00:00.000Z', former: ca, next });
+        rotate({
+          pass: 'trust',
+          begunAt: '2026-01-01T00:00:00.000Z',
+          former: ca,
+          next,
+          ...(cross === undefined ? {} : { cross }),
+        });
       }),
     moveRotation: (to) =>
       call(`rotation ${to.pass}`, () => {
@@ -185,6 +191,7 @@ export function simVault(
         const rotation = current().rotation ?? null;
         if (rotation !== null && rotation.pass !== 'drop')
           throw new KeelsonError('vault.conflict', 'both CAs are trusted');
+        if (rotation !== null) current().ca = rotation.back === true ? rotation.former : rotation.next;
         current().rotation = null;
       }),
     otherEtcdCa: () =>

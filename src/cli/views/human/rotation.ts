@@ -6,7 +6,7 @@ type RotationPass = NonNullable<RotationReport['rotation']>['pass'];
 const NEXT: Readonly<Record<RotationPass, string>> = {
   trust: 'The next pass issues all certificates of etcd anew. Nothing restarts.',
   issue:
-    'The next pass drops the other CA: members and API servers restart one by one, and refuse its certificates from then on. Before that, give new certificates to other clients of etcd: keelson certificates client.',
+    'The next pass drops the other CA: members and API servers restart one by one, and refuse its certificates from then on. Before that, give the new ca.crt and new certificates to other clients of etcd: keelson certificates client.',
   drop: 'The rotation ends when every member refuses the other CA.',
 };
 
