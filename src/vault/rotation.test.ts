@@ -34,11 +34,13 @@ const clusterUid = '3f9a1c52-7a53-4a39-8a8e-7c6f5a1b2c3d';
 
 let former: CertificatePair;
 let next: CertificatePair;
+let cross: string;
 beforeAll(async () => {
   const spec = { algorithm: 'ecdsa-p256', validitySeconds: 1e8 } as const;
   const issuer = createIssuer({ clock });
   former = await issuer.createCa({ ...spec, commonName: 'etcd-ca' });
   next = await issuer.createCa({ ...spec, commonName: 'etcd-ca-20261121t101500z' });
+  cross = await issuer.crossSign(next.certificate, former);
 });
 
 let home: string;
@@ -78,6 +80,19 @@ describe('a vault during a rotation of etcd’s CA', () => {
     expect(remains.rotated?.map(({ certificate }) => certificate)).toEqual([former.certificate, next.certificate]);
   });
 
+  it('gives a cross-signed CA with its chain, and never its key without the record', async () => {
+    const made = await filled();
+    await made.beginRotation(next, cross);
+    expect([(await made.etcdCa()).chain, (await made.otherEtcdCa())?.chain]).toEqual([undefined, cross]);
+    await made.moveRotation({ pass: 'issue' });
+    await made.reseal();
+    expect([(await made.etcdCa()).chain, (await made.otherEtcdCa())?.chain]).toEqual([cross, undefined]);
+    const remains = await readRemains({ folder: join(home, 'lab'), identityFile: join(home, 'identity.txt') });
+    expect(remains).toMatchObject({ etcdCa: null, rotated: [{ certificate: former.certificate }] });
+    rmSync(join(home, 'lab', 'rotation.age'));
+    expect(await made.read()).toMatchObject({ is: 'open', hasCaKey: false });
+  });
+
   it.each<[string, RotationState[], string[][]]>([
     ['to its end', [{ pass: 'issue' }, { pass: 'drop' }], [['next', 'former'], ['next']]],
     [
@@ -110,9 +125,9 @@ describe('a vault during a rotation of etcd’s CA', () => {
     await expect(made.endRotation()).rejects.toMatchObject({ code: 'vault.conflict' });
   });
 
-  it('opens after a crash at any write, and can go on', async () => {
+  it.each([false, true])('opens after a crash at any write, and can go on, cross-signed: %s', async (isCrossed) => {
     const steps: readonly ((of: Vault) => Promise<void>)[] = [
-      (of) => of.beginRotation(next),
+      (of) => of.beginRotation(next, isCrossed ? cross : undefined),
       (of) => of.moveRotation({ pass: 'issue' }),
       (of) => of.moveRotation({ pass: 'drop' }),
       (of) => of.endRotation(),

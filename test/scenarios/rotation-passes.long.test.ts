@@ -146,6 +146,7 @@ describe('a rotation of etcd’s CA', () => {
     expect(await keep(sim, three, { subject })).toMatch(/^change\.ca: /);
     for (let pass = 0; pass < 3; pass += 1) {
       expect(describeApplied(await onePass(sim, three, { subject }))).toBe('done');
+      expect(sim.vault.rotation?.cross).toBeUndefined();
       expect(await keep(sim, three, { subject })).toBe('nothing-to-do');
     }
     expect(caOf(sim)).toBe(own.certificate);

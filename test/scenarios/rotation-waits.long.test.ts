@@ -67,7 +67,8 @@ it('a machine that was away during a whole rotation joins again', async () => {
 
 it('a copy of the vault without the rotation’s record renews certificates', async () => {
   const sim = await runningCluster(three, 25);
-  await onePass(sim, three);
+  // Only a rotation without cross-signing leaves the new key in the vault's other files.
+  await onePass(sim, three, { stolen: true });
   await onePass(sim, three);
   sim.vault = { ...sim.vault, rotation: null };
   sim.stopClients();
@@ -79,17 +80,24 @@ it('a copy of the vault without the rotation’s record renews certificates', as
   );
 });
 
-it('the plans of the first two passes say what other clients of etcd have to trust', async () => {
-  const sim = await runningCluster(three, 27);
-  for (const text of ['need the new ca.crt and a restart', 'unless they trust both CAs']) {
-    const { ports, exit } = sim.process();
-    const never = new AbortController().signal;
-    const { result } = await sim.clock.drive(makePlan(subjectOf(three), ports, { kind: 'rotate' }, never));
-    exit();
-    expect(JSON.stringify(result)).toContain(text);
-    await onePass(sim, three);
-  }
-});
+it.each([
+  { stolen: false, texts: ['nothing restarts before the last pass', 'they need the new ca.crt, a new certificate'] },
+  { stolen: true, texts: ['need the new ca.crt and a restart', 'unless they trust both CAs'] },
+])(
+  'the plans of the first two passes say what other clients of etcd need, stolen: $stolen',
+  async ({ stolen, texts }) => {
+    const flags = stolen ? { stolen } : {};
+    const sim = await runningCluster(three, 27);
+    for (const text of texts) {
+      const { ports, exit } = sim.process();
+      const never = new AbortController().signal;
+      const { result } = await sim.clock.drive(makePlan(subjectOf(three), ports, { kind: 'rotate', ...flags }, never));
+      exit();
+      expect(JSON.stringify(result)).toContain(text);
+      await onePass(sim, three, flags);
+    }
+  },
+);
 
 it.each([
   { text: '3', passes: 3, why: 'others use this etcd, and need new files between two passes' },
