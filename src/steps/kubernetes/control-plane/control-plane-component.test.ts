@@ -190,7 +190,7 @@ describe('an API server that has been restarted four times before', () => {
     const world = worldWith({
       clock,
       host: { id: on, run, runAll: (commands) => Promise.all(commands.map(run)) },
-      kube: { readyz: async () => ({ is: 'ok', ready: true, failing: [] }) },
+      kube: { readyz: async () => ({ is: 'ok', status: 200, ready: true, passing: [], failing: [] }) },
     });
     return clock.drive(started(world, viewOf({}), on, API, digestOf(API)));
   }
