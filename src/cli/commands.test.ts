@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -106,6 +106,9 @@ vi.mock('../operations/write-probe.ts', () => ({ isDisturbing: () => false, star
 // There is no load balancer that could be asked.
 vi.mock('../operations/virtual-ip-unique.ts', () => ({ mustBeHeldOnce: async () => undefined }));
 vi.mock('../operations/status.ts', () => ({ readStatus: async () => fake.status }));
+vi.mock('../operations/production.ts', () => ({
+  readProduction: async () => ({ cluster: 'lab', at: '2026-11-21T10:15:00.000Z', demands: [] }),
+}));
 vi.mock('../operations/certificates.ts', () => ({ readCertificates: async () => fake.certificates }));
 vi.mock('../operations/check.ts', () => ({
   runCheck: async () => fake.check,
@@ -542,6 +545,77 @@ describe('health', () => {
       kind: 'CheckReport',
       ...checkReport,
     });
+  });
+});
+
+describe('--html', () => {
+  const emptyFolder = (): string => mkdtempSync(join(folder, 'pages-'));
+
+  it.each([
+    ['plan --detailed-exitcode', 2, 'Plan'],
+    ['status', 3, 'Status'],
+    ['status -o json', 3, 'Status'],
+    ['production', 0, 'Readiness for production'],
+  ])('of %s writes a page, and changes neither the output nor the exit code', async (line, code, title) => {
+    const own = emptyFolder();
+    const file = join(own, 'page.html');
+    const { out } = await keelson(line.split(' '));
+    const err = line.includes('json') ? '' : `The page is written to ${file}.\n`;
+    // The second time, the page replaces the first one.
+    for (const _time of [1, 2]) expect(await keelson([...line.split(' '), '--html', file])).toEqual({ code, out, err });
+    expect(readFileSync(file, 'utf8')).toContain(`<title>${title}: Cluster lab,`);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(readdirSync(own)).toEqual(['page.html']);
+  });
+
+  it('is written by status --watch, without a note', async () => {
+    const file = join(emptyFolder(), 'page.html');
+    const ending = interruption();
+    const watching = keelson(['status', '--watch', '--html', file], null, ending);
+    await expect.poll(() => readFileSync(file, 'utf8')).toContain('Degraded');
+    ending.signalled();
+    expect(await watching).toMatchObject({ code: 3, err: '' });
+  });
+
+  it('writes the page of a refused plan, too', async () => {
+    fake.plan = { ok: false, refusals: [refusal], warnings: [] };
+    const file = join(emptyFolder(), 'page.html');
+    expect((await keelson(['plan', '--html', file])).code).toBe(5);
+    expect(readFileSync(file, 'utf8')).toContain('safety.quorum');
+  });
+
+  it('refuses a file that it cannot or must not write, before the cluster is opened', async () => {
+    const own = emptyFolder();
+    const config = join(own, 'cluster.yaml');
+    writeFileSync(config, 'kind: Cluster\n');
+    const cases = [
+      [[join(own, 'missing/page.html')], 'a folder on its path does not exist'],
+      [[own], 'it is a directory'],
+      [[join(own, 'new/')], 'names a folder'],
+      [[join(config, 'page.html')], 'a part of its path is a file'],
+      [[config], 'is not a page of keelson'],
+      [['-'], 'needs the name of a file'],
+      [[join(own, 'x'), '--out', join(own, 'x')], '--out and --html both name'],
+    ] as const;
+    for (const [args, why] of cases) {
+      const { code, out, err } = await keelson(['plan', '--html', ...args]);
+      expect({ code, out }).toEqual({ code: 1, out: '' });
+      expect(err).toMatch(new RegExp(`^error\\[output.page\\]: .*${why}`));
+    }
+    expect(fake.closed).toBe(0);
+    expect(readdirSync(own)).toEqual(['cluster.yaml']);
+    expect(readFileSync(config, 'utf8')).toBe('kind: Cluster\n');
+  });
+
+  it('still prints the result when the folder has gone meanwhile', async () => {
+    const own = emptyFolder();
+    const { out } = await keelson(['status']);
+    fake.opened = async () => {
+      rmSync(own, { recursive: true });
+      return {};
+    };
+    const err = expect.stringContaining('error[output.page]');
+    expect(await keelson(['status', '--html', join(own, 'page.html')])).toEqual({ code: 1, out, err });
   });
 });
 

@@ -61,6 +61,12 @@ const except: OptionSpec = {
   parse: collect,
 };
 
+const html: OptionSpec = {
+  flags: '--html <FILE>',
+  description: 'also write a page for a browser or for paper: one file, for readers without keelson',
+  values: 'files',
+};
+
 export const commands: readonly CommandSpec[] = [
   {
     name: 'init',
@@ -226,6 +232,7 @@ export const commands: readonly CommandSpec[] = [
     options: [
       { flags: '--diff', description: 'show the differences of files, not only their sizes' },
       { flags: '--out <FILE>', description: 'also write the plan to a file, for keelson apply FILE', values: 'files' },
+      html,
       { flags: '--detailed-exitcode', description: 'exit code 2 when there are changes, 0 when there are none' },
       { flags: '--restart-founding', description: 'plan to start a founding over that never had a quorum' },
     ],
@@ -236,6 +243,7 @@ export const commands: readonly CommandSpec[] = [
         says: 'Save it, have it read by somebody else, then run just that',
         line: 'keelson plan --out change.plan && keelson apply change.plan',
       },
+      { says: 'With a page for the change request', line: 'keelson plan --out change.plan --html change.html' },
       { says: 'In CI: fail when machines have drifted', line: 'keelson plan --detailed-exitcode' },
     ],
     load: async () => (await import('./commands/plan.ts')).plan,
@@ -284,11 +292,13 @@ export const commands: readonly CommandSpec[] = [
         flags: '-w, --watch',
         description: 'look again every 5 seconds, until Ctrl-C; the exit code is that of the last look',
       },
+      html,
     ],
     examples: [
       { says: 'How is it', line: 'keelson status' },
       { says: 'While a machine comes back', line: 'keelson status --watch' },
       { says: 'Every certificate and member id', line: 'keelson status -v' },
+      { says: 'A page with the machines by zone and a time line', line: 'keelson status --html status.html' },
       { says: 'How many failures it tolerates now', line: 'keelson status -o json | jq .etcd.quorum.tolerates' },
       {
         says: 'Nodes that are not Ready, where there are nodes',
@@ -302,8 +312,10 @@ export const commands: readonly CommandSpec[] = [
     summary: 'Compare the cluster with the Kubernetes page “Production environment”',
     details:
       'Shows each demand of the page: met; missing, with the lines for cluster.yaml; or yours to judge. Changes nothing, and ends with exit code 0 whatever it finds.',
+    options: [html],
     examples: [
       { says: 'What is missing for production', line: 'keelson production' },
+      { says: 'A page for an audit', line: 'keelson production --html production.html' },
       {
         says: 'Only what is missing, for a ticket',
         line: 'keelson production -o json | jq -r \'.demands[] | select(.is == "missing") | .demand + ": " + .found\'',
@@ -756,8 +768,10 @@ export const commands: readonly CommandSpec[] = [
         name: 'show',
         summary: 'Show one run: each step, how long it took, what it said',
         arguments: [{ name: '<ID>', description: 'id of the run; last is the newest', values: 'runs' }],
+        options: [html],
         examples: [
           { says: 'The newest run, with notes and outputs', line: 'keelson runs show last -v' },
+          { says: 'A page that shows how a change went', line: 'keelson runs show last --html run.html' },
           { says: 'One of the list', line: 'keelson runs show 20261121t101500z-3f9a1c' },
         ],
         load: async () => (await import('./commands/runs.ts')).runsShow,

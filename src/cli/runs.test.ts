@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { memoryFolder } from '../../test/memory-folder.ts';
@@ -89,4 +89,12 @@ describe('the list of runs', () => {
     expect({ code, out: stdout.text() }).toMatchObject({ code: 130, out: '' });
     expect(stderr.text()).toContain('error[interrupted]');
   });
+});
+
+it('runs show --html writes the page of a run, and prints the same as without it', async () => {
+  journal(1, runEvents());
+  const page = join(folder, 'run.html');
+  const { out } = await run(['runs', 'show', 'last', ...file()]);
+  expect(await run(['runs', 'show', 'last', '--html', page, ...file()])).toMatchObject({ code: 0, out });
+  expect(readFileSync(page, 'utf8')).toContain('etcd-0 does not answer');
 });

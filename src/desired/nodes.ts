@@ -34,7 +34,7 @@ export const CONTROL_PLANE_TAINT: Taint = {
   effect: 'NoSchedule',
 };
 
-const ZONE = 'topology.kubernetes.io/zone';
+export const ZONE = 'topology.kubernetes.io/zone';
 
 /** Returns the nodes: control planes first, then workers, each group in the order of the file. `kubeadm init` runs on the first node. */
 export function nodesOf({ spec }: ClusterConfig): readonly Node[] {

@@ -1630,6 +1630,11 @@ export const errorCodes = {
     action:
       'Free space where the output goes. If the command only shows something, run it again. If it changed something, keelson runs show last shows what it did.',
   },
+  'output.page': {
+    exit: 1,
+    when: 'keelson cannot write the page that --html names, or the file exists and is not a page of keelson. The file stays as it was.',
+    action: 'Give --html a new file in a folder where you may write.',
+  },
 
   // --- reboots
   'reboot.not-back': {

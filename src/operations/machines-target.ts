@@ -10,6 +10,7 @@ import { unfitFindings } from './check.ts';
 import { findLeftBehind } from './left-behind.ts';
 import type { Context } from './open/context.ts';
 import { probedRun } from './probed-run.ts';
+import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
 import { makePlan, runPlan, withoutDead } from './run.ts';
@@ -40,6 +41,7 @@ export function machinesTarget(context: Context): Target {
       };
     },
     waitsFor: machines.asked,
+    layout: () => layoutOf(subject.config),
     status: async (signal) => {
       const { readStatus } = await import('./status.ts');
       return { kind: 'Status', report: await readStatus(context, signal) };

@@ -7,6 +7,7 @@ import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { Operator } from './locked-run.ts';
 import type { OpenOptions } from './open/context.ts';
 import type { StatusReport } from './report-types.ts';
+import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunOnce } from './run-and-report.ts';
 
@@ -24,6 +25,8 @@ export interface Target extends AsyncDisposable {
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
+  /** Returns the machines with their roles and zones. Absent for an etcd on Kubernetes, which has no machines. */
+  readonly layout?: () => Layout;
   readonly status: (signal: AbortSignal) => Promise<TargetStatus>;
   /** Saves all data of etcd to an encrypted file. */
   readonly backUp: (request: TargetBackup, signal: AbortSignal) => Promise<BackupReport>;

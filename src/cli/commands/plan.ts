@@ -3,13 +3,15 @@ import type { Finding } from '../../model/finding.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { Handler } from '../define.ts';
 import { withTarget } from '../open.ts';
+import { pageWriter } from '../page-writer.ts';
 import { tellRunAtWork } from '../run-at-work.ts';
 import { planLines } from '../views/human/plan.ts';
 
 const CHANGES_PENDING = 2;
 
-export const plan: Handler = async (session, _args, options) =>
-  withTarget(session, async (target) => {
+export const plan: Handler = async (session, _args, options) => {
+  const writePage = await pageWriter(session, options);
+  return withTarget(session, async (target) => {
     const { preview } = await import('../../operations/apply.ts');
     const report = await preview(target, {
       restartFounding: options.restartFounding === true,
@@ -31,12 +33,14 @@ export const plan: Handler = async (session, _args, options) =>
         verbose: session.options.verbose,
       }),
     );
+    await writePage?.((pages) => pages.planPage(report, target.layout?.()));
     const refusals = result.ok ? unfit : result.refusals;
     const isNeeded = !result.ok || result.plan.steps.length > 0;
     if (isNeeded && target.kind === 'cluster') await tellRunAtWork(session, target, refusals);
     if (refusals.length > 0) return exitOf(refusals);
     return options.detailedExitcode === true && isNeeded ? CHANGES_PENDING : 0;
   });
+};
 
 /** Returns the highest exit code of the findings. For example, a refusal by a safety rule takes precedence over an unreadable fact. */
 export function exitOf(findings: readonly Finding[]): number {

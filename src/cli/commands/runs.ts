@@ -4,6 +4,7 @@ import { listedRun, type RunReport, reportOf } from '../../operations/reports/ru
 import type { ProcessState, RunRecord } from '../../operations/runs.ts';
 import type { Handler } from '../define.ts';
 import { openOptions } from '../open.ts';
+import { pageWriter } from '../page-writer.ts';
 import { runLines, runListLines } from '../views/human/runs.ts';
 
 export const runs: Handler = async (session, _args, options) => {
@@ -19,7 +20,8 @@ export const runs: Handler = async (session, _args, options) => {
   return 0;
 };
 
-export const runsShow: Handler = async (session, [id]) => {
+export const runsShow: Handler = async (session, [id], options) => {
+  const writePage = await pageWriter(session, options);
   const { openRuns, processStates, readRun } = await import('../../operations/runs.ts');
   const record = await readRun(await openRuns(await openOptions(session)), id as string);
   const report = asReport(record, await processStates());
@@ -33,6 +35,8 @@ export const runsShow: Handler = async (session, [id]) => {
     ...damaged,
     ...torn,
   ]);
+  const about = { damage: [...damaged, ...torn], verbose: session.options.verbose, at: session.io.now().toISOString() };
+  await writePage?.((pages) => pages.runPage(report, about));
   return 0;
 };
 

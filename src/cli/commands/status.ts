@@ -1,6 +1,7 @@
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { withTarget } from '../open.ts';
+import { pageWriter } from '../page-writer.ts';
 import { tellRunAtWork } from '../run-at-work.ts';
 import type { Session } from '../session.ts';
 import { setStatusLines } from '../views/human/etcd-cluster-status.ts';
@@ -9,8 +10,9 @@ import { watching } from '../watch.ts';
 
 const UNHEALTHY = 3;
 
-export const status: Handler = async (session, _args, options) =>
-  withTarget(
+export const status: Handler = async (session, _args, options) => {
+  const writePage = await pageWriter(session, options);
+  return withTarget(
     session,
     async (target) => {
       const look = async (to: Session): Promise<number> => {
@@ -22,6 +24,11 @@ export const status: Handler = async (session, _args, options) =>
             ? statusLines(report, { style: to.out, columns: to.columns, rows: to.rows, verbose: to.options.verbose })
             : setStatusLines(report, to),
         );
+        await writePage?.((pages) =>
+          kind === 'Status'
+            ? pages.statusPage(report, target.layout?.())
+            : pages.setStatusPage(report, session.io.now().toISOString()),
+        );
         return report.healthy ? 0 : UNHEALTHY;
       };
       return options.watch === true ? watching(session, look) : look(session);
@@ -29,3 +36,4 @@ export const status: Handler = async (session, _args, options) =>
     // The bundle may be missing, for example on a monitoring computer.
     { software: 'if-readable' },
   );
+};

@@ -53,13 +53,13 @@ export function setStatusLines(given: EtcdClusterStatus, { out, columns, options
   ];
 }
 
-function bearsText({ ready, needed }: EtcdClusterStatus['quorum']): string {
+export function bearsText({ ready, needed }: EtcdClusterStatus['quorum']): string {
   const spare = ready - needed;
   if (spare < 0) return 'without a quorum it takes no writes';
   return spare === 0 ? 'it tolerates no failure' : `it tolerates ${count(spare, 'failure')}`;
 }
 
-function sizeOf({ size, wanted, growing }: SetVolumeReport): string {
+export function sizeOf({ size, wanted, growing }: SetVolumeReport): string {
   return growing ? `${size} of ${wanted}` : (size ?? 'none yet');
 }
 

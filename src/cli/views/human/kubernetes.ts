@@ -45,7 +45,7 @@ function versionsOf(servers: readonly ApiServerReport[]): string {
   return list([...new Set(servers.map(({ version }) => version ?? '-'))]);
 }
 
-function holderText({ reached }: KubernetesReport, style: Style): string {
+export function holderText({ reached }: KubernetesReport, style: Style): string {
   if (reached === null || reached.virtualIp === null) return '';
   const { holders, allAsked } = reached;
   if (holders.length === 1) return `, on ${holders[0]}`;
@@ -92,7 +92,7 @@ function taintText({ ready, taints }: NodeReport, verbose: boolean): string {
   return harmless(taints.map((t) => `${t.key}${t.value === '' ? '' : `=${t.value}`} ${t.effect}`).join(', '));
 }
 
-function readyText(ready: boolean | null, style: Style): string {
+export function readyText(ready: boolean | null, style: Style): string {
   if (ready === null) return style.yellow('not known');
   return ready ? style.green('yes') : style.red('no');
 }
@@ -114,7 +114,7 @@ function problemLines(what: string, problem: string, ready: boolean | null, styl
 }
 
 /** Formats the holder of a leader election lease, for example `kube-scheduler: cp-0`. */
-function leaseText({ name, holder, held }: LeaseReport, style: Style): string {
+export function leaseText({ name, holder, held }: LeaseReport, style: Style): string {
   const where = harmless(holder ?? '').replace(/_[^_]*$/, '');
   if (held) return `${name}: ${where}`;
   return `${name}: ${style.red(holder === null ? 'nobody' : `nobody, last ${where}`)}`;

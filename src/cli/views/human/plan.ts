@@ -1,6 +1,6 @@
 import { type HostId, KUBERNETES, OPERATOR, type StepId } from '../../../model/ids.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
-import type { Plan, PlannedStep } from '../../../plan/types.ts';
+import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { count, harmless, harmlessReport, padStart, width, wrap } from './text.ts';
@@ -91,14 +91,11 @@ function leavingLines({ leaving = [] }: Plan, style: Style, columns: number): st
   if (leaving.length === 0) return [];
   return [
     style.bold('Taken out of the cluster for good'),
-    ...leaving.flatMap(({ host, address, role, answers, replaced }) => {
-      const dead = replaced ? 'another machine has its name' : 'it does not answer';
-      const how = answers
-        ? `${MOVES[role]}, and what was made on it is removed`
-        : `${dead}: the cluster forgets it, and nothing is done on it; it must never come back as it is`;
+    ...leaving.flatMap((machine) => {
+      const { host, address, role } = machine;
       return hanging(
         `  ${style.red('-')} `,
-        `${host} ${address}, ${role.replace('-', ' ')} ${style.red('[destructive]')}: ${how}`,
+        `${host} ${address}, ${role.replace('-', ' ')} ${style.red('[destructive]')}: ${leavingText(machine)}`,
         columns,
       );
     }),
@@ -106,8 +103,14 @@ function leavingLines({ leaving = [] }: Plan, style: Style, columns: number): st
   ];
 }
 
+export function leavingText({ role, answers, replaced }: LeavingMachine): string {
+  if (answers) return `${MOVES[role]}, and what was made on it is removed`;
+  const dead = replaced ? 'another machine has its name' : 'it does not answer';
+  return `${dead}: the cluster forgets it, and nothing is done on it; it must never come back as it is`;
+}
+
 /** The effect of a machine's removal, by the machine's role. */
-const MOVES: Readonly<Record<NonNullable<Plan['leaving']>[number]['role'], string>> = {
+const MOVES: Readonly<Record<LeavingMachine['role'], string>> = {
   etcd: 'its member leaves etcd',
   'control-plane': 'its pods move',
   worker: 'its pods move',
@@ -137,7 +140,7 @@ function byHost({ steps, leaving = [] }: Plan, hosts: PlanReport['hosts']): Grou
 }
 
 /** If more than this number of machines have the same steps, they share one line. */
-const MOST_TWINS = 5;
+export const MOST_TWINS = 5;
 
 /** Groups machines that have the same steps. The groups are ordered by their first machine. */
 function alike(groups: readonly Group[], kind: PlanReport['intent']['kind']): (readonly Group[])[] {
@@ -150,7 +153,7 @@ function alike(groups: readonly Group[], kind: PlanReport['intent']['kind']): (r
 }
 
 /** Abbreviates consecutive host names to ranges, for example `worker-1 to worker-996, db-0 (997 machines)`. */
-function namesOf(hosts: readonly HostId[]): string {
+export function namesOf(hosts: readonly HostId[]): string {
   const runs: { first: string; last: string; next: string }[] = [];
   for (const host of hosts) {
     const [, name = '', digits] = /^(.*?)([1-9]\d*|0)$/.exec(host) ?? [];
@@ -229,16 +232,32 @@ function hanging(head: string, text: string, columns: number): string[] {
  * Returns a line that says how many etcd members stay up during a step, based on the current facts. The engine checks this again right before the step. Returns
  * no line if there is no quorum to protect, as in a reset.
  */
-function marginText(step: PlannedStep, numbers: ReadonlyMap<StepId, number>, voters: number, plan: Plan): string[] {
-  const { quorum } = step;
-  if (quorum === undefined) return [];
-  const { stay, need } = quorum;
-  const others = plan.steps.filter((s) => step.needs.includes(s.id) && s.risk !== 'safe' && s.on !== step.on);
-  if (others.length === 0) return [`etcd: ${stay} of ${voters} members stay up, ${need} needed`];
+export function marginText(
+  step: PlannedStep,
+  numbers: ReadonlyMap<StepId, number>,
+  voters: number,
+  plan: Plan,
+): string[] {
+  const margin = marginOf(step, voters, plan);
+  if (margin === null) return [];
+  const { stay, need, after } = margin;
+  if (after.length === 0) return [`etcd: ${stay} of ${voters} members stay up, ${need} needed`];
+  const waits = after.map((s) => numbers.get(s.id)).join(', ');
+  return [`waits for step ${waits}; then ${stay} of ${voters} members of etcd stay up, ${need} needed`];
+}
+
+/** Returns the members that stay up during a step, the quorum, and the disruptive steps on other machines that the step waits for. */
+export function marginOf(
+  step: PlannedStep,
+  voters: number,
+  plan: Plan,
+): { stay: number; need: number; after: readonly PlannedStep[] } | null {
+  if (step.quorum === undefined) return null;
+  const { stay, need } = step.quorum;
+  const after = plan.steps.filter((s) => step.needs.includes(s.id) && s.risk !== 'safe' && s.on !== step.on);
   // The steps that this step waits for repair members that are unhealthy now. So these members count as up.
-  const back = Math.min(voters - 1, stay + new Set(others.map(({ on }) => on)).size);
-  const waits = others.map((s) => numbers.get(s.id)).join(', ');
-  return [`waits for step ${waits}; then ${Math.max(stay, back)} of ${voters} members of etcd stay up, ${need} needed`];
+  const back = Math.min(voters - 1, stay + new Set(after.map(({ on }) => on)).size);
+  return { stay: Math.max(stay, back), need, after };
 }
 
 function changeLines(change: Change, style: Style, diff: boolean, columns: number): string[] {
@@ -261,15 +280,15 @@ function newValues({ summary, diff = [] }: Change): readonly string[] {
   return CREATES.test(summary) || changed.length > FEW ? [] : changed;
 }
 
-const CREATES = /^(?:create|place|import|issue|enable|start)\b/;
+export const CREATES = /^(?:create|place|import|issue|enable|start)\b/;
 
-function signOf(summary: string, style: Style): string {
+export function signOf(summary: string, style: Style): string {
   if (CREATES.test(summary)) return style.green('+');
   if (/^(?:remove|delete|stop|disable)\b/.test(summary)) return style.red('-');
   return style.yellow('~');
 }
 
-function sizeOf(diff: readonly string[]): string {
+export function sizeOf(diff: readonly string[]): string {
   const added = diff.filter((line) => line.startsWith('+')).length;
   const removed = diff.filter((line) => line.startsWith('-')).length;
   if (added + removed === 0) return diff.join(' ');
@@ -310,15 +329,15 @@ function workerLines({ steps }: Plan): string[] {
 }
 
 /** Returns the name of the machine or pod that a step disrupts. */
-function disturbed({ on, params }: PlannedStep): string {
+export function disturbed({ on, params }: PlannedStep): string {
   const { pod } = (params ?? {}) as { pod?: string };
   return on === KUBERNETES ? (pod ?? on) : on;
 }
 
-const SAVES_FIRST = 'Before the first step, apply saves the data of etcd to a file.';
+export const SAVES_FIRST = 'Before the first step, apply saves the data of etcd to a file.';
 
 /** Returns a line that announces a follow-up plan, and names the machines that wait for that plan. */
-function laterLines({ later }: Plan, columns: number): string[] {
+export function laterLines({ later }: Plan, columns: number): string[] {
   if (later === undefined) return [];
   const { when, hosts } = later;
   const names = hosts.length > MOST_TWINS ? namesOf(hosts) : hosts.join(', ');

@@ -2,7 +2,7 @@ import type { Demand, ProductionReport } from '../../../operations/production.ts
 import type { Style } from './style.ts';
 import { count, harmlessReport, wrap } from './text.ts';
 
-const titles = {
+export const titles = {
   'control plane': 'Production control plane',
   workers: 'Production worker nodes',
   people: 'Production user management',

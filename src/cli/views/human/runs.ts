@@ -143,12 +143,12 @@ function writesLines({ writes }: RunReport, style: Style): string[] {
   ];
 }
 
-function took(part: { startedAt: string | null; endedAt: string | null }): string {
+export function took(part: { startedAt: string | null; endedAt: string | null }): string {
   const ms = tookMs(part);
   return ms === null ? '-' : duration(ms);
 }
 
-function processLines({ process, outcome }: RunReport): string[] {
+export function processLines({ process, outcome }: RunReport): string[] {
   if (process === null || outcome !== 'unfinished') return [];
   const { pid, state } = process;
   if (state === 'running') return [`  its process ${pid}, on this computer, is at work`];
@@ -161,7 +161,7 @@ function processLines({ process, outcome }: RunReport): string[] {
 
 type End = Pick<RunReport, 'outcome' | 'process' | 'damaged'>;
 
-function outcomeText(report: End, style: Style): string {
+export function outcomeText(report: End, style: Style): string {
   if (report.damaged !== true) return endText(report, style);
   // The run may have finished: its final event may be in the damaged part of the journal.
   if (report.outcome === 'unfinished') return style.red('not known, its journal is damaged');
@@ -175,7 +175,7 @@ function endText({ outcome, process }: End, style: Style): string {
   return outcome === 'failed' ? style.red(outcome) : style.yellow(outcome);
 }
 
-function stateText({ state }: StepReport, style: Style): string {
+export function stateText({ state }: StepReport, style: Style): string {
   if (state === 'changed') return style.green(state);
   if (state === 'failed' || state === 'unknown') return style.red(state);
   return state === 'running' ? style.yellow('no end') : state === 'already-right' ? 'already right' : style.dim(state);

@@ -42,7 +42,7 @@ export function certificateLines(report: StatusReport, style: Style, verbose: bo
 }
 
 /** Certificates that expire within this time are listed one by one. */
-const SOON_DAYS = 30;
+export const SOON_DAYS = 30;
 
 function isWell({ certificates }: HostCertificates): boolean {
   return (

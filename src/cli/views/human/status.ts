@@ -56,7 +56,7 @@ function problemLines(member: MemberReport, problem: string, style: Style, colum
   return [`  ${mark} ${first}`, ...rest.map((line) => `    ${line}`)];
 }
 
-function quorumText({ etcd }: StatusReport, style: Style): string {
+export function quorumText({ etcd }: StatusReport, style: Style): string {
   const { voters, healthy, unknown, needed, held, tolerates, learners } = etcd.quorum;
   const unsure = unknown > 0 ? `, ${unknown} not known` : '';
   const state = `${healthy} of ${count(voters, 'voter')} healthy${unsure}, ${needed} needed`;
@@ -73,7 +73,7 @@ function quorumText({ etcd }: StatusReport, style: Style): string {
   return `quorum: ${state}${extra}; ${spare}; leader ${etcd.leader ?? style.red('none')}`;
 }
 
-function label({ name, host, id }: MemberReport): string {
+export function label({ name, host, id }: MemberReport): string {
   return name !== '' ? name : (host ?? id ?? '?');
 }
 
@@ -109,7 +109,7 @@ function memberTable({ etcd }: StatusReport, style: Style, verbose: boolean, roo
   );
 }
 
-function healthText({ health }: MemberReport, phase: StatusReport['etcd']['phase'], style: Style): string {
+export function healthText({ health }: MemberReport, phase: StatusReport['etcd']['phase'], style: Style): string {
   if (health !== 'healthy' && phase === 'new') return 'not yet';
   if (health === 'unknown') return style.yellow('not known');
   return health === 'healthy' ? style.green('healthy') : style.red('ill');

@@ -16,7 +16,7 @@ export function verdictLines(report: StatusReport, style: Style, columns: number
 }
 
 /** Returns the version of cluster.yaml. If API servers or kubelets run others, these come first. */
-function versionText({ kubernetesVersion: wanted, kubernetes }: StatusReport): string {
+export function versionText({ kubernetesVersion: wanted, kubernetes }: StatusReport): string {
   const { servers = [], nodes = [] } = kubernetes ?? {};
   const all = [...servers.map(({ version }) => version), ...nodes.map(({ kubeletVersion }) => kubeletVersion)];
   const running = [...new Set(all.filter((version) => version !== null))].toSorted(compareVersions);
@@ -24,7 +24,7 @@ function versionText({ kubernetesVersion: wanted, kubernetes }: StatusReport): s
 }
 
 /** Returns the advice of the most serious finding. Findings of severity `info` are ignored, unless they concern a machine that has not joined yet. */
-function nextLines({ findings, notJoined }: StatusReport, columns: number): readonly string[] {
+export function nextLines({ findings, notJoined }: StatusReport, columns: number): readonly string[] {
   const waits = (host: string | undefined): boolean => notJoined.some((name) => name === host);
   const first = findings.find(({ severity }) => severity !== 'info') ?? findings.find(({ host }) => waits(host));
   if (first === undefined) return [];
@@ -37,7 +37,7 @@ function nextLines({ findings, notJoined }: StatusReport, columns: number): read
 const OUT_OF_SIGHT =
   /^(?:host\.(?!key-changed)|check\.unknown$|status\.(?:out-of-reach|member-unknown-health|api-server-unknown)$|vault\.)/;
 
-function verdictText(report: StatusReport, style: Style): string {
+export function verdictText(report: StatusReport, style: Style): string {
   const { healthy, etcd, kubernetes, findings } = report;
   const { held, voters, healthy: well, tolerates } = etcd.quorum;
   if (healthy) return `${style.green('healthy')}; it ${toleratesText(toleratedBy(report))}${joiningText(report)}`;

@@ -1,0 +1,22 @@
+import type { Handler } from './define.ts';
+import type { Session } from './session.ts';
+
+type Pages = typeof import('./views/html/index.ts');
+
+/**
+ * Returns the function that writes the page of `--html`; null without this flag, and then none of the pages' code is loaded. Rejects if the file cannot be
+ * written, so a command calls this before it asks any machine.
+ */
+export async function pageWriter(
+  session: Session,
+  { html: file, out, watch }: Parameters<Handler>[2],
+): Promise<((draw: (pages: Pages) => string) => Promise<void>) | null> {
+  if (typeof file !== 'string') return null;
+  const { checkPageFile, writePageFile } = await import('../operations/page-file.ts');
+  await checkPageFile(file, typeof out === 'string' ? out : undefined);
+  return async (draw) => {
+    await writePageFile(file, draw(await import('./views/html/index.ts')));
+    // `status --watch` writes the page after each look, and owns the screen meanwhile.
+    if (watch !== true) session.tell(`The page is written to ${file}.`);
+  };
+}

@@ -1,0 +1,68 @@
+import type { CertificateReport, StatusReport } from '../../../operations/report-types.ts';
+import { expiry } from '../human/status-certificates.ts';
+import { count } from '../human/text.ts';
+import { type Content, html } from './html.ts';
+import { badge, names, section, table } from './parts.ts';
+import type { Dated } from './time-line.ts';
+import { toned } from './tone.ts';
+
+/** One file on all machines that have it. `first` is the copy that expires first. */
+interface CertificateFile {
+  first: CertificateReport;
+  all: readonly CertificateReport[];
+}
+
+function filesOf(certificates: readonly CertificateReport[]): CertificateFile[] {
+  const sorted = certificates.toSorted((a, b) => Date.parse(a.notAfter) - Date.parse(b.notAfter));
+  return [...Map.groupBy(sorted, ({ path }) => path).values()].flatMap((all) =>
+    all[0] === undefined ? [] : [{ first: all[0], all }],
+  );
+}
+
+/** Returns a row for each day on which the first copy of a file expires. So the number of rows does not grow with the machines. */
+export function certificateRows({ certificates, renewedUntil }: StatusReport): Dated[] {
+  const isCa = ({ first }: CertificateFile): boolean => first.subject === first.issuer;
+  const days = Map.groupBy(filesOf(certificates), (file) => `${isCa(file)} ${file.first.notAfter.slice(0, 10)}`);
+  const rows = [...days.values()].map((files): Dated => {
+    const short = files.map(({ first }) => first.path.replace(/^\/etc\/kubernetes\/(?:pki\/)?/, ''));
+    const more = short.length > 4 ? ` and ${short.length - 3} more` : '';
+    const hosts = new Set(files.flatMap(({ all }) => all.map(({ host }) => host)));
+    return {
+      title: files.every(isCa) ? 'Certificate authorities' : 'Certificates',
+      detail: `${(more === '' ? short : short.slice(0, 3)).join(', ')}${more}, on ${count(hosts.size, 'machine')}`,
+      at: files[0]?.first.notAfter ?? null,
+      is: 'end',
+    };
+  });
+  if (renewedUntil === undefined) return rows;
+  const detail = `The machines renew their certificates by themselves${renewedUntil === null ? '; until when is not known' : ''}`;
+  return [...rows, { title: 'Automatic renewal', detail, at: renewedUntil, is: 'end' }];
+}
+
+export function certificatesSection({ certificates }: StatusReport): Content {
+  if (certificates.length === 0) return section('Certificates', null, 'None could be read.');
+  const files = table<CertificateFile>(
+    [
+      ['File', ({ first }) => html`<code>${first.path}</code>`],
+      ['Issuer', ({ first }) => first.issuer],
+      ['Machines', ({ all }) => all.length],
+      ['First to expire', ({ first }) => firstToExpire(first)],
+      ['Served as on disk', ({ all }) => served(all)],
+    ],
+    filesOf(certificates),
+  );
+  return section('Certificates', files);
+}
+
+function firstToExpire(first: CertificateReport): Content {
+  const end = toned((style) => expiry(first, style));
+  return end.tone === 'plain' ? end.text : html`<span>${badge(end)} <span class="day">on ${first.host}</span></span>`;
+}
+
+function served(all: readonly CertificateReport[]): Content {
+  const stale = all.filter((one) => one.served === false).map(({ host }) => host);
+  if (stale.length > 0) return badge({ text: `not on ${names(stale)}`, tone: 'bad' });
+  const seen = all.filter((one) => one.served === true).length;
+  if (seen === 0) return null;
+  return seen === all.length ? 'yes' : `on ${seen}; the others are not known`;
+}

@@ -1,0 +1,37 @@
+import { harmless } from '../human/text.ts';
+import { withoutSecrets } from './secrets.ts';
+
+/** Markup. Only {@link html} makes it, so no text from a report can become markup. */
+class Markup {
+  readonly #text: string;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  toString(): string {
+    return this.#text;
+  }
+}
+
+export type Html = Markup;
+
+/** What a template may contain. `false`, `null` and `undefined` leave nothing, and lists are joined. */
+export type Content = Html | string | number | false | null | undefined | readonly Content[];
+
+/** The one way to write markup: every value that is not markup itself is escaped. Attributes must stand in double quotes, and take no URL from a value. */
+export function html(literals: TemplateStringsArray, ...values: readonly Content[]): Html {
+  return new Markup(literals.map((literal, n) => literal.replace(/\n +/g, '\n') + textOf(values[n])).join(''));
+}
+
+function textOf(value: Content): string {
+  if (value === false || value === null || value === undefined) return '';
+  if (value instanceof Markup) return value.toString();
+  if (Array.isArray(value)) return value.map(textOf).join('');
+  return (
+    withoutSecrets(harmless(String(value)))
+      // These characters reorder text, so a diff could read differently from what it does.
+      .replace(/\p{Bidi_Control}/gu, '�')
+      .replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`)
+  );
+}

@@ -1,0 +1,5 @@
+export { setStatusPage } from './etcd-cluster-status.ts';
+export { planPage } from './plan.ts';
+export { productionPage } from './production.ts';
+export { runPage } from './run.ts';
+export { statusPage } from './status.ts';
