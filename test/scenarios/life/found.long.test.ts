@@ -32,6 +32,11 @@ interface Found {
 
 const found: readonly Found[] = [
   {
+    what: 'a load balancer and a control plane are to leave after all certificates have ended',
+    shape: shapeOf('stacked-3+1@hosts:2', 'preinstalled'),
+    events: [days(366), { is: 'edit', edit: { removes: 'lb-1' } }, { is: 'edit', edit: { removes: 'cp-2' } }],
+  },
+  {
     what: 'a member loses its data when certificates are due',
     shape: shapeOf('3', 'preinstalled'),
     events: [days(310), wipe('etcd-1')],

@@ -17,7 +17,7 @@ import type { Add } from '../../candidate.ts';
 import { joinControlPlanes } from './control-planes.ts';
 import { publishKeys } from './keys.ts';
 import { leaveMachines } from './leaving.ts';
-import { endpointAnswers, moveBalancer, placeBalancer, willMove } from './load-balancer.ts';
+import { endpointAnswers, hasLeavingPeer, moveBalancer, placeBalancer, willMove } from './load-balancer.ts';
 import { joinNodes, seeNodes } from './nodes.ts';
 import { keepSecretKeys } from './secret-keys.ts';
 import { prepareSite, type Site } from './site.ts';
@@ -79,7 +79,7 @@ function beginCluster(site: Site, first: Node, before: readonly string[]): reado
   if (isReplaced(site, first) && !lacksControlPlanes(view)) return before;
   const own = place(first.host);
   // Leaving control planes keep the virtual IP until the new ones can take over.
-  const balanced = willMove(view) ? [] : placeBalancer(view, first.host, begin, keys, add);
+  const balanced = hasLeavingPeer(view) ? [] : placeBalancer(view, first.host, begin, keys, add);
   const founded = foundMembers(site, own);
   const keyed = keepSecretKeys(site, first.host, [...own, ...founded, ...before]);
   return [

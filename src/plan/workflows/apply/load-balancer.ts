@@ -93,9 +93,18 @@ function deadOnes(view: View): { dead?: string } {
   return dead.length === 0 ? {} : { dead: dead.map(({ host }) => host).join(',') };
 }
 
-/** Whether a leaving machine is, or may be, part of the load balancer. */
+/** Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The others must keep it as a peer. */
+export function hasLeavingPeer(view: View): boolean {
+  return view.desired.leaving.some(({ host, role }) => mayBalance(role) && !isSilent(view, host));
+}
+
+function mayBalance(role: string): boolean {
+  return role === 'control-plane' || role === 'load-balancer';
+}
+
+/** Whether a machine that leaves in this plan is, or may be, part of the load balancer. */
 export function willMove(view: View): boolean {
-  return goingMachines(view).some(({ role }) => role === 'control-plane' || role === 'load-balancer');
+  return goingMachines(view).some(({ role }) => mayBalance(role));
 }
 
 /**
