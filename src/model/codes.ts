@@ -1820,6 +1820,11 @@ export const errorCodes = {
     when: 'The private key of the etcd CA is lost, so keelson vault recover has created a new CA. The etcd members do not trust the new CA yet.',
     action: 'Run keelson rotate etcd-ca, and complete the whole rotation.',
   },
+  'recover.rotation': {
+    exit: 0,
+    when: 'The vault was lost while keys of Kubernetes were being replaced. Certificates and tokens of both keys are in use, so the new vault trusts both. The rotation cannot change its direction any more.',
+    action: 'Run the keelson rotate command that the message names, and complete the rotation.',
+  },
   'recover.password': {
     exit: 0,
     when: 'keelson vault recover has rebuilt the vault, but could not recover the password for an image registry or the proxy.',

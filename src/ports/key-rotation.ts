@@ -19,6 +19,8 @@ export interface KeyRotationRecord extends RotationState, Omit<NextKeys, 'keys'>
   /** ISO 8601. */
   begunAt: string;
   keys: ReadonlyMap<ClusterKeyName, { former: ClusterKey; next: ClusterKey }>;
+  /** Set in a vault that was recovered during the rotation. The private keys that do not sign are empty then, and the rotation cannot turn. */
+  keyLost?: true;
 }
 
 /** A rotation of Kubernetes' keys that is in progress, without secrets. */
@@ -37,15 +39,16 @@ export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName
   );
 }
 
-/** Returns the pair that does not sign in the present pass; null when this key is not being replaced. */
+/** Returns the pair that does not sign in the present pass; null when this key is not being replaced, or when its private half is lost. */
 export function otherIn(record: KeyRotationRecord | null | undefined, name: ClusterKeyName): ClusterKey | null {
-  if (record === null || record === undefined) return null;
+  if (record === null || record === undefined || record.keyLost === true) return null;
   return record.keys.get(name)?.[formerSigns(record) ? 'next' : 'former'] ?? null;
 }
 
 export function keyRotationIn(record: KeyRotationRecord): KeyRotation {
   const { keys, ...state } = record;
-  return { ...state, others: new Map([...keys.keys()].map((name) => [name, otherIn(record, name)?.public ?? ''])) };
+  const other = formerSigns(record) ? 'next' : 'former';
+  return { ...state, others: new Map([...keys].map(([name, pairs]) => [name, pairs[other].public])) };
 }
 
 /** Returns the record of a rotation that begins. Throws `vault.conflict` when one of the keys does not exist. */

@@ -23,10 +23,15 @@ export interface Rotation extends RotationState, Pick<RotationRecord, 'cross'> {
   other: string;
   /** Set when the former CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
+  /**
+   * Set when the rotation has begun with its last pass, because the former CA's key is lost and its certificates cannot be used. Members that have not restarted
+   * yet cannot connect to those that have.
+   */
+  outright?: true;
 }
 
 /** A rotation as the vault stores it, with the keys of both CAs. */
-export interface RotationRecord extends RotationState {
+export interface RotationRecord extends RotationState, Pick<Rotation, 'outright'> {
   begunAt: string;
   former: CertificatePair;
   next: CertificatePair;
@@ -35,7 +40,7 @@ export interface RotationRecord extends RotationState {
    * Absent when they restart in the pass `trust`, too.
    */
   cross?: string;
-  /** An existing client certificate of the former CA. It is set only when that CA's key is lost, and `former.key` is then empty. */
+  /** An existing client certificate of the former CA. It is set only when that CA's key is lost. `former.key` is empty then, and with `outright`. */
   lent?: CertificatePair;
 }
 
@@ -84,7 +89,7 @@ export function trustedIn({ pass }: RotationState, signs: string, other: string)
 }
 
 export function rotationIn(record: RotationRecord): Rotation {
-  const { pass, back, begunAt, lent, cross } = record;
+  const { pass, back, begunAt, lent, cross, outright } = record;
   const other = authoritiesIn(record).other.certificate;
   return {
     pass,
@@ -93,6 +98,7 @@ export function rotationIn(record: RotationRecord): Rotation {
     other,
     ...(cross === undefined ? {} : { cross }),
     ...(lent === undefined ? {} : { keyLost: true as const }),
+    ...(outright === undefined ? {} : { keyLost: true as const, outright }),
   };
 }
 

@@ -5,6 +5,7 @@ import type { HostId } from '../model/ids.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
 import { chainsTo, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { chainIn, formerSigns } from '../ports/rotation.ts';
+import { isCutOff } from './cut-off-member.ts';
 import { factOf, isThere } from './fact.ts';
 import { isToJoin } from './new-member.ts';
 import { endsSoon } from './renewal.ts';
@@ -142,6 +143,7 @@ export function knowsFormerCa(view: View, on: HostId): boolean {
 
 /** Whether the certificates can be repaired without affecting any client. That is the case if the repair removes no working certificate and no trusted CA. */
 export function mendsOnly(view: View, on: HostId): boolean {
+  if (isCutOff(view, on)) return true;
   const careful = hostOf(view, on).certificates.some((spec) => takesGoodPair(leafProblems(view, on, spec)));
   return !careful && !caIsAnother(view, on);
 }
@@ -180,7 +182,8 @@ export function ofMember({ name }: CertificateFault): boolean {
 /** Whether the member has damaged or expired certificates, and they can be replaced without affecting any client. */
 export function mendable(view: View, on: HostId): boolean {
   const faults = certificateFaults(view, on).filter(ofMember);
-  return faults.some(({ is }) => is === 'damaged' || is === 'expired') && mendsOnly(view, on);
+  const isUseless = faults.some(({ is }) => is === 'damaged' || is === 'expired' || isCutOff(view, on));
+  return isUseless && mendsOnly(view, on);
 }
 
 /**

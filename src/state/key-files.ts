@@ -3,10 +3,11 @@ import { type Component, componentKubeconfigs } from '../desired/components.ts';
 import { chainOf, hasTwoCas, ownHalves, signerOf } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
+import { isMap, parseJson } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import { publicHalvesIn } from '../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
-import type { RotationState } from '../ports/rotation.ts';
+import { type RotationState, rotationPasses } from '../ports/rotation.ts';
 import { type ClusterKeyName, clusterKeyNames } from '../ports/vault.ts';
 import { factOf } from './fact.ts';
 
@@ -17,6 +18,19 @@ export interface RotationMark extends RotationState {
   begunAt: string;
   /** For each key, the SHA-256 of each trusted public key, the signing one first. */
   keys: Partial<Record<ClusterKeyName, readonly string[]>>;
+}
+
+/** Returns a machine's mark; null when it has none, or when its files are unknown. */
+export function markOn({ facts }: View, on: HostId): RotationMark | null {
+  const files = facts.hosts.get(on)?.files;
+  const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
+  return isMap(mark) && isMap(mark.keys) ? (mark as unknown as RotationMark) : null;
+}
+
+/** Orders the states of one rotation. Each state on the way back is later than every state from which the rotation can turn. */
+export function rankOf({ pass, back }: Pick<RotationMark, 'pass' | 'back'>): number {
+  const number = rotationPasses.indexOf(pass);
+  return back === true ? number + 0.5 : number;
 }
 
 /** Whether a rotation is in progress, or has changed this control plane's keys before. keelson then holds all its certificates and kubeconfigs to the vault's keys. */

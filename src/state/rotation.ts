@@ -5,6 +5,7 @@ import { hasEnded, mayCertifyCas } from '../model/authority.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
 import { chainIn } from '../ports/rotation.ts';
+import { isCutOff } from './cut-off-member.ts';
 import { factOf, newerThan } from './fact.ts';
 
 /** How long the former CA has to last. Members that trust only that CA refuse each other when it expires, and a rotation may pause. */
@@ -24,7 +25,10 @@ export function canVouch({ desired, facts: { vault } }: View): boolean {
  * Whether the member must restart to trust the CAs of the current rotation pass, because etcd reads its CAs only at start. keelson finds this out by testing
  * whether the member accepts a certificate of the other CA.
  */
-export function memberLags({ desired: { rotation }, facts }: View, on: HostId): boolean {
+export function memberLags(view: View, on: HostId): boolean {
+  const { facts } = view;
+  const { rotation } = view.desired;
+  if (isCutOff(view, on)) return true;
   const endpoint = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(on) : undefined;
   // A member that does not answer is restarted anyway, because it is unhealthy.
   if (rotation === undefined || endpoint === undefined || endpoint.status.is === 'failed') return false;

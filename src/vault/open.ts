@@ -5,7 +5,7 @@ import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
-import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
+import { type KeyRotationRecord, otherIn, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
   type ClusterIdentity,
@@ -216,7 +216,8 @@ async function openRotation(
 ): Promise<RotationRecord> {
   const { record, clusterUid } = decodeRotation(await openSealed(armored, age, where), where);
   if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
-  for (const { certificate, key } of [record.lent ?? record.former, record.next])
+  const former = record.outright === true ? [] : [record.lent ?? record.former];
+  for (const { certificate, key } of [...former, record.next])
     if (!isPair(certificate, key)) throw damaged(where, 'a key in it does not belong to its certificate');
   return record;
 }
@@ -229,7 +230,8 @@ async function openKeyRotation(
 ): Promise<KeyRotationRecord> {
   const { record, clusterUid } = decodeKeyRotation(await openSealed(armored, age, where), where);
   if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
-  for (const pair of [...record.keys.values()].flatMap(({ former, next }) => [former, next]))
+  const others = [...record.keys.keys()].flatMap((name) => otherIn(record, name) ?? []);
+  for (const pair of [...signersIn(record).values(), ...others])
     if (!isPair(pair.public, pair.key)) throw damaged(where, 'a key in it does not belong to its public half');
   return record;
 }

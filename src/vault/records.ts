@@ -155,6 +155,7 @@ const rotationSchema = z.strictObject({
     next: pairSchema,
     cross: z.string().exactOptional(),
     lent: pairSchema.exactOptional(),
+    outright: z.literal(true).exactOptional(),
   }),
 });
 
@@ -185,6 +186,7 @@ const keyRotationSchema = z.strictObject({
   begunAt: time,
   cross: z.string().exactOptional(),
   stolen: z.literal(true).exactOptional(),
+  keyLost: z.literal(true).exactOptional(),
   keys: z.array(z.strictObject({ name: z.enum(clusterKeyNames), former: keySchema, next: keySchema })).min(1),
 });
 

@@ -3,6 +3,7 @@ import { syncFolder } from '../files/sync-folder.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Secret } from '../model/secret.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
+import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
   type ClusterIdentity,
@@ -40,6 +41,7 @@ import {
   encodeIdentity,
   encodeInventory,
   encodeJoining,
+  encodeKeyRotation,
   encodeRecipients,
   encodeRotation,
   encodeTold,
@@ -71,6 +73,8 @@ export interface RecoveredVault extends Records {
   clusterKeys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   /** A CA rotation to start with, which replaces etcd's CA when its key is lost. */
   rotation?: RotationRecord;
+  /** The rotation of Kubernetes' keys that was in progress when the vault was lost. */
+  keyRotation?: KeyRotationRecord;
 }
 
 /**
@@ -162,7 +166,7 @@ function checkPairs({ etcdCa, clusterKeys }: RecoveredVault): void {
 /** Returns the new files in the order in which they must be written. */
 async function contentsOf(
   { folder, cluster }: VaultOptions,
-  { identity, inventory, etcdCa, clusterKeys, joining, told, backupAccess, rotation }: RecoveredVault,
+  { identity, inventory, etcdCa, clusterKeys, joining, told, backupAccess, rotation, keyRotation }: RecoveredVault,
   recipients: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const paths = vaultPaths(folder);
@@ -173,7 +177,7 @@ async function contentsOf(
   const put = async (path: string, key: Secret): Promise<void> => {
     files.set(path, await seal(encodeCaKey(key, identity.clusterUid), recipients));
   };
-  for (const [name, pair] of clusterKeys) {
+  for (const [name, pair] of new Map([...clusterKeys, ...(keyRotation === undefined ? [] : signersIn(keyRotation))])) {
     await put(paths.clusterKeys[name].key, pair.key);
     files.set(paths.clusterKeys[name].public, pair.public);
   }
@@ -184,6 +188,8 @@ async function contentsOf(
   );
   if (rotation !== undefined)
     files.set(paths.rotation, await seal(encodeRotation(rotation, identity.clusterUid), recipients));
+  if (keyRotation !== undefined)
+    files.set(paths.keyRotation, await seal(encodeKeyRotation(keyRotation, identity.clusterUid), recipients));
   if (backupAccess.size > 0) files.set(paths.backupAccess, await seal(encodeBackupAccess(backupAccess), recipients));
   files.set(paths.inventory, encodeInventory(inventory));
   if (joining.length > 0) files.set(paths.joining, encodeJoining(joining));

@@ -82,24 +82,6 @@ describe('the CA of an external etcd', () => {
     expect(await steps(sim, shape)).toEqual([]);
   });
 
-  it('stays lost when no certificate of it is good any more', async () => {
-    const sim = await runningCluster(external, 1);
-    await age(sim, 400);
-    const { clusterKeys } = lose(sim);
-    expect(await recover(sim, external)).toMatchObject({ findings: [{ code: 'vault.ca-key-missing' }] });
-    expect(keysIn({ ...sim.vault, ca: null })).toEqual(keysIn({ ...emptyVault(), clusterKeys }));
-    expect(await steps(sim, external)).toMatchObject([{ code: 'vault.ca-key-missing' }]);
-  });
-
-  it('and an etcd alone then keeps its vault as it is', async () => {
-    const alone = shapeOf('3', 'preinstalled');
-    const sim = await runningCluster(alone, 1);
-    await age(sim, 400);
-    lose(sim);
-    await expect(recover(sim, alone)).rejects.toMatchObject({ code: 'vault.ca-key-missing' });
-    expect(sim.vault).toEqual(emptyVault());
-  });
-
   it('comes from what is left of the vault', async () => {
     const sim = await runningCluster(external, 1);
     const before = lose(sim);

@@ -27,7 +27,8 @@ export const vaultRecover: Handler = async (session, _args, { except }) =>
       }
       const isReady = report.next !== null && 'steps' in report.next && report.next.steps === 0;
       const replacesCa = report.findings.some(({ code }) => code === 'recover.ca-replaced');
-      const next = replacesCa ? 'rotate etcd-ca' : isReady ? 'status' : 'plan';
+      const resume = report.resume?.replace(/^keelson /, '');
+      const next = replacesCa ? 'rotate etcd-ca' : (resume ?? (isReady ? 'status' : 'plan'));
       await session.print(document('VaultRecovery', { recovered: true, ...report }), () =>
         recoveredLines(report, nextCommand(session.options, next)),
       );

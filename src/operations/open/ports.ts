@@ -69,7 +69,9 @@ export async function openPorts(
     otherCredentials: async () => {
       const other = await vault.otherEtcdCa();
       if (other === null) return null;
-      if (hasEnded(other.certificate, clock.now())) return 'expired';
+      const state = await vault.read();
+      const hasNoClient = state.is === 'open' && state.rotation?.outright === true;
+      if (hasNoClient || hasEnded(other.certificate, clock.now())) return 'expired';
       const lent = await vault.lentClient();
       const { certificate, key } =
         lent?.signs === false ? lent.client : await ephemeralClientCertificate(etcdClient, other, clock);

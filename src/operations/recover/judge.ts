@@ -14,10 +14,12 @@ import { ownership } from '../../plan/refusals/ownership.ts';
 import { twins } from '../../plan/refusals/twins.ts';
 import type { ClusterIdentity, Inventory, VaultState } from '../../ports/vault.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { markOn } from '../../state/key-files.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
 import { settingsOf } from '../../steps/vault/inventory.ts';
 import { recordOf } from '../../steps/vault/record-of.ts';
 import type { VaultRemains } from '../../vault/recover.ts';
+import type { FoundRotation } from './key-rotation.ts';
 import { type FoundKey, keysOf } from './keys.ts';
 import { movedMachines, type Running, runningSettings } from './running.ts';
 
@@ -29,6 +31,7 @@ export interface Recovery {
   identity: ClusterIdentity;
   inventory: Inventory;
   keys: readonly FoundKey[];
+  rotation: FoundRotation | null;
 }
 
 export interface Asked {
@@ -66,7 +69,7 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
   if (named.length > 0) return refuse(named);
   const recorded = [...records].flatMap(([host, { clusterUid }]) => (clusterUid === uid ? [host] : []));
   const own = [...recorded, ...withoutRecord(view, recorded)];
-  const { keys, problems } = keysOf(view, own);
+  const { keys, problems, rotation } = keysOf(view, own);
   // Normally a plan detects a changed address by comparing it with the inventory. If the inventory is lost, the addresses must be checked here.
   const moved = remains.inventory === null ? movedMachines(view, own) : [];
   if (moved.length > 0) return refuse(moved);
@@ -77,8 +80,9 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
     return refuse([...problems, ...('code' in etcd ? [etcd] : [])]);
   const identity = identityOf(uid, etcd, running, remains, asked);
   const inventory = inventoryOf(view, { own, running, ca: ca.public, uid }, remains, asked);
-  const foreign = notOurs(view, { identity, inventory, keys });
-  return foreign.length > 0 ? refuse(foreign) : { ok: true, recovery: { identity, inventory, keys } };
+  const recovery = { identity, inventory, keys, rotation };
+  const foreign = notOurs(view, recovery);
+  return foreign.length > 0 ? refuse(foreign) : { ok: true, recovery };
 }
 
 function refuse(refusals: readonly Finding[]): Judged {
@@ -132,7 +136,8 @@ function withoutRecord(view: View, recorded: readonly HostId[]): readonly HostId
     const name = role === 'etcd' ? 'etcd-ca' : 'kubernetes-ca';
     const ca = keys.find((key) => key.name === name);
     const text = files.value.text.get(role === 'etcd' ? etcdCa.certPath : paths.kubernetesCa) ?? '';
-    return ca !== undefined && publicKeySha256(text) === publicKeySha256(ca.public) ? [id] : [];
+    const trusted = publicHalvesIn(text).map(publicKeySha256);
+    return ca !== undefined && trusted.includes(publicKeySha256(ca.public)) ? [id] : [];
   });
 }
 
@@ -191,8 +196,7 @@ function inventoryOf(
 ): Inventory {
   const caFingerprint256 = parseCertificate(ca).fingerprint256;
   if (before !== null && before.clusterUid === uid && before.caFingerprint256 === caFingerprint256)
-    // The new vault has no record of a CA rotation in progress. `appliedAt` is updated, so that this vault is not mistaken for an old copy from before the
-    // rotation.
+    // The new vault may lack a key that a rotation has made. `appliedAt` is updated, so that this vault is not mistaken for a copy from before the rotation.
     return isRotating(view) ? { ...before, appliedAt: now } : before;
   const { desired, facts } = view;
   const isSilent = (id: HostId): boolean => except.includes(id) && facts.hosts.get(id)?.machine.is !== 'known';
@@ -215,8 +219,10 @@ function inventoryOf(
   };
 }
 
-/** Whether a rotation is in progress, that is, whether any machine trusts two keys in the place of one. */
-function isRotating({ desired, facts }: View): boolean {
+/** Whether a rotation may be in progress: a machine trusts two keys in the place of one, or has the mark that comes before the second key. */
+function isRotating(view: View): boolean {
+  const { desired, facts } = view;
+  if (desired.machines.some(({ id }) => markOn(view, id) !== null)) return true;
   const trusting = [etcdCa.certPath, ...clusterKeyFiles.map((file) => file.public)];
   return desired.machines.some(({ id }) => {
     const files = facts.hosts.get(id)?.files;

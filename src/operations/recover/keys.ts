@@ -5,7 +5,9 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
+import { madeAt } from '../../plan/refusals/old-authority.ts';
 import type { ClusterKeyName } from '../../ports/vault.ts';
+import { type BothKeys, type FoundRotation, rotationOf } from './key-rotation.ts';
 
 /** A key pair of the cluster that was found on the machines. */
 export interface FoundKey {
@@ -16,6 +18,8 @@ export interface FoundKey {
   path: string;
   /** The machine from which the private key can be taken; null when no machine has it. */
   on: HostId | null;
+  /** Set when a rotation has left certificates of several CAs, and no machine has a key. */
+  isSplit?: true;
 }
 
 interface Place {
@@ -34,9 +38,14 @@ interface Place {
 export function keysOf(
   view: View,
   among: readonly HostId[],
-): { keys: readonly FoundKey[]; problems: readonly Finding[] } {
-  const found = placesOf(view, among).map((place) => keyAt(view, place));
+): { keys: readonly FoundKey[]; problems: readonly Finding[]; rotation: FoundRotation | null } {
+  const rotation = rotationOf(view, among);
+  const found = placesOf(view, among).map((place) => {
+    const both = place.name === 'etcd-ca' ? undefined : rotation?.keys.get(place.name);
+    return both === undefined ? keyAt(view, place) : keyInRotation(view, place, both);
+  });
   return {
+    rotation,
     keys: found.flatMap(({ key }) => (key === null ? [] : [key])),
     problems: found.flatMap(({ problems }) => problems),
   };
@@ -70,8 +79,12 @@ interface Copy {
   digest: string;
 }
 
-function keyAt(view: View, place: Place): { key: FoundKey | null; problems: readonly Finding[] } {
-  const { name, public: path, key, on } = place;
+interface Found {
+  key: FoundKey | null;
+  problems: readonly Finding[];
+}
+
+function copiesOf(view: View, { public: path, key, on }: Place): { halves: readonly Copy[]; keys: readonly Copy[] } {
   const halves = on.flatMap((host): Copy[] => {
     const digest = publicKeySha256(filesOn(view, host)?.text.get(path) ?? '');
     return digest === null ? [] : [{ host, path, digest }];
@@ -80,6 +93,25 @@ function keyAt(view: View, place: Place): { key: FoundKey | null; problems: read
     const digest = filesOn(view, host)?.publicKeys.get(key);
     return digest === undefined ? [] : [{ host, path: key, digest }];
   });
+  return { halves, keys };
+}
+
+/** During a rotation each control plane may have either key, but no third one. */
+function keyInRotation(view: View, place: Place, { signs, other }: BothKeys): Found {
+  const { halves, keys } = copiesOf(view, place);
+  const known = [signs, other].map((held) => publicKeySha256(held.public));
+  const problems = [...halves, ...keys]
+    .filter(({ digest }) => !known.includes(digest))
+    .map(({ host, path }) =>
+      refusal('recover.keys-differ', `${path} on ${host} has neither key of the rotation`, host),
+    );
+  if (signs.on === null) problems.push(refusal('recover.key-missing', `no control plane has the key in ${place.key}`));
+  return { key: { name: place.name, ...signs }, problems };
+}
+
+function keyAt(view: View, place: Place): Found {
+  const { name, public: path, key } = place;
+  const { halves, keys } = copiesOf(view, place);
   const usual = mostFrequent([...halves, ...keys]);
   const half = halves.find(({ digest }) => digest === usual?.digest);
   if (usual === undefined || half === undefined)
@@ -99,10 +131,16 @@ function keyAt(view: View, place: Place): { key: FoundKey | null; problems: read
     problems.push(refusal('recover.key-missing', `no control plane has the key in ${key}`));
   const trusted = publicHalvesIn(text);
   const isOne = trusted.length < 2;
-  return {
-    key: { name, public: isOne ? text : (trusted[0] ?? text), path: key, on: source },
-    problems: problems.length > 0 ? problems : otherIssuer(view, place, { ca: text, host: half.host, isOne }),
-  };
+  const found = { name, public: isOne ? text : (trusted[0] ?? text), path: key, on: source };
+  const wrong = problems.length > 0 ? problems : otherIssuer(view, place, { ca: text, host: half.host, isOne });
+  const isSplit = wrong.length > 0 && keys.length === 0 && name === 'etcd-ca' && hasRotatedCa(view, place);
+  return isSplit ? { key: { ...found, isSplit }, problems: [] } : { key: found, problems: wrong };
+}
+
+/** Whether a rotation can explain that the machines differ: they trust several CAs, and a rotation has made one of them. */
+function hasRotatedCa(view: View, { public: path, on }: Place): boolean {
+  const trusted = new Set(on.flatMap((host) => publicHalvesIn(filesOn(view, host)?.text.get(path) ?? '')));
+  return trusted.size > 1 && [...trusted].some((ca) => madeAt(ca) !== '');
 }
 
 /**

@@ -1,10 +1,14 @@
-import { certificateFiles, etcdCa } from '../../desired/certificates.ts';
+import { certificateFiles, etcdCa, etcdClientCertificateOf } from '../../desired/certificates.ts';
+import { paths } from '../../desired/paths.ts';
 import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
+import { certificatesIn } from '../../model/trusted.ts';
 import { chainsTo, tryParseCertificate, verifyPair } from '../../model/x509.ts';
+import { madeAt } from '../../plan/refusals/old-authority.ts';
 import type { RotationRecord } from '../../ports/rotation.ts';
+import { isThere } from '../../state/fact.ts';
 import { nextCa } from '../../steps/rotation/rotation-moved.ts';
 import { secretOn } from './contents.ts';
 
@@ -13,50 +17,79 @@ export interface LentClient {
   on: HostId;
   certificate: string;
   keyPath: string;
-  /** The expiry time of the certificate, in ISO 8601. */
+  /** When the first certificate of the CA expires, in ISO 8601. */
   notAfter: string;
 }
 
-/** The minimum remaining validity of a borrowed certificate. A CA rotation takes only minutes, but the user may pause it overnight. */
-const LEAST_MS = 86_400_000;
+/** How long the CA's certificates must still be valid. The rotation needs some minutes until it can issue new ones. */
+const LEAST_MS = 3_600_000;
 
 /**
- * Returns the etcd client certificate on the members' machines that expires last. keelson borrows it to connect to etcd when the CA's private key is lost.
- * Returns null if there is no usable certificate, or if the user has configured their own CA.
+ * Returns an etcd client certificate on a member's machine. keelson borrows it to connect to etcd when the CA's private key is lost. Returns null if there is
+ * none, or if any certificate of the CA is about to expire: nobody can renew it before all members trust the new CA.
  */
 export function lentClient(view: View, now: Date): LentClient | null {
-  const { members, config } = view.desired;
   const client = certificateFiles.find(({ name }) => name === 'etcd-healthcheck-client');
-  if (client === undefined || config.spec.pki.ca !== undefined) return null;
-  const found = members.flatMap(({ host }): LentClient[] => {
+  const notAfter = firstEnd(view);
+  if (client === undefined || notAfter === undefined || endsTooSoon(view, now)) return null;
+  if (view.desired.members.some(({ host }) => awaitsRestart(view, host))) return null;
+  for (const { host } of view.desired.members) {
     const files = view.facts.hosts.get(host)?.files;
-    if (files?.is !== 'known') return [];
+    if (files?.is !== 'known') continue;
     const certificate = files.value.text.get(client.certPath) ?? '';
-    const notAfter = tryParseCertificate(certificate)?.notAfter ?? '';
     const isGood =
       chainsTo(certificate, files.value.text.get(etcdCa.certPath) ?? '') &&
-      verifyPair(certificate, files.value.publicKeys.get(client.keyPath) ?? '') &&
-      Date.parse(notAfter) - now.getTime() > LEAST_MS;
-    return isGood ? [{ on: host, certificate, keyPath: client.keyPath, notAfter }] : [];
-  });
-  return found.toSorted((a, b) => Date.parse(b.notAfter) - Date.parse(a.notAfter))[0] ?? null;
+      verifyPair(certificate, files.value.publicKeys.get(client.keyPath) ?? '');
+    if (isGood) return { on: host, certificate, keyPath: client.keyPath, notAfter };
+  }
+  return null;
 }
 
-/** Starts the rotation of an etcd CA whose private key is lost. `keelson rotate etcd-ca` later distributes the new CA to the members. */
+/** Whether a rotation has given the member a single new CA, and its restart is unfinished. The running member may refuse the certificates on its own disk. */
+function awaitsRestart({ facts }: View, on: HostId): boolean {
+  const files = facts.hosts.get(on)?.files;
+  if (files?.is !== 'known' || !isThere(files.value, paths.preparedManifest)) return false;
+  return certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').every((ca) => madeAt(ca) !== '');
+}
+
+export function endsTooSoon(view: View, now: Date): boolean {
+  return Date.parse(firstEnd(view) ?? '') - now.getTime() < LEAST_MS;
+}
+
+/** Returns when the first certificate of etcd's CA expires or has expired, in ISO 8601. */
+export function firstEnd({ desired, facts }: View): string | undefined {
+  const used = [
+    ...[...desired.hosts.values()].flatMap(({ id, certificates }) => certificates.map((spec) => ({ id, spec }))),
+    ...desired.nodes
+      .filter(({ role }) => role === 'control-plane')
+      .map((node) => ({ id: node.host, spec: etcdClientCertificateOf(node) })),
+  ];
+  const ends = used.flatMap(({ id, spec }) => {
+    const files = facts.hosts.get(id)?.files;
+    const texts = files?.is === 'known' ? [etcdCa, spec].map(({ certPath }) => files.value.text.get(certPath)) : [];
+    return texts.flatMap((text) => tryParseCertificate(text ?? '')?.notAfter ?? []);
+  });
+  return ends.toSorted()[0];
+}
+
+/**
+ * Starts the rotation of an etcd CA whose private key is lost. `keelson rotate etcd-ca` later distributes the new CA to the members. Without a certificate to
+ * borrow, the rotation begins with its last pass.
+ */
 export async function replaceCa(
   view: View,
   ports: Ports,
   former: string,
-  { on, certificate, keyPath }: LentClient,
+  lent: LentClient | null,
   signal: AbortSignal,
 ): Promise<RotationRecord> {
-  const key = await secretOn(ports, on, keyPath, signal);
   const now = ports.clock.now();
-  return {
-    pass: 'trust',
+  const begun = {
     begunAt: now.toISOString(),
     former: { certificate: former, key: new Secret('') },
     next: await ports.pki.createCa(nextCa(view, now)),
-    lent: { certificate, key },
   };
+  if (lent === null) return { ...begun, pass: 'drop', outright: true };
+  const key = await secretOn(ports, lent.on, lent.keyPath, signal);
+  return { ...begun, pass: 'trust', lent: { certificate: lent.certificate, key } };
 }

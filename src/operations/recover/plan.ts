@@ -2,10 +2,10 @@ import { loginsOf, passwordName } from '../../desired/registries.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { tryParseCertificate } from '../../model/x509.ts';
 import type { VaultRemains } from '../../vault/recover.ts';
 import type { Recovery } from './judge.ts';
-import type { LentClient } from './lost-ca.ts';
+import { commandFor, rotationFinding } from './key-rotation.ts';
+import { firstEnd, type LentClient } from './lost-ca.ts';
 
 /** Describes the vault that a recovery will write. It contains no secrets. */
 export interface RecoveryPlan {
@@ -23,6 +23,8 @@ export interface RecoveryPlan {
   keys: readonly { name: string; path: string; from: HostId | 'vault' | null }[];
   /** Warnings about what the user still has to do after the recovery. */
   findings: readonly Finding[];
+  /** The command that finishes a rotation of Kubernetes' keys; absent when the new vault records none. */
+  resume?: string;
 }
 
 export function planOf(
@@ -33,7 +35,7 @@ export function planOf(
   remains: VaultRemains,
   found: readonly Finding[],
 ): RecoveryPlan {
-  const { identity, inventory, keys } = recovery;
+  const { identity, inventory, keys, rotation } = recovery;
   const held = remains.etcdCa !== null;
   return {
     cluster: view.desired.cluster.name,
@@ -44,7 +46,8 @@ export function planOf(
     kubernetesVersion: inventory.kubernetesVersion,
     hosts: inventory.hosts.map(({ name }) => name),
     keys: keys.map(({ name, path, on }) => ({ name, path, from: on ?? (name === 'etcd-ca' && held ? 'vault' : null) })),
-    findings: [...found, ...passwords(view, remains)],
+    findings: [...found, ...(rotation === null ? [] : [rotationFinding(rotation)]), ...passwords(view, remains)],
+    ...(rotation === null ? {} : { resume: commandFor(rotation) }),
   };
 }
 
@@ -53,25 +56,28 @@ export function isCaLost({ keys }: Recovery, { etcdCa }: VaultRemains): boolean 
   return etcdCa === null && !keys.some(({ name, on }) => name === 'etcd-ca' && on !== null);
 }
 
-/** Returns the finding that explains the consequences of losing the private key of etcd's CA. */
-export function lostCa({ desired, facts }: View, lent: LentClient | null): Finding {
-  const lost = 'no machine has the key of etcd’s CA';
+const LOST = 'no machine has the key of etcd’s CA';
+
+/** Returns the finding that says how a new CA takes the place of the lost one. */
+export function caReplaced({ desired }: View, lent: LentClient | null): Finding {
   if (lent !== null)
-    return finding('recover.ca-replaced', 'warning', `${lost}: keelson makes a new CA, which the members have to get`, {
-      action: `After this, run keelson rotate etcd-ca to its end, before ${lent.notAfter.slice(0, 10)}.`,
+    return finding('recover.ca-replaced', 'warning', `${LOST}: keelson makes a new CA, which the members have to get`, {
+      action: `After this, run keelson rotate etcd-ca to its end, before ${lent.notAfter.slice(0, 16).replace('T', ' ')} UTC.`,
     });
-  const ends = desired.members.flatMap(({ host }) => {
-    const files = facts.hosts.get(host)?.files;
-    const texts = files?.is === 'known' ? [...files.value.text] : [];
-    return texts.flatMap(([path, text]) =>
-      path.startsWith('/etc/kubernetes/pki/') ? (tryParseCertificate(text)?.notAfter ?? []) : [],
-    );
+  const who = desired.controlPlanes.size === 0 ? 'members' : 'members and API servers';
+  const message = `${LOST}, and its certificates cannot be used any longer: keelson makes a new CA, which replaces it in one pass`;
+  return finding('recover.ca-replaced', 'warning', message, {
+    action: `After this, run keelson rotate etcd-ca. All ${who} restart, and etcd is away meanwhile; its data stays. Other clients of etcd then need new files: keelson certificates client.`,
   });
-  const [first] = ends.toSorted();
+}
+
+/** Returns the finding for a lost CA that cluster.yaml names. keelson does not put a CA of its own in that one's place. */
+export function ownCaLost(view: View): Finding {
+  const first = firstEnd(view);
   const until = first === undefined ? '' : `, and the first one ends on ${first.slice(0, 10)}`;
-  const message = `${lost}: keelson cannot renew etcd’s certificates${until}`;
+  const message = `${LOST}: keelson cannot renew etcd’s certificates${until}`;
   const action =
-    'The cluster runs until then. Look for an older copy of the vault with its age identity: it still has this key. Otherwise move to a new cluster in time.';
+    'Put the key where spec.pki.ca says, or remove spec.pki.ca so that keelson makes a new CA. Then run keelson vault recover again.';
   return finding('vault.ca-key-missing', 'warning', message, { action });
 }
 

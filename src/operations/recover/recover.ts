@@ -5,7 +5,8 @@ import type { View } from '../../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { publicKeySha256 } from '../../model/x509.ts';
+import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
+import { authoritiesIn } from '../../ports/rotation.ts';
 import { clusterKeyNames, isFounded, type VaultState } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import {
@@ -20,9 +21,10 @@ import type { Context } from '../open/context.ts';
 import { vaultOptions } from '../open/ports.ts';
 import { makePlan, type Operator, refused, type Subject } from '../run.ts';
 import { contentsOf } from './contents.ts';
-import { judgeRecovery, UNKNOWN_MACHINE } from './judge.ts';
-import { lentClient, replaceCa } from './lost-ca.ts';
-import { isCaLost, lostCa, planOf, type RecoveryPlan } from './plan.ts';
+import { judgeRecovery, type Recovery, UNKNOWN_MACHINE } from './judge.ts';
+import { rotationRecord } from './key-rotation.ts';
+import { endsTooSoon, lentClient, replaceCa } from './lost-ca.ts';
+import { caReplaced, isCaLost, ownCaLost, planOf, type RecoveryPlan } from './plan.ts';
 
 /** The vault's folder on this computer. */
 export interface VaultFolder {
@@ -75,29 +77,56 @@ export async function makeNewVault(
   const before = await lossOf(subject, ports);
   const { result: present, view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const old = present.ok ? undefined : present.refusals.find(({ code }) => code === 'safety.vault-old');
-  const lost = before ?? old?.message;
+  const lost = before ?? old?.message ?? stranded(view, ports.clock.now());
   if (lost === undefined || isFirstApply(view)) return 'nothing-lost';
-  const remains = usable(await vault.remains(), view, old !== undefined);
-  const judged = judgeRecovery(view, remains, {
+  const left = usable(await withOwnCa(await vault.remains(), view, ports), view, old !== undefined);
+  const judged = judgeRecovery(view, left, {
     except,
     now: ports.clock.now().toISOString(),
     token: `${subject.config.metadata.name}-${ports.random.hex(8)}`,
   });
   if (!judged.ok) throw refused(judged.refusals);
   const { recovery } = judged;
+  // No single key of the old vault fits members that have certificates of several CAs.
+  const remains = isSplit(recovery) ? { ...left, etcdCa: null } : left;
   const isLost = isCaLost(recovery, remains);
-  const lent = isLost ? lentClient(view, ports.clock.now()) : null;
-  const found = isLost ? [lostCa(view, lent)] : [];
-  if (isLost && lent === null && lacksOnlyCa(subject, view)) throw refused(found);
+  const replaces = isLost && subject.config.spec.pki.ca === undefined;
+  const lent = replaces && !isSplit(recovery) ? lentClient(view, ports.clock.now()) : null;
+  const found = isLost ? [replaces ? caReplaced(view, lent) : ownCaLost(view)] : [];
+  if (isLost && !replaces && lacksOnlyCa(subject, view)) throw refused(found);
   const plan = planOf(view, vault.folder, lost, recovery, remains, found);
   if (!(await confirm(plan))) return null;
   const contents = await contentsOf(view, ports, recovery, remains, signal);
-  const { certificate } = contents.etcdCa;
-  const rotation = lent === null ? {} : { rotation: await replaceCa(view, ports, certificate, lent, signal) };
-  const written = await vault.write({ ...contents, ...rotation });
+  if (replaces) {
+    contents.rotation = await replaceCa(view, ports, contents.etcdCa.certificate, lent, signal);
+    const { fingerprint256 } = parseCertificate(authoritiesIn(contents.rotation).signs.certificate);
+    contents.inventory = { ...contents.inventory, caFingerprint256: fingerprint256 };
+  }
+  if (recovery.rotation !== null)
+    contents.keyRotation = await rotationRecord(ports, recovery.rotation, contents.clusterKeys, signal);
+  const written = await vault.write(contents);
   // The vault is already written. A failure of this test is ignored, because the user must still get the report with the path of the age identity.
   const tried = await tryVault(subject, ports, signal).catch(() => ({ next: null, unlisted: [] }));
   return { ...plan, ...written, ...tried };
+}
+
+function isSplit({ keys }: Recovery): boolean {
+  return keys.some((key) => key.isSplit === true);
+}
+
+/** Describes a rotation that an earlier recovery has begun, and that cannot go on because the lost CA's certificates have expired meanwhile. */
+function stranded(view: View, now: Date): string | undefined {
+  const { rotation } = view.desired;
+  const isStranded = rotation?.keyLost === true && rotation.pass === 'trust' && endsTooSoon(view, now);
+  return isStranded ? 'the certificates of etcd’s lost CA end before the new CA can replace them' : undefined;
+}
+
+/** Adds the CA that cluster.yaml names, if its key is still there. */
+async function withOwnCa(remains: VaultRemains, { desired }: View, { pki }: Ports): Promise<VaultRemains> {
+  const { ca } = desired.config.spec.pki;
+  // Most people remove the key after the first apply. `ownCaLost` then says what to do.
+  const own = ca === undefined ? null : await pki.loadCa(ca, []).catch(() => null);
+  return own === null ? remains : { ...remains, rotated: [...(remains.rotated ?? []), own] };
 }
 
 /** Returns the parts of the old vault that are still valid. An outdated copy may list the wrong machines, or have a CA that is no longer trusted. */

@@ -27,7 +27,9 @@ export function oldAuthority(view: View): Finding[] {
     const isNewer = present.some((one) => !known.includes(one) && madeAt(one) > newest);
     const isOfOthers =
       files?.is === 'known' && present.some((one) => !known.includes(one) && isInUse(files.value, one));
-    if (!isNewer && !isOfOthers && !(rotation !== undefined && isOfLaterPass(present, trusted, rotation))) continue;
+    const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
+    // A CA that is replaced outright takes the place of every older one.
+    if (!isNewer && (!isAhead || rotation?.outright === true)) continue;
     const message = `${host} trusts other CAs of etcd than this copy of the vault says: etcd’s CA was rotated after the copy was made`;
     return [refusal('safety.vault-old', message, host)];
   }
@@ -50,7 +52,7 @@ function isInUse({ text }: FilesFact, ca: string): boolean {
 }
 
 /** Returns the time at which a rotation created the CA, for example `20261121t101500`. Empty for other CAs. */
-function madeAt(certificate: string): string {
+export function madeAt(certificate: string): string {
   const [, time = ''] = ROTATED.exec(tryParseCertificate(certificate)?.subject.commonName ?? '') ?? [];
   return time;
 }

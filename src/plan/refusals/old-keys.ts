@@ -1,13 +1,10 @@
 import { ownHalves } from '../../desired/key-rotation.ts';
-import { paths } from '../../desired/paths.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
-import { isMap, parseJson } from '../../model/fields.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
-import { rotationPasses } from '../../ports/rotation.ts';
 import { clusterKeyNames } from '../../ports/vault.ts';
-import type { RotationMark } from '../../state/key-files.ts';
+import { markOn, type RotationMark, rankOf } from '../../state/key-files.ts';
 
 /**
  * Refuses a copy of the vault that is older than a rotation of Kubernetes' keys, or than its present pass. With such a copy, keelson would give control planes
@@ -16,9 +13,8 @@ import type { RotationMark } from '../../state/key-files.ts';
 export function oldKeys(view: View): Finding[] {
   const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
   for (const { name: host } of applied) {
-    const files = view.facts.hosts.get(host)?.files;
-    const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
-    if (!isMap(mark) || !isMap(mark.keys) || !isLater(view, mark as unknown as RotationMark)) continue;
+    const mark = markOn(view, host);
+    if (mark === null || !isLater(view, mark)) continue;
     const message = `${host} has other keys of Kubernetes than this copy of the vault says: a rotation has gone on after the copy was made`;
     return [refusal('safety.vault-old', message, host)];
   }
@@ -37,10 +33,4 @@ function isLater(view: View, mark: RotationMark): boolean {
     const trusted = Array.isArray(mark.keys[name]) ? mark.keys[name] : [];
     return known.length > 0 && trusted.slice(0, isAfterApply ? 2 : 1).some((digest) => !known.includes(digest));
   });
-}
-
-/** Orders the states of one rotation. Each state on the way back is later than every state from which the rotation can turn. */
-function rankOf({ pass, back }: Pick<RotationMark, 'pass' | 'back'>): number {
-  const number = rotationPasses.indexOf(pass);
-  return back === true ? number + 0.5 : number;
 }

@@ -59,6 +59,7 @@ function wrongDirection({ desired, facts }: View, keyRotation: KeyRotation, undo
   if (back === true) return undo ? [] : wrong('the rotation is being undone');
   if (!undo) return [];
   if (pass === 'drop') return wrong('the last pass has begun: the former keys are refused already');
+  if (keyRotation.keyLost === true) return wrong('the former keys were lost with the vault, so they cannot sign again');
   const now = new Date(facts.vault.is === 'known' ? facts.vault.at : 0);
   const ended = [...others].find(
     ([name, other]) =>

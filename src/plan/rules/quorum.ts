@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { isCutOff } from '../../state/cut-off-member.ts';
 import { isUnheard } from '../../state/moved-member.ts';
 import { voters } from '../../state/new-member.ts';
 import { quorumMargin } from '../../state/quorum.ts';
@@ -29,6 +30,8 @@ export const quorum: SafetyRule = (step, view) => {
   // ones expire.
   if (healthy && voters(view).length === 2 && etcdGoesOn(step, view)) return [];
   if (!healthy && (etcdGoesOn(step, view) || isUnheard(view, step.on) || mayVote(view) < need)) return [];
+  // No order of restarts keeps a quorum when the CA is replaced outright.
+  if (!healthy && isCutOff(view, step.on)) return [];
   const message = `“${step.title}” would leave ${stay} healthy ${stay === 1 ? 'voter' : 'voters'}; the quorum is ${need}`;
   const found = refusal('safety.quorum', message, step.on);
   // Waiting does not help if etcd has only two members. So the advice is to add a third member.

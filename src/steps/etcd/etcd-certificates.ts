@@ -8,6 +8,7 @@ import { removePaths } from '../../ports/commands/files.ts';
 import { endStaticPod } from '../../ports/commands/reset.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { hostOf, knowsFormerCa, leafProblems, mendsOnly } from '../../state/certificates.ts';
+import { isCutOff } from '../../state/cut-off-member.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { attributeChanges, fileChanges, needed } from '../lib/compare.ts';
@@ -15,6 +16,8 @@ import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { type Change, defineStep } from '../lib/types.ts';
+
+const NO_QUORUM = 'etcd serves no client until most members have restarted with the new CA. Its data stays.';
 
 /**
  * Writes etcd's leaf certificates, their keys and the CA certificate to one machine. The private keys exist only on that machine. etcd reads its leaf
@@ -50,7 +53,7 @@ export const etcdCertificates = defineStep({
     return {
       ...check,
       risk: mendsOnly(view, on) || !isUsed ? 'safe' : 'disruptive',
-      effect: 'nothing is restarted: etcd reads the files at its next handshake',
+      effect: isCutOff(view, on) ? NO_QUORUM : 'nothing is restarted: etcd reads the files at its next handshake',
     };
   },
   apply: async (_params, world, view, on) => {
@@ -60,6 +63,10 @@ export const etcdCertificates = defineStep({
     const { algorithm, leafValidity } = view.desired.config.spec.pki;
     // etcd is stopped before the files are replaced. Once the files are correct, keelson can no longer detect that the running etcd still uses the old CA.
     if (knowsFormerCa(view, on)) await must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
+    const manifest = files.text.get(paths.manifest);
+    // The prepared manifest tells every later run that the member has not restarted with the new CA yet.
+    if (isCutOff(view, on) && manifest !== undefined)
+      await placeFiles(world, view, on, [{ path: paths.preparedManifest, content: manifest, mode: '600' }]);
     const put: FileSpec[] = [{ path: etcdCa.certPath, content: ca.certificate, mode: CERTIFICATE_MODE }];
     if (host.holdsCaKey) put.push({ path: etcdCa.keyPath, content: ca.key, mode: KEY_MODE });
     for (const spec of host.certificates) {

@@ -17,6 +17,7 @@ import { isFounded } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
+import { isCutOff } from '../../state/cut-off-member.ts';
 import { lacksRoom } from '../../state/etcd-room.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { formerKubelet } from '../../state/former-kubelet.ts';
@@ -187,7 +188,7 @@ function waitsForPeers(view: View): boolean {
   const members = voters(view);
   const dead = view.desired.leaving.filter(({ host }) => isSilent(view, host));
   const mayRun = members.filter(({ host }) => !dead.some((machine) => machine.host === host) && !isUnheard(view, host));
-  return mayRun.length < quorumOf(members.length);
+  return mayRun.filter(({ host }) => !isCutOff(view, host)).length < quorumOf(members.length);
 }
 
 type MemberCheck = Extract<Check, { is: 'blocked' }> | { is: 'judged'; changes: readonly Change[] };

@@ -123,7 +123,10 @@ export class SimCluster {
       connected: (a, b) => this.#connected(a, b),
       belongTogether: (certificate, key) => this.#belongTogether(certificate, key),
       onStop: (stop) => {
-        if (!this.ending && this.#isHandedOver()) this.#watch.stopped(stop);
+        // A CA that is replaced outright costs the quorum, and the plan says so.
+        const { rotation, ca } = this.vault;
+        const isCutOff = rotation?.outright === true && this.etcd.trustsOf(stop.machine.id) !== ca?.certificate;
+        if (!this.ending && !isCutOff && this.#isHandedOver()) this.#watch.stopped(stop);
       },
       writesLost: (what) => this.violate('no-write-lost', what),
     });

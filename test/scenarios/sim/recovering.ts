@@ -1,6 +1,7 @@
 import type { RecoveryPlan } from '../../../src/operations/recover/plan.ts';
 import { makeNewVault, type RecoveryReport } from '../../../src/operations/recover/recover.ts';
 import type { Subject } from '../../../src/operations/run.ts';
+import { signersIn } from '../../../src/ports/key-rotation.ts';
 import { authoritiesIn } from '../../../src/ports/rotation.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
@@ -37,6 +38,8 @@ export async function recover(
       const ca = key === null ? null : { certificate, key };
       sim.vault = { ...emptyVault(), ...contents, ca: rotation === undefined ? ca : authoritiesIn(rotation).signs };
       if (rotation !== undefined) sim.vault.rotation = rotation;
+      const { keyRotation, clusterKeys } = contents;
+      if (keyRotation !== undefined) sim.vault.clusterKeys = new Map([...clusterKeys, ...signersIn(keyRotation)]);
       return { identityMade: null, setAside: null };
     },
   };
