@@ -89,7 +89,8 @@ async function runPasses(
       try {
         const isOver = isLast(plan);
         const more = !isOver && !pauses;
-        const run = { command: 'rotate', run: planned.run(plan), next: 'status', more, before: held };
+        const next = plan.later === undefined ? 'status' : 'apply';
+        const run = { command: 'rotate', run: planned.run(plan), next, more, before: held };
         const report = await runAndReport(target, run, signals, request);
         if (!isOver && pauses) note(WAITS_FOR_OTHERS);
         if (!more) return { report, isOver };

@@ -104,6 +104,35 @@ it('a CA whose key is lost is being replaced, and its members are asked with a c
   expect(await vault.read()).toMatchObject({ hasCaKey: true, caCertificate: next.certificate });
 });
 
+it('rotations whose former keys are lost open without these keys', async () => {
+  const next = await issuer.createCa({ ...spec, commonName: 'next' });
+  const [key, begunAt] = [new Secret(''), '2026-11-21T10:15:00.000Z'];
+  const signs = { public: kubernetesCa.certificate, key: kubernetesCa.key };
+  const keys = new Map([['kubernetes-ca', { former: { public: etcdCa.certificate, key }, next: signs }]] as const);
+  await writeRecovered(options, {
+    ...recovered,
+    etcdCa: { ...etcdCa, key: null },
+    rotation: { pass: 'drop', outright: true, begunAt, former: { ...etcdCa, key }, next },
+    keyRotation: { pass: 'issue', keyLost: true, begunAt, keys },
+  });
+  const vault = createVault(options);
+  expect(await vault.read()).toMatchObject({
+    caCertificate: next.certificate,
+    clusterKeys: new Map([['kubernetes-ca', `${signs.public}${etcdCa.certificate}`]]),
+    rotation: { pass: 'drop', outright: true, keyLost: true },
+    keyRotation: { pass: 'issue', keyLost: true, others: new Map([['kubernetes-ca', etcdCa.certificate]]) },
+  });
+  expect(await vault.otherClusterKey('kubernetes-ca')).toBeNull();
+  await vault.endRotation();
+  await vault.moveKeyRotation({ pass: 'drop' });
+  await vault.endKeyRotation();
+  expect(await vault.read()).toMatchObject({
+    hasCaKey: true,
+    caCertificate: next.certificate,
+    clusterKeys: new Map([['kubernetes-ca', signs.public]]),
+  });
+});
+
 it('the files of a vault that nobody can open are kept', async () => {
   await writeRecovered(options, { ...recovered, backupAccess: new Map([['ssh', new Secret('key')]]) });
   const files = readdirSync(options.folder).filter((name) => name !== 'README.txt');

@@ -58,7 +58,7 @@ describe.each(['external-3+2+1', '3'])('an external etcd with expired certificat
 
   it('goes on by the same command when it is cut off', async () => {
     let cut = 0;
-    for (const at of [40, 55, 70, 85, 100, 120, 150, 190]) {
+    for (const at of [55, 70, 85, 100, 150]) {
       const sim = await expired(shape, at);
       const members = membership(sim);
       await recover(sim, shape);

@@ -13,7 +13,7 @@ import { emptyVault } from '../../src/testing/sim/vault.ts';
 import { apply, codeOf, describeApplied, planOf } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
 import { recover } from './sim/recovering.ts';
-import { onePass, rotate } from './sim/rotation.ts';
+import { notOf, onePass, rotate } from './sim/rotation.ts';
 import { present } from './sim/versions.ts';
 import { shapeOf } from './sim/world.ts';
 
@@ -30,8 +30,13 @@ const serves = (sim: SimCluster, host: string): boolean =>
 const keep = async (sim: SimCluster) => describeApplied(await sim.clock.drive(apply(sim.process(), stacked)));
 
 /** Runs a pass until `isThere` holds, and ends the operator's process then. */
-async function cutOff(sim: SimCluster, wanted: Parameters<typeof onePass>[2], isThere: () => boolean): Promise<void> {
-  const applied = await onePass(sim, stacked, { ...wanted, onCall: () => isThere() && sim.killOperators() });
+async function cutOff(
+  sim: SimCluster,
+  wanted: Parameters<typeof onePass>[2],
+  isThere: () => boolean,
+  shape = stacked,
+): Promise<void> {
+  const applied = await onePass(sim, shape, { ...wanted, onCall: () => isThere() && sim.killOperators() });
   expect(applied.is).not.toBe('done');
   await sim.rest();
 }
@@ -109,6 +114,22 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
     expect(describeApplied(await rotate(sim, stacked, only))).toBe('done');
     await expectSettled(sim);
     expect(present(sim)?.find({ ...kind, ...metadata })?.data).toEqual({});
+  });
+
+  it('lets an external etcd get its new CA first', async () => {
+    const external = shapeOf('external-3+2+1', 'preinstalled');
+    const sim = await runningCluster(external, 1);
+    await onePass(sim, external, all);
+    await cutOff(sim, all, () => isIssuing(sim) && serves(sim, 'cp-0'), external);
+    sim.vault = emptyVault();
+    const findings = [{ code: 'recover.ca-replaced' }, { code: 'recover.rotation' }];
+    expect(await recover(sim, external)).toMatchObject({ findings });
+    expect(codeOf(await onePass(sim, external, all))).toBe('rotate.not-ready');
+    for (const _pass of [1, 2, 3]) expect(describeApplied(await onePass(sim, external))).toBe('done');
+    expect(describeApplied(await rotate(sim, external, all))).toBe('done');
+    await sim.clock.advance(20_000);
+    expect(notOf(sim, sim.vault.ca?.certificate ?? '')).toEqual([]);
+    expect(await planOf(sim, external)).toMatchObject({ plan: { steps: [] } });
   });
 
   it('goes on with the way back', async () => {

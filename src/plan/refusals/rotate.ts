@@ -10,7 +10,8 @@ import type { PlanRefusal } from './types.ts';
 export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { rotation, config, configuredCa, caCertificate } = view.desired;
   const { vault } = view.facts;
-  if (view.desired.keyRotation !== undefined) return [another(view.desired.keyRotation)];
+  // A recovered vault may have both rotations. That of etcd's CA comes first.
+  if (view.desired.keyRotation !== undefined && rotation === undefined) return [another(view.desired.keyRotation)];
   const isHeld = configuredCa !== null && caCertificate !== null && isSameCertificate(configuredCa, caCertificate);
   if (isHeld && rotation === undefined)
     return [refusal('rotate.own-ca', `etcd has the CA in ${config.spec.pki.ca?.certificate} already`)];

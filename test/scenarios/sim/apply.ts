@@ -63,7 +63,9 @@ export async function apply(process: SimProcess, shape: Shape, options: ApplyOpt
       policy,
     );
     const done = ran !== 'nothing-to-do' && ran.error === undefined;
-    return { ran, again: done && options.approved === undefined && plan.later !== undefined };
+    // `keelson rotate` leaves the second plan to `keelson apply`.
+    const follows = plan.later !== undefined && intent.kind !== 'rotate';
+    return { ran, again: done && options.approved === undefined && follows };
   }
 
   return ended(process, async () => {
