@@ -6,7 +6,8 @@ import { isThere } from './fact.ts';
 
 /**
  * Whether the member still has to restart with a CA that replaces the former one outright. Until then neither keelson nor a restarted member can connect to it,
- * so only its files can tell: its restart is prepared before it gets the new CA, and the prepared manifest stays until the restart.
+ * so only its files can tell: its restart is prepared before it gets the new CA, and the prepared manifest stays until the restart. For a
+ * control plane: whether it still has the former CA.
  */
 export function isCutOff({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;

@@ -16,6 +16,7 @@ import { factOf } from './fact.ts';
 /** The content of `paths.keyRotation`, by which an old copy of the vault is recognised. */
 export interface RotationMark extends RotationState {
   begunAt: string;
+  stolen?: true;
   /** For each key, the SHA-256 of each trusted public key, the signing one first. */
   keys: Partial<Record<ClusterKeyName, readonly string[]>>;
 }
@@ -42,10 +43,14 @@ export function isRotated(view: View, on: HostId): boolean {
 export function rotationFiles({ desired }: View): readonly { path: string; content: string; mode: string }[] {
   const { keyRotation, clusterKeys } = desired;
   if (keyRotation === undefined) return [];
-  const { begunAt, pass, back } = keyRotation;
+  const { begunAt, pass, back, stolen } = keyRotation;
   const digests = (name: ClusterKeyName) => publicHalvesIn(clusterKeys.get(name) ?? '').map(publicKeySha256);
   const keys = Object.fromEntries(clusterKeyNames.map((name) => [name, digests(name)]));
-  const mark = { path: paths.keyRotation, content: `${JSON.stringify({ begunAt, pass, back, keys })}\n`, mode: '600' };
+  const mark = {
+    path: paths.keyRotation,
+    content: `${JSON.stringify({ begunAt, pass, back, stolen, keys })}\n`,
+    mode: '600',
+  };
   if (!hasTwoCas(desired)) return [mark];
   return [
     mark,

@@ -62,6 +62,8 @@ export interface VaultRemains extends Records {
   etcdCa: CertificatePair | null;
   /** Both CAs of a rotation that was in progress. Absent when there was none. */
   rotated?: readonly CertificatePair[];
+  /** The CA in the files that cluster.yaml names. Absent when there is none, or when its key is gone. */
+  own?: CertificatePair;
 }
 
 /** The content of a new vault that is rebuilt for a running cluster. */

@@ -94,7 +94,7 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
 
   it('gives pods and Secrets tokens of the new key', async () => {
     const sim = await runningCluster(stacked, 1);
-    const only = { keys: ['service-account'] as const };
+    const only = { keys: ['service-account'], stolen: true } as const;
     const header = Buffer.from(JSON.stringify({ kid: tokenKeyId(signer(sim, 'service-account')) })).toString(
       'base64url',
     );
@@ -109,7 +109,7 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
       textOn(sim, 'cp-2', `${paths.pkiDirectory}/sa.pub`).startsWith(signer(sim, 'service-account'));
     await cutOff(sim, only, () => isIssuing(sim) && isPlaced());
     sim.vault = emptyVault();
-    expect(await recover(sim, stacked)).toMatchObject({ resume: 'keelson rotate service-account-key' });
+    expect(await recover(sim, stacked)).toMatchObject({ resume: 'keelson rotate service-account-key --stolen' });
     expect(JSON.stringify(await planOf(sim, stacked)).match(/it gets new tokens for its pods/g)).toHaveLength(4);
     expect(describeApplied(await rotate(sim, stacked, only))).toBe('done');
     await expectSettled(sim);

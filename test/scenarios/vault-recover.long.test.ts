@@ -1,4 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
@@ -80,6 +83,26 @@ describe('the CA of an external etcd', () => {
     expect(notOf(sim, sim.vault.ca?.certificate ?? '')).toEqual([]);
     await sim.clock.advance(20_000);
     expect(await steps(sim, shape)).toEqual([]);
+  });
+
+  it('comes from the file that cluster.yaml names, and is not replaced without that file', async () => {
+    const alone = shapeOf('3', 'preinstalled');
+    const sim = await runningCluster(alone, 1);
+    const before = lose(sim);
+    if (before.ca === null) throw new Error('there is no CA');
+    const folder = mkdtempSync(join(tmpdir(), 'keelson-own-ca-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const ca = { certificate: join(folder, 'ca.crt'), key: join(folder, 'ca.key') };
+    const { config, ...rest } = subjectOf(alone);
+    const spec = { ...config.spec, pki: { ...config.spec.pki, ca } };
+    const subject = { ...rest, config: { ...config, spec }, configuredCa: before.ca.certificate };
+    writeFileSync(ca.certificate, before.ca.certificate);
+    await expect(recover(sim, alone, { subject })).rejects.toMatchObject({ code: 'vault.ca-key-missing' });
+    expect(sim.vault).toEqual(emptyVault());
+    writeFileSync(ca.key, Secret.valueOf(before.ca.key), { mode: 0o600 });
+    const keys = [{ name: 'etcd-ca', from: 'cluster.yaml' }];
+    expect(await recover(sim, alone, { subject })).toMatchObject({ keys, findings: [] });
+    expect(keysIn(sim.vault)).toEqual(keysIn(before));
   });
 
   it('comes from what is left of the vault', async () => {

@@ -31,6 +31,7 @@ export interface BothKeys {
 export interface FoundRotation {
   begunAt: string;
   back?: true;
+  stolen?: true;
   keys: ReadonlyMap<ClusterKeyName, BothKeys>;
   /** The certificate with which the former Kubernetes CA vouches for the new one; the former CA if it has to be made again; null if neither is to be had. */
   cross: string | Held | null;
@@ -64,11 +65,13 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
   if (keys.length === 0) return null;
   const back = mark.back === true ? { back: true as const } : {};
   const ca = new Map(keys).get('kubernetes-ca');
-  const cross = ca === undefined ? null : crossOf(ca, mark.back === true, textsAt(API_SERVER_CERTIFICATE));
-  return { begunAt: mark.begunAt, ...back, keys: new Map(keys), cross };
+  const stolen = mark.stolen === true ? { stolen: true as const } : {};
+  const cross =
+    ca === undefined || mark.stolen === true ? null : crossOf(ca, mark.back === true, textsAt(API_SERVER_CERTIFICATE));
+  return { begunAt: mark.begunAt, ...back, ...stolen, keys: new Map(keys), cross };
 }
 
-/** An API server with a certificate of the new CA has the cross-signed certificate, unless the rotation was begun with `--stolen`. */
+/** An API server with a certificate of the new CA has the cross-signed certificate. */
 function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly string[]): FoundRotation['cross'] {
   const next = isBack ? other : signs;
   const issued = served.find((text) => chainsTo(text, next.public));

@@ -19,8 +19,8 @@ export interface RecoveryPlan {
   kubernetesVersion: string;
   /** The machines that the new vault will contain. */
   hosts: readonly HostId[];
-  /** The private keys, and where they come from: a machine, the old vault, or nowhere. */
-  keys: readonly { name: string; path: string; from: HostId | 'vault' | null }[];
+  /** The private keys, and where they come from: a machine, the old vault, the file that cluster.yaml names, or nowhere. */
+  keys: readonly { name: string; path: string; from: HostId | 'vault' | 'cluster.yaml' | null }[];
   /** Warnings about what the user still has to do after the recovery. */
   findings: readonly Finding[];
   /** The command that finishes a rotation of Kubernetes' keys; absent when the new vault records none. */
@@ -36,7 +36,7 @@ export function planOf(
   found: readonly Finding[],
 ): RecoveryPlan {
   const { identity, inventory, keys, rotation } = recovery;
-  const held = remains.etcdCa !== null;
+  const held = remains.etcdCa === null ? null : remains.etcdCa === remains.own ? 'cluster.yaml' : 'vault';
   return {
     cluster: view.desired.cluster.name,
     clusterUid: identity.clusterUid,
@@ -45,7 +45,7 @@ export function planOf(
     etcdClusterId: identity.etcd.clusterId ?? '',
     kubernetesVersion: inventory.kubernetesVersion,
     hosts: inventory.hosts.map(({ name }) => name),
-    keys: keys.map(({ name, path, on }) => ({ name, path, from: on ?? (name === 'etcd-ca' && held ? 'vault' : null) })),
+    keys: keys.map(({ name, path, on }) => ({ name, path, from: on ?? (name === 'etcd-ca' ? held : null) })),
     findings: [...found, ...(rotation === null ? [] : [rotationFinding(rotation)]), ...passwords(view, remains)],
     ...(rotation === null ? {} : { resume: commandFor(rotation) }),
   };

@@ -126,7 +126,7 @@ async function withOwnCa(remains: VaultRemains, { desired }: View, { pki }: Port
   const { ca } = desired.config.spec.pki;
   // Most people remove the key after the first apply. `ownCaLost` then says what to do.
   const own = ca === undefined ? null : await pki.loadCa(ca, []).catch(() => null);
-  return own === null ? remains : { ...remains, rotated: [...(remains.rotated ?? []), own] };
+  return own === null ? remains : { ...remains, own };
 }
 
 /** Returns the parts of the old vault that are still valid. An outdated copy may list the wrong machines, or have a CA that is no longer trusted. */
@@ -138,7 +138,7 @@ function usable(remains: VaultRemains, view: View, isOld: boolean): VaultRemains
       return files?.is === 'known' ? (publicKeySha256(files.value.text.get(etcdCa.certPath) ?? '') ?? []) : [];
     }),
   );
-  const pairs = [...(remains.etcdCa === null ? [] : [remains.etcdCa]), ...(remains.rotated ?? [])];
+  const pairs = [remains.etcdCa, ...(remains.rotated ?? []), remains.own].flatMap((pair) => pair ?? []);
   const signs = pairs.find(({ certificate }) => trusted.has(publicKeySha256(certificate) ?? ''));
   const kept = { ...remains, etcdCa: signs ?? null };
   return isOld ? { ...kept, inventory: null, joining: [], told: null } : kept;

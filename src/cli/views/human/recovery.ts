@@ -19,7 +19,10 @@ export function recoveryLines(plan: RecoveryPlan, style: Style, columns: number)
       [
         { head: 'KEY', cell: ({ name }) => name },
         { head: 'FROM', cell: ({ from }) => placeOf(from, style) },
-        { head: 'FILE', cell: ({ path, from }) => (from === null || from === 'vault' ? '-' : path) },
+        {
+          head: 'FILE',
+          cell: ({ path, from }) => (from === null || from === 'vault' || from === 'cluster.yaml' ? '-' : path),
+        },
       ],
       keys,
       style,

@@ -3,6 +3,8 @@ import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isMade } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { isCutOff } from '../../../state/cut-off-member.ts';
+import { isKnown } from '../../../state/last-applied.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { currentLists } from '../../../state/member-lists.ts';
 import { standingControlPlanes } from '../../../state/upgrade.ts';
@@ -83,11 +85,13 @@ export function placing(view: View, keys: string, ready: JoinSite['ready'], add:
   const placed = new Map<HostId, readonly string[]>();
   return (on) => {
     const before = [keys, ...ready(on)];
+    // A kubelet that comes back starts the API server, which should find etcd's new CA already.
+    const client = isKnown(view, on) && isCutOff(view, on) ? [keys] : before;
     const steps = placed.get(on) ?? [
       add(controlPlaneKeys, on, before, 'kubeadm takes what it finds'),
       ...(view.desired.config.spec.etcd.topology === 'stacked'
         ? []
-        : [add(etcdClientCertificate, on, before, 'the API server is etcd’s client')]),
+        : [add(etcdClientCertificate, on, client, 'the API server is etcd’s client')]),
     ];
     placed.set(on, steps);
     return steps;
