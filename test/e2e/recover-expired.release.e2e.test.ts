@@ -36,7 +36,6 @@ it('an external etcd whose certificates have expired comes back without its vaul
   const { stdout } = await cluster.keelsonEnds(0, ['vault', 'recover', '--yes'], { timeoutMs: 200_000 });
   expect(stdout).toContain('next: keelson rotate etcd-ca');
   const rotated = await cluster.keelsonEnds(0, ['rotate', 'etcd-ca', '--yes'], { timeoutMs: 500_000 });
-  console.log(rotated.stdout, rotated.stderr);
   for (const name of names) expect(rotated.stdout + rotated.stderr).toMatch(new RegExp(`restart etcd on ${name}`));
   expect((await clientCredentials(cluster.machine('etcd-0'))).ca).not.toBe(ca.certificate);
   expect(await cluster.document(0, ['rotate', '--status'])).not.toHaveProperty('rotation');
