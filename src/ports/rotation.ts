@@ -16,22 +16,17 @@ export interface RotationState {
 }
 
 /** A rotation in progress, without secrets. */
-export interface Rotation extends RotationState, Pick<RotationRecord, 'cross'> {
+export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 'outright'> {
   /** ISO 8601. */
   begunAt: string;
   /** PEM of the CA that does not sign at present. */
   other: string;
   /** Set when the former CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
-  /**
-   * Set when the rotation has begun with its last pass, because the former CA's key is lost and its certificates cannot be used. Members that have not restarted
-   * yet cannot connect to those that have.
-   */
-  outright?: true;
 }
 
 /** A rotation as the vault stores it, with the keys of both CAs. */
-export interface RotationRecord extends RotationState, Pick<Rotation, 'outright'> {
+export interface RotationRecord extends RotationState {
   begunAt: string;
   former: CertificatePair;
   next: CertificatePair;
@@ -42,6 +37,11 @@ export interface RotationRecord extends RotationState, Pick<Rotation, 'outright'
   cross?: string;
   /** An existing client certificate of the former CA. It is set only when that CA's key is lost. `former.key` is empty then, and with `outright`. */
   lent?: CertificatePair;
+  /**
+   * Set when the rotation has begun with its last pass, because the former CA's key is lost and its certificates cannot be used. Members that have not restarted
+   * yet cannot connect to those that have.
+   */
+  outright?: true;
 }
 
 export interface LentClient {
