@@ -8,8 +8,13 @@ import { type KubectlAccess, type Running, startKubectl } from './kubectl.ts';
 export interface KubectlProxy {
   /** Opens a stream to the cluster's API, without TLS, because kubectl adds TLS and the credentials. */
   readonly dialApi: (signal: AbortSignal) => Promise<Duplex>;
-  /** Opens a stream to a port of a pod. */
-  readonly dialPod: (pod: { namespace: string; name: string }, port: number, signal: AbortSignal) => Promise<Duplex>;
+  /** Opens a stream to a port of a pod. Streams with the same `purpose` share a port forward. */
+  readonly dialPod: (
+    pod: { namespace: string; name: string },
+    port: number,
+    signal: AbortSignal,
+    purpose?: string,
+  ) => Promise<Duplex>;
   readonly close: () => Promise<void>;
 }
 
@@ -45,9 +50,9 @@ export async function startKubectlProxy(access: KubectlAccess): Promise<KubectlP
 
   return {
     dialApi: (signal) => open({ path }, signal),
-    dialPod: async ({ namespace, name }, port, signal) => {
+    dialPod: async ({ namespace, name }, port, signal, purpose = '') => {
       const args = ['port-forward', '--address', '127.0.0.1', '--namespace', namespace, `pod/${name}`, `:${port}`];
-      const { ready } = await forwardTo(`${namespace}/${name}:${port}`, args);
+      const { ready } = await forwardTo(`${namespace}/${name}:${port} ${purpose}`, args);
       // kubectl prints: Forwarding from 127.0.0.1:41237 -> 2379
       const local = Number(/127\.0\.0\.1:(\d+)/.exec(ready)?.[1]);
       return open({ host: '127.0.0.1', port: local }, signal);

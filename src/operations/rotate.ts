@@ -1,5 +1,6 @@
 import { keyWords } from '../desired/key-rotation.ts';
 import type { RunSignals } from '../engine/types.ts';
+import { setRotationEnded } from '../etcd-cluster/steps/rotation.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { list } from '../model/text.ts';
@@ -144,7 +145,7 @@ async function intentsOf(
 }
 
 function isLast({ steps }: Plan): boolean {
-  return steps.some(({ kind }) => kind === rotationEnded.kind || kind === keysEnded.kind);
+  return steps.some(({ kind }) => [rotationEnded.kind, keysEnded.kind, setRotationEnded.kind].includes(kind));
 }
 
 function waitsFor(behind: readonly Finding[]): string {

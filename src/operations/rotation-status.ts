@@ -6,7 +6,7 @@ import type { Finding } from '../model/finding.ts';
 import { tokenKeyId } from '../model/token-key.ts';
 import { certificatesIn } from '../model/trusted.ts';
 import { parseCertificate } from '../model/x509.ts';
-import type { RotationPass } from '../ports/rotation.ts';
+import type { Rotation, RotationPass } from '../ports/rotation.ts';
 import { clusterKeyNames } from '../ports/vault.ts';
 import { keysLacking } from '../state/key-rotation.ts';
 import { lacking } from '../state/rotation.ts';
@@ -63,21 +63,16 @@ export async function readRotation(
   const { cluster, caCertificate, rotation } = view.desired;
   if (caCertificate === null) throw new KeelsonError('vault.absent', `${cluster.name} has no CA of etcd yet`);
   const report = { cluster: cluster.name, etcdCa: caOf(caCertificate), ...(await ofKubernetes(view, ports, signal)) };
-  if (rotation === undefined) return report;
-  const [other = ''] = certificatesIn(rotation.other);
-  return {
-    ...report,
-    rotation: {
-      pass: rotation.pass,
-      undoing: rotation.back === true,
-      begunAt: rotation.begunAt,
-      other: parseCertificate(other).subject.text,
-      missing: lacking(view),
-    },
-  };
+  return rotation === undefined ? report : { ...report, rotation: progressOf(rotation, lacking(view)) };
 }
 
-function caOf(certificate: string): { subject: string; notAfter: string } {
+export function progressOf(rotation: Rotation, missing: readonly string[]): NonNullable<RotationReport['rotation']> {
+  const { pass, back, begunAt } = rotation;
+  const [other = ''] = certificatesIn(rotation.other);
+  return { pass, undoing: back === true, begunAt, other: parseCertificate(other).subject.text, missing };
+}
+
+export function caOf(certificate: string): { subject: string; notAfter: string } {
   const { subject, notAfter } = parseCertificate(certificate);
   return { subject: subject.text, notAfter };
 }

@@ -9,6 +9,7 @@ import type { OpenOptions } from './open/context.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
+import type { RotationReport } from './rotation-status.ts';
 import type { RunOnce } from './run-and-report.ts';
 
 /** The common interface of a cluster of machines and an etcd on Kubernetes. */
@@ -28,6 +29,8 @@ export interface Target extends AsyncDisposable {
   /** Returns the machines with their roles and zones. Absent for an etcd on Kubernetes, which has no machines. */
   readonly layout?: () => Layout;
   readonly status: (signal: AbortSignal) => Promise<TargetStatus>;
+  /** Reads the progress of a rotation. Changes nothing. */
+  readonly rotation: (signal: AbortSignal) => Promise<RotationReport>;
   /** Saves all data of etcd to an encrypted file. */
   readonly backUp: (request: TargetBackup, signal: AbortSignal) => Promise<BackupReport>;
   /** Reads all facts, and makes a plan. Changes nothing. The result may be a refusal. */

@@ -69,7 +69,7 @@ export function configOf(text: string): EtcdClusterConfig {
 }
 
 export function contextOf(
-  { kube, etcd, asPeer, vault, pki, clock, sendToPod }: SimProcess,
+  { kube, etcd, asPeer, asVault, vault, pki, clock, sendToPod }: SimProcess,
   text: string,
 ): EtcdClusterContext {
   const config = configOf(text);
@@ -82,6 +82,7 @@ export function contextOf(
     kube,
     etcd,
     asPeer,
+    asVault,
     pki,
     vault,
     clock,

@@ -4,7 +4,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { list } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
-import { chainIn } from '../../ports/rotation.ts';
+import { chainIn, type Rotation } from '../../ports/rotation.ts';
 import type { StatusCheck } from './types.ts';
 
 const NUMBERS = { trust: 1, issue: 2, drop: 3 };
@@ -16,23 +16,25 @@ export const rotations: StatusCheck = ({ view, locks }) => {
   // Nothing is reported while a run holds the lock, because that run may be performing the rotation.
   if (locks.some(({ isDead }) => !isDead)) return [];
   if (keyRotation !== undefined) return [ofKeys(keyRotation)];
-  if (rotation === undefined) return [];
+  const { vault } = view.facts;
+  return rotation === undefined ? [] : ofEtcdCa(rotation, view.desired.caCertificate, vault.is === 'known' ? new Date(vault.at) : null);
+};
+
+export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: Date | null): Finding[] {
   const { pass, back, begunAt } = rotation;
   const since = `since ${begunAt.slice(0, 10)}`;
   if (back === true) {
     const action = 'Run keelson rotate etcd-ca --undo: it goes on with that.';
     return [finding('status.rotation', 'info', `the rotation of etcd’s CA is being undone ${since}`, { action })];
   }
-  const { caCertificate } = view.desired;
   const former = tryParseCertificate((pass === 'trust' ? caCertificate : rotation.other) ?? '');
   const end = former === null ? '' : `; the former CA expires on ${former.notAfter.slice(0, 10)}`;
   const number = NUMBERS[pass];
   const message = `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`;
-  const { vault } = view.facts;
-  const endsSoon = vault.is === 'known' && hasEnded(rotation.other, new Date(Date.parse(vault.at) + WARNS_MS));
+  const endsSoon = now !== null && hasEnded(rotation.other, new Date(now.getTime() + WARNS_MS));
   if (chainIn(rotation) === '' || !endsSoon) return [finding('status.rotation', 'info', message)];
   return [finding('status.rotation', 'warning', `${message}, and etcd stops then unless the rotation has ended`)];
-};
+}
 
 function ofKeys(rotation: KeyRotation): Finding {
   const { pass, back, begunAt, others } = rotation;

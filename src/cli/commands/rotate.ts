@@ -3,7 +3,7 @@ import { document } from '../../operations/reports/document.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { RotatedName } from '../../operations/rotate.ts';
 import type { Handler } from '../define.ts';
-import { openOptions, withCluster, withTarget } from '../open.ts';
+import { openOptions, withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
 import { planLines } from '../views/human/plan.ts';
@@ -50,7 +50,7 @@ export const rotate: Handler = async (session, [named], options) => {
       ...tells,
       ...wanted,
       unasked: session.options.yes,
-      confirm: () => session.confirm(`Run this pass on cluster ${target.name}?`),
+      confirm: () => session.confirm(`Run this pass on ${target.kind} ${target.name}?`),
       signals: session.interruption,
     });
     return report === null ? 1 : 0;
@@ -58,16 +58,15 @@ export const rotate: Handler = async (session, [named], options) => {
 };
 
 function showStatus(session: Session): Promise<number> {
-  return withCluster(
+  return withTarget(
     session,
-    async (context) => {
-      const { readRotation } = await import('../../operations/rotation-status.ts');
-      const report = await session.during(context.machines.asked, readRotation(context, session.interruption.cancel));
-      await session.print(document('Rotation', report), () => rotationLines(report));
+    async (target) => {
+      const report = await session.during(target.waitsFor, target.rotation(session.interruption.cancel));
+      await session.print(document('Rotation', report), () => rotationLines(report, target.kind));
       return 0;
     },
-    // The status does not require the bundle.
-    { software: 'if-readable' },
+    // The status does not require the bundle, nor the machines that leave.
+    { software: 'if-readable', leaving: false },
   );
 }
 

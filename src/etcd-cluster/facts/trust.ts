@@ -39,7 +39,7 @@ export async function readOldTrust(
   signal: AbortSignal,
 ): Promise<readonly OldTrust[]> {
   const [issuer, other] = tls.issuers;
-  // The CA in the vault is never renewed. While the issuer changes, all members are restarted anyway.
+  // The CA in the vault changes only by a rotation. While the issuer changes, all members are restarted anyway.
   if (issuer === undefined || issuer === KEELSON || other !== undefined) return [];
   const known = leavesOf(config, tls).flatMap(({ secret }) => secrets.get(secret) ?? []);
   const cas = known.map(({ ca }) => ca);

@@ -6,7 +6,7 @@ import type { KubeKind, KubeObject } from '../../model/kube-object.ts';
 import type { EtcdAdmin, EtcdMember } from '../../ports/etcd-admin.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
-import type { Vault } from '../../ports/vault.ts';
+import type { Vault, VaultState } from '../../ports/vault.ts';
 import { foundedObject, foundingObject, type Halt, haltOf } from '../render/bootstrap.ts';
 import { etcdSetObjects } from '../render/index.ts';
 import { claimsOf, podNames, selector } from '../render/names.ts';
@@ -18,6 +18,7 @@ import { isEgressClosed as readEgress } from './egress.ts';
 import { formAfter, lateIn } from './form.ts';
 import { type LateCertificate, membersOf, type Shows, standingMembers } from './members.ts';
 import { factOf, factOfNewSet, keyOf, list, live, type ObjectFact, othersThan } from './objects.ts';
+import { laggingIn, type RotationPorts, readSetRotation, type SetRotation } from './rotation.ts';
 import { makesOthers, missingClasses, readStorageGaps, type StorageGap } from './storage.ts';
 import { type OldTrust, readOldTrust, type TrustPorts } from './trust.ts';
 import { runningVersions } from './version.ts';
@@ -36,8 +37,12 @@ export interface SetFacts {
   others: readonly KubeObject[];
   /** The Secrets of the certificates. */
   secrets: SecretFacts;
-  /** The CA in the vault, in PEM; null when there is none, or when no certificate needs it. */
+  /** The CA in the vault, in PEM; null when there is none, or when no certificate needs it. During a rotation: all trusted CAs, the signing one first. */
   ca: string | null;
+  /** Why the vault with that CA cannot be opened; null when it can. A sealed vault does not show a rotation. */
+  sealed: Pick<Extract<VaultState, { is: 'sealed' }>, 'code' | 'because'> | null;
+  /** The rotation of that CA; null when none is in progress. */
+  rotation: SetRotation | null;
   trust: TrustFact;
   /** The members that still use a certificate of the previous CA, while all members still trust both CAs. */
   late: readonly LateCertificate[];
@@ -55,7 +60,7 @@ export interface SetFacts {
   halt: Halt | null;
   /** The etcd versions that the members run. Empty unless they may differ from the configured minor version. */
   versions: readonly string[];
-  /** The members that started before the CA was renewed, and so still trust only the previous CA certificate. */
+  /** The members that started before the CA was renewed or rotated, and so still trust the CAs of that time. */
   oldTrust: readonly OldTrust[];
   /** Why the controller cannot create the missing pods; null when no pod is missing, or when no event contains the reason. */
   noPod: string | null;
@@ -86,7 +91,7 @@ const podKind: KubeKind = { apiVersion: 'v1', kind: 'Pod' };
 const claimKind: KubeKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' };
 
 type Api = Pick<KubeApi, 'get' | 'list' | 'preview'>;
-export interface SetPorts {
+export interface SetPorts extends RotationPorts {
   kube: Api;
   etcd: Pick<EtcdAdmin, 'members' | 'status'> & Shows;
   asPeer: TrustPorts['asPeer'];
@@ -104,7 +109,7 @@ export interface ReadSetOptions {
 
 /** Reads everything that a plan needs, and changes nothing. If a read fails, the fact is unknown. */
 export async function readSet(
-  { kube: api, etcd, asPeer, vault }: SetPorts,
+  { kube: api, etcd, asPeer, ...forCa }: SetPorts,
   call: KubeCall,
   config: EtcdClusterConfig,
   at: string,
@@ -135,7 +140,7 @@ export async function readSet(
       (one) => !founded || isReset || founding === null || keyOf(one) !== keyOf(founding),
     );
     const isBehind = set !== null && pods.some((pod) => !hasLatest(set, pod));
-    const [found, others, trust, stranded, ca, absentClasses, backup, remains, versions, oldTrust, noPod] =
+    const [found, others, trust, stranded, authority, absentClasses, backup, remains, versions, oldTrust, noPod] =
       await Promise.all([
         Promise.all(
           objects.map(async (object) => {
@@ -146,9 +151,9 @@ export async function readSet(
         othersThan(everything, api, call, config, { tls, isReset }),
         readTrust(api, call, config, tls, secrets),
         strandedPods(api, call, { pods, claims, nodes }),
-        tls.issuers.includes(KEELSON) ? caOf(vault) : null,
+        readAuthority(forCa, { config, tls, pods }, call.signal),
         missingClasses(api, call, config),
-        isReset ? null : readBackup(api, call, vault, config),
+        isReset ? null : readBackup(api, call, forCa.vault, config),
         backupRemains(api, call, config, isReset),
         runningVersions(etcd, config, { set, ready, isBehind }, call.signal),
         readOldTrust({ etcd, asPeer }, { config, tls, secrets }, pods, call.signal),
@@ -156,7 +161,7 @@ export async function readSet(
       ]);
     const read = {
       others: [...others, ...remains],
-      ca,
+      ...authority,
       trust,
       late,
       stranded,
@@ -164,7 +169,7 @@ export async function readSet(
       halt: haltOf(there.founded),
       missingClasses: absentClasses,
       versions,
-      oldTrust,
+      oldTrust: authority.rotation === null ? oldTrust : laggingIn(authority.rotation, authority.rotation.ports),
       noPod,
       backup,
     };
@@ -215,9 +220,18 @@ function replicasOf(config: EtcdClusterConfig, set: KubeObject | null, pods: rea
   return replicas ?? (pods.length === 0 ? config.spec.replicas : pods.length);
 }
 
-async function caOf(vault: SetPorts['vault']): Promise<string | null> {
-  const state = await vault.read();
-  return state.is === 'absent' ? null : (state.caCertificate ?? null);
+async function readAuthority(
+  ports: Pick<SetPorts, 'vault' | keyof RotationPorts>,
+  { config, tls, pods }: { config: EtcdClusterConfig; tls: TlsForm; pods: readonly KubeObject[] },
+  signal: AbortSignal,
+): Promise<Pick<SetFacts, 'ca' | 'sealed' | 'rotation'>> {
+  const state = tls.issuers.includes(KEELSON) ? await ports.vault.read() : null;
+  if (state === null || state.is === 'absent') return { ca: null, sealed: null, rotation: null };
+  const ca = state.caCertificate ?? null;
+  if (state.is === 'sealed') return { ca, sealed: { code: state.code, because: state.because }, rotation: null };
+  const { rotation } = state;
+  if (rotation === undefined) return { ca, sealed: null, rotation: null };
+  return { ca, sealed: null, rotation: await readSetRotation(ports, { config, rotation, pods }, signal) };
 }
 
 /** Returns the pods of the members. Other pods may have the same label, and are left out. */

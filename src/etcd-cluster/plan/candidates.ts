@@ -15,6 +15,8 @@ export interface Candidate {
   why: string;
   /** Whether the step may run in parallel with the steps before it. Otherwise it waits for all of them. */
   beside?: true;
+  /** The view as the steps before it will leave it. By default the step is judged by the present view. */
+  view?: SetView;
 }
 
 /** Makes a plan of the steps that are needed, or returns the reasons why there is no plan. */
@@ -29,7 +31,7 @@ export function sealed(
   const steps: PlannedStep[] = [];
   const blocked: Finding[] = [];
   for (const candidate of candidates) {
-    const step = planned(candidate, view, candidate.beside ? [] : steps.map(({ id }) => id));
+    const step = planned(candidate, candidate.view ?? view, candidate.beside ? [] : steps.map(({ id }) => id));
     if (step !== null && 'code' in step) blocked.push(step);
     else if (step !== null) steps.push(step);
   }

@@ -158,7 +158,7 @@ function leavingPods(view: SetView): string[] {
 }
 
 /** Returns repairs that must be finished before any other change; empty when none are needed. The other changes go into a later plan. */
-function neededFirst(view: SetView): readonly Candidate[] {
+export function neededFirst(view: SetView): readonly Candidate[] {
   // Voters whose pods are missing are started first, because etcd may have no quorum without them.
   if (areTakenAway(view))
     return [{ step: setMembersBack, params: {}, why: 'they vote, and have their data' }, restFollows(view)];

@@ -1,10 +1,15 @@
 import { stopBeforeNext } from '../../desired/etcd-versions.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
+import { certificatesIn } from '../../model/trusted.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
+import { isOfLaterPass } from '../../plan/refusals/old-authority.ts';
+import { notNow } from '../../plan/refusals/rotate-now.ts';
 import { DEFAULT_CLASS } from '../facts/storage.ts';
 import type { SetView } from '../facts/view.ts';
 import { isOurs } from '../render/names.ts';
 import { VERSION } from '../render/stateful-set.ts';
+import { KEELSON, wantedForm } from '../render/tls-form.ts';
+import { ownLeaves } from '../state/certificates.ts';
 import { nodesForMembers } from '../state/nodes.ts';
 import { isReady, leftByRestore, setFacts, statefulSetIn } from '../state/set.ts';
 
@@ -80,6 +85,29 @@ const version: Refusal = (view) => {
   ];
 };
 
+/** Refuses a copy of the vault that has missed a pass of a rotation. keelson would write the CAs of an earlier pass into the Secrets. */
+export const oldVault: Refusal = (view) => {
+  const { ca, sealed, rotation, secrets } = setFacts(view);
+  if (ca === null || sealed !== null) return [];
+  const trusted = certificatesIn(ca);
+  const known = [...trusted, ...certificatesIn(rotation?.other ?? '')];
+  const ahead = ownLeaves(view).find(({ secret }) => {
+    const present = certificatesIn(secrets.get(secret)?.ca ?? '');
+    const isNewer = present.some((one) => known.includes(one)) && present.some((one) => !known.includes(one));
+    return isNewer || (rotation !== null && isOfLaterPass(present, trusted, rotation));
+  });
+  if (ahead === undefined) return [];
+  const message = `Secret ${ahead.secret} has other CAs than this copy of the vault says: the CA was rotated after the copy was made`;
+  return [finding('safety.vault-old', 'error', message, { action: 'Take the newest copy of the vault folder.' })];
+};
+
+/** Refuses to leave keelson's CA in the middle of its rotation, when members may not trust the same CAs. */
+const rotating: Refusal = (view) => {
+  if (setFacts(view).rotation === null || wantedForm(view.desired.config).issuers.includes(KEELSON)) return [];
+  const action = 'Take back the change of spec.tls, and run keelson rotate etcd-ca to its end.';
+  return [notNow('the issuer cannot change while its CA is being rotated', action)];
+};
+
 export function setWarnings(view: SetView): readonly Finding[] {
   return [...noDefaultClass(view), ...tooFewNodes(view)];
 }
@@ -105,9 +133,7 @@ function tooFewNodes(view: SetView): readonly Finding[] {
 
 /** Returns the reasons to refuse a whole plan. Stops at the first check that has findings, because later findings may only be consequences of it. */
 export function setRefusals(view: SetView): readonly Finding[] {
-  for (const found of [unread, foreign, halfRestored, volumesGone, version, storageClass, notTaken].map((rule) =>
-    rule(view),
-  ))
-    if (found.length > 0) return found;
+  const rules = [unread, foreign, oldVault, rotating, halfRestored, volumesGone, version, storageClass, notTaken];
+  for (const found of rules.map((rule) => rule(view))) if (found.length > 0) return found;
   return [];
 }

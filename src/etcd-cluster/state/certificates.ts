@@ -13,11 +13,12 @@ export function ownLeaves({ desired: { config, tls } }: SetView): readonly SetLe
 
 /** Returns why keelson must issue a certificate again; null when the existing one is still good. */
 export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] }: SetLeaf): string | null {
-  const { secrets, ca } = setFacts(view);
+  const { secrets, ca, rotation } = setFacts(view);
   const known = secrets.get(secret);
   const leaf = tryParseCertificate(known?.certificate ?? '');
   if (leaf === null) return 'there is none';
   if (ca !== null && publicKeySha256(known?.ca ?? '') !== publicKeySha256(ca)) return 'another CA has issued it';
+  if (rotation !== null && known?.ca !== ca) return 'its ca.crt must list the CAs of this pass';
   const lacking = [
     ...dnsNames.filter((name) => !leaf.dns.includes(name)),
     ...ipAddresses.map(normalIp).filter((ip) => !leaf.ips.includes(ip)),

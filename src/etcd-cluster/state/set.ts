@@ -25,6 +25,8 @@ const NOTHING: SetFacts = {
   others: [],
   secrets: new Map(),
   ca: null,
+  sealed: null,
+  rotation: null,
   trust: { now: null, wanted: null, missing: [] },
   late: [],
   storage: [],

@@ -88,13 +88,13 @@ function leafIn(view: SetView, { certificate }: { certificate: string }): SetLea
 }
 
 /**
- * Whether the running members trust another CA, and so would reject a certificate from the vault's CA. False during a change of issuer, when both are trusted.
+ * Whether the running members trust another CA, and so would reject a certificate from the vault's CA. False during a change of issuer or a rotation, when both are trusted.
  */
 function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
-  const { pods, secrets, ca } = setFacts(view);
+  const { pods, secrets, ca, rotation } = setFacts(view);
   if (replacedLeaves(view).some((leaf) => leaf.name === name)) return false;
   const known = publicKeySha256(secrets.get(secret)?.ca ?? '');
-  const isChange = view.desired.tls.issuers.length > 1;
+  const isChange = view.desired.tls.issuers.length > 1 || known === publicKeySha256(rotation?.other ?? '');
   return pods.length > 0 && !isChange && known !== null && ca !== null && known !== publicKeySha256(ca);
 }
 

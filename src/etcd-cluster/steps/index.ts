@@ -16,6 +16,7 @@ import { setMembersReady } from './members-ready.ts';
 import { setObject } from './object.ts';
 import { setRemoved } from './removed.ts';
 import { setRestored } from './restored.ts';
+import { setRotationEnded, setRotationMoved, setRotationProved } from './rotation.ts';
 import { setTrust } from './trust.ts';
 import { setTrustRenewed } from './trust-renewed.ts';
 import { setUpdatesHeld } from './updates-held.ts';
@@ -38,6 +39,9 @@ export const setStepKinds: readonly Step<StoredParams, SetView>[] = [
   setCertificate,
   setCertificateReissued,
   setCertificatesShown,
+  setRotationMoved,
+  setRotationProved,
+  setRotationEnded,
   setMemberMoves,
   setVolumeGrown,
   setBackup,

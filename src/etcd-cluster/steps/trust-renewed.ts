@@ -6,7 +6,7 @@ import { letAnotherLead, membersThrough, podParam, throughOther } from './member
 import { removeObject } from './writes.ts';
 
 /**
- * Restarts a member that started before its CA was renewed. Otherwise it would reject all other members as soon as the old CA certificate expires, or at once
+ * Restarts a member that started before its CA was renewed or rotated. Otherwise it would reject all other members as soon as the old CA certificate expires, or at once
  * if the CA has a new key.
  */
 export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetView>({
@@ -18,15 +18,17 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetV
   title: ({ pod }) => `restart ${pod}, so that it trusts the renewed CA`,
   reads: () => ['kube'],
   judge: ({ pod }, view): Check => {
-    const { oldTrust } = setFacts(view);
+    const { oldTrust, rotation } = setFacts(view);
+    const whom = rotation?.pass === 'drop' ? 'refuses the dropped CA' : 'trusts both CAs';
+    const title = rotation === null ? {} : { title: `restart ${pod}, so that it ${whom}` };
     const isCut = refuseOneAnother(view);
     const effect = 'The CA has another key, and members refuse one another. Most of them must be restarted to serve.';
     if (oldTrust.some((one) => one.pod === pod))
-      return { is: 'needed', changes: [{ summary: `restart ${pod}` }], ...(isCut ? { effect } : {}) };
+      return { is: 'needed', changes: [{ summary: `restart ${pod}` }], ...title, ...(isCut ? { effect } : {}) };
     const now = podIn(view, pod);
     // The member cannot be ready as long as others reject its certificate, so it is enough that it runs.
     if (isReady(now) || (isCut && isRunning(now))) return { is: 'satisfied' };
-    return { is: 'needed', changes: [{ summary: `${pod} is not ready: ${whyNotReady(now)}` }] };
+    return { is: 'needed', ...title, changes: [{ summary: `${pod} is not ready: ${whyNotReady(now)}` }] };
   },
   apply: async ({ pod }, world, view, on) => {
     const { oldTrust, pods } = setFacts(view);

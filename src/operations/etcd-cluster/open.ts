@@ -1,22 +1,24 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import { createEtcdAdmin } from '../../etcd/admin.ts';
+import type { RotationPorts } from '../../etcd-cluster/facts/rotation.ts';
 import { readPods } from '../../etcd-cluster/facts/view.ts';
 import { namesOf } from '../../etcd-cluster/render/names.ts';
 import { formOfPod } from '../../etcd-cluster/render/tls-form.ts';
 import { createKubeApi } from '../../kube/api.ts';
 import type { KubectlAccess } from '../../kube/kubectl.ts';
-import { startKubectlProxy } from '../../kube/kubectl-proxy.ts';
+import { type KubectlProxy, startKubectlProxy } from '../../kube/kubectl-proxy.ts';
 import { type PodFile, sendToPod } from '../../kube/kubectl-send.ts';
+import { hasEnded } from '../../model/authority.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { RunEvent } from '../../model/events.ts';
 import { type Digest, KUBERNETES } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { createIssuer } from '../../pki/issuer.ts';
+import { createIssuer, ephemeralClientCertificate, etcdClient } from '../../pki/issuer.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { EtcdAdmin, EtcdEndpoint } from '../../ports/etcd-admin.ts';
-import type { Issuer } from '../../ports/issuer.ts';
+import type { CertificatePair, Issuer } from '../../ports/issuer.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import type { Random } from '../../ports/random.ts';
 import type { RunStore } from '../../ports/run-store.ts';
@@ -52,6 +54,7 @@ export interface EtcdClusterContext extends AsyncDisposable {
   etcd: EtcdAdmin;
   /** Connects to members with a peer certificate instead of a client certificate. */
   asPeer: Pick<EtcdAdmin, 'status'>;
+  asVault: RotationPorts['asVault'];
   pki: Issuer;
   vault: Vault;
   clock: Clock;
@@ -89,6 +92,7 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
   const etcd = createEtcdAdmin({ ...members, credentials: () => clientCredentials(config, kube) });
   const { secret: ofPeers } = namesOf(config).peerCertificate;
   const asPeer = createEtcdAdmin({ ...members, credentials: () => credentialsIn(config, kube, ofPeers) });
+  const asVault = clientOfVault(vault, proxy, namespace);
   return {
     config,
     text,
@@ -98,6 +102,7 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
     kube,
     etcd,
     asPeer,
+    asVault,
     pki: createIssuer({ clock: systemClock }),
     vault,
     clock: systemClock,
@@ -108,10 +113,30 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
     [Symbol.asyncDispose]: async () => {
       etcd.close();
       asPeer.close();
+      asVault.close();
       kube.close();
       await proxy.close();
     },
   };
+}
+
+/** Returns the client that tests which CAs members trust. It has its own port forwards, because kubectl may end a forward when a member refuses a certificate. */
+function clientOfVault(vault: Vault, proxy: KubectlProxy, namespace: string) {
+  async function credentialsOf(ca: CertificatePair) {
+    const { certificate, key } = await ephemeralClientCertificate(etcdClient, ca, systemClock);
+    return { ca: ca.certificate, cert: certificate, key };
+  }
+  return createEtcdAdmin({
+    dial: ({ host, port }, signal) => proxy.dialPod({ namespace, name: host }, port, signal, 'trust'),
+    timeoutMs: TIMEOUT_MS,
+    wayMs: START_MS,
+    credentials: async () => credentialsOf(await vault.etcdCa()),
+    otherCredentials: async () => {
+      const other = await vault.otherEtcdCa();
+      if (other === null) return null;
+      return hasEnded(other.certificate, systemClock.now()) ? 'expired' : credentialsOf(other);
+    },
+  });
 }
 
 /**

@@ -5,6 +5,7 @@ import { type ReadSetOptions, readSet, type SetView } from '../../etcd-cluster/f
 import { planSet } from '../../etcd-cluster/plan/planner.ts';
 import { planSetReset } from '../../etcd-cluster/plan/reset.ts';
 import { planSetRestore, type SetRestore } from '../../etcd-cluster/plan/restore.ts';
+import { planSetRotation } from '../../etcd-cluster/plan/rotate.ts';
 import { setRules } from '../../etcd-cluster/plan/rules.ts';
 import { namesOf } from '../../etcd-cluster/render/names.ts';
 import { receiver } from '../../etcd-cluster/render/restore-pod.ts';
@@ -12,7 +13,7 @@ import { setStepKinds } from '../../etcd-cluster/steps/index.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Digest, type HostId, KUBERNETES } from '../../model/ids.ts';
 import { checkApproved } from '../../plan/approved.ts';
-import type { Plan, PlanResult } from '../../plan/types.ts';
+import type { IntentOf, Plan, PlanResult } from '../../plan/types.ts';
 import type { Artefact, LockHost, WriteHost } from '../../ports/host.ts';
 import { leaseLock } from '../../ports/lease-lock.ts';
 import type { Machine } from '../../ports/machine.ts';
@@ -27,7 +28,7 @@ export interface SetPlan {
   view: SetView;
 }
 
-export type SetIntent = 'apply' | 'reset' | SetRestore;
+export type SetIntent = 'apply' | 'reset' | IntentOf<'rotate'> | SetRestore;
 
 /** Reads the objects of an etcd on Kubernetes, and makes a plan. Changes nothing. */
 export async function planEtcdCluster(
@@ -42,7 +43,8 @@ export async function planEtcdCluster(
 
 function resultOf(view: SetView, config: Digest, now: string, intent: SetIntent): PlanResult {
   if (intent === 'apply') return planSet(view, config, now);
-  return intent === 'reset' ? planSetReset(view, config, now) : planSetRestore(view, config, now, intent);
+  if (intent === 'reset') return planSetReset(view, config, now);
+  return 'kind' in intent ? planSetRotation(view, config, now, intent) : planSetRestore(view, config, now, intent);
 }
 
 function read(

@@ -1,4 +1,5 @@
 import type { MadeBackup } from '../../checks/made-backup.ts';
+import { ofEtcdCa } from '../../checks/status/rotations.ts';
 import type { SetView } from '../../etcd-cluster/facts/view.ts';
 import { setRefusals } from '../../etcd-cluster/plan/refusals.ts';
 import { podNames } from '../../etcd-cluster/render/names.ts';
@@ -83,7 +84,9 @@ export async function readEtcdClusterStatus(
     ...(exists && backups !== null ? backups.findings : []),
   ];
   // The plan's findings are shown only if the status checks have found nothing. Otherwise they would repeat the same problem.
-  const findings = exists && founded && own.length === 0 ? planned(result) : own;
+  const found = exists && founded && own.length === 0 ? planned(result) : own;
+  const { rotation, ca } = setFacts(view);
+  const findings = [...found, ...(rotation === null ? [] : ofEtcdCa(rotation, ca, context.clock.now()))];
   return {
     cluster: config.metadata.name,
     namespace: config.metadata.namespace,

@@ -4,6 +4,7 @@ import { minorOf } from '../../model/version.ts';
 import { setPlanReport } from '../reports/plan-report.ts';
 import type { Planned, PlanRequest, Target, Wanted } from '../target.ts';
 import type { EtcdClusterContext } from './open.ts';
+import { mustHaveOwnCa, readEtcdClusterRotation } from './rotation.ts';
 import { applyEtcdCluster, machinesOf, planEtcdCluster } from './run.ts';
 
 /** Wraps an opened etcd on Kubernetes as a {@link Target}, the common interface for both kinds of cluster. */
@@ -13,11 +14,13 @@ export function setTarget(context: EtcdClusterContext): Target {
     kind: 'etcd',
     machines: machinesOf(context),
     operator: context.operator,
+    servesOthers: true,
     waitsFor: () => [`etcd ${context.config.metadata.name}`],
     status: async (signal) => {
       const { readEtcdClusterStatus } = await import('./status.ts');
       return { kind: 'EtcdClusterStatus', report: await readEtcdClusterStatus(context, signal) };
     },
+    rotation: (signal) => readEtcdClusterRotation(context, signal),
     backUp: async (request, signal) => {
       const { backUpEtcdCluster } = await import('./backup.ts');
       return backUpEtcdCluster(context, { note: () => {}, ...request }, signal);
@@ -41,23 +44,24 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action:
         'Its pods move when the nodes of their cluster are drained. Give -f with the file of a cluster of machines.',
     });
-  if (wanted.kind === 'rotate')
-    throw new KeelsonError('usage', 'the CA of an etcd on Kubernetes cannot be rotated', {
-      action: 'Give -f with the file of a cluster of machines.',
+  if (wanted.kind === 'rotate' && wanted.keys !== undefined)
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no keys of Kubernetes', {
+      action: 'Write keelson rotate etcd-ca, or give -f with the file of a cluster of machines.',
     });
-  const { kind } = wanted;
-  const { result, view } = await planEtcdCluster(context, signal, kind);
+  if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
+  const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;
+  const { result, view } = await planEtcdCluster(context, signal, intent);
   // Only members that answer count, so the backup never stands in the way of a repair.
   const wantedMinor = minorOf(context.config.spec.version);
-  const isUpgrade = kind === 'apply' && setFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
+  const isUpgrade = intent === 'apply' && setFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
   const saveFirst: Planned['saveFirst'] = async (asked, note) =>
     (await import('./backup.ts')).saveBeforeUpgrade(context, note, asked);
   return {
-    report: setPlanReport(context, result),
+    report: { ...setPlanReport(context, result), ...(wanted.kind === 'rotate' ? { intent: wanted } : {}) },
     locked: machinesOf(context),
     unfit: async () => [],
     ...(isUpgrade ? { saveFirst } : {}),
-    run: (approved) => (operator, request) => applyEtcdCluster(context, operator, { ...request, approved }, kind),
+    run: (approved) => (operator, request) => applyEtcdCluster(context, operator, { ...request, approved }, intent),
     leftOut: () => [],
     verify: async () => {},
   };

@@ -83,7 +83,7 @@ export async function readConfig(
     throw new KeelsonError('usage', `${file} is an EtcdCluster, but this command needs a Cluster`, {
       where: file,
       action:
-        'Give a file of kind Cluster with -f. These commands accept an EtcdCluster: validate, plan, apply, status, render, backup, restore, runs, lock, unlock, reset.',
+        'Give a file of kind Cluster with -f. These commands accept an EtcdCluster: validate, plan, apply, status, render, backup, restore, rotate etcd-ca, runs, lock, unlock, reset.',
     });
   const parsed = await parseWithNames(text, file === '-' ? 'standard input' : file, async (cluster) => {
     const { readMachines } = await import('../../vault/inventory.ts');

@@ -65,7 +65,7 @@ function stampOf(time: string): string {
  * Whether a machine's CA file comes from a later rotation pass than the vault records. In the pass `issue`, the sign is that the file holds only one CA. In the
  * other passes, the sign is that the file begins with the CA that does not sign yet.
  */
-function isOfLaterPass(
+export function isOfLaterPass(
   present: readonly string[],
   [signs]: readonly string[],
   { pass, other }: { pass: string; other: string },

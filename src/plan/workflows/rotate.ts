@@ -54,23 +54,29 @@ function keysOf(candidates: readonly Candidate[]): readonly string[] {
   return candidates.map(({ key }) => key);
 }
 
-/** Returns the view as it will be after the vault has moved to the rotation state `to`. */
-function viewAt({ desired, facts }: View, to: RotationState, cross: string | undefined): View {
-  const { rotation } = desired;
-  const [signs = ''] = certificatesIn(desired.caCertificate ?? '');
-  const other = rotation?.other ?? desired.configuredCa ?? NOT_MADE;
+/** Returns the trusted CAs and the rotation as the vault will have them in the state `to`. `next` is the CA with which a rotation begins. */
+export function authorityAt(
+  { caCertificate, rotation }: { caCertificate: string | null; rotation?: Rotation | undefined },
+  to: RotationState,
+  next: string | null = null,
+): { caCertificate: string; rotation: Rotation } {
+  const [signs = ''] = certificatesIn(caCertificate ?? '');
+  const other = rotation?.other ?? next ?? NOT_MADE;
   const staysSame = formerSigns(to) === (rotation === undefined || formerSigns(rotation));
   const [first, second] = staysSame ? [signs, other] : [other, signs];
-  const next: Rotation = {
-    ...to,
-    begunAt: rotation?.begunAt ?? '',
-    other: second,
-    ...(cross === undefined ? {} : { cross }),
+  return {
+    caCertificate: trustedIn(to, first, second),
+    rotation: { ...to, begunAt: rotation?.begunAt ?? '', other: second },
   };
-  const caCertificate = trustedIn(to, first, second);
+}
+
+/** Returns the view as it will be after the vault has moved to the rotation state `to`. */
+function viewAt({ desired, facts }: View, to: RotationState, cross: string | undefined): View {
+  const { caCertificate, rotation } = authorityAt(desired, to, desired.configuredCa);
+  const moved = { caCertificate, rotation: { ...rotation, ...(cross === undefined ? {} : { cross }) } };
   const { vault } = facts;
-  const wanted = { ...desired, caCertificate, rotation: next };
+  const wanted = { ...desired, ...moved };
   if (vault.is === 'unknown' || vault.value.is !== 'open') return { desired: wanted, facts };
-  const value = { ...vault.value, caCertificate, rotation: next };
+  const value = { ...vault.value, ...moved };
   return { desired: wanted, facts: { ...facts, vault: { ...vault, value } } };
 }

@@ -13,7 +13,7 @@ const TRUSTED = 'other clients of etcd lose it now unless they trust both CAs';
 const OTHERS =
   'other clients of etcd need certificates of the new CA before the next pass: keelson certificates client';
 
-const texts: Readonly<Record<Word, { title: string; changes: readonly string[] }>> = {
+export const passTexts: Readonly<Record<Word, { title: string; changes: readonly string[] }>> = {
   trust: {
     title: 'pass 1 of 3: let all trust a new CA of etcd beside the present one',
     changes: ['members and API servers restart one by one to trust it', TRUST],
@@ -63,14 +63,14 @@ export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word
   attempts: 1,
   settleMs: 0,
   parse: (params) => ({ to: wordParam(params, 'to', passWords), cross: Object(params).cross === 'yes' }),
-  title: ({ to }) => texts[to].title,
+  title: ({ to }) => passTexts[to].title,
   reads: () => ['vault', 'etcd'],
   judge: ({ to, cross }, { desired: { rotation, config } }) => {
     const isDone = rotation !== undefined && (to === 'trust' || wordOf(rotation) === to);
     if (isDone) return { is: 'satisfied' };
     const { ca } = config.spec.pki;
     const made = ca === undefined ? 'create a CA, its key sealed in the vault' : `seal the CA in ${ca.certificate}`;
-    const effects = (cross || rotation?.cross !== undefined ? vouched[to] : undefined) ?? texts[to].changes;
+    const effects = (cross || rotation?.cross !== undefined ? vouched[to] : undefined) ?? passTexts[to].changes;
     const changes = [...(to === 'trust' ? [made] : []), ...effects];
     return { is: 'needed', changes: changes.map((summary): Change => ({ summary })) };
   },

@@ -1,3 +1,4 @@
+import { ports } from '../../etcd-cluster/render/names.ts';
 import { formOfPod } from '../../etcd-cluster/render/tls-form.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { remembered } from '../../model/remembered.ts';
@@ -6,6 +7,7 @@ import type { Clock } from '../../ports/clock.ts';
 import type { EtcdAdmin } from '../../ports/etcd-admin.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import type { KubeApi, KubeApplied, KubeRef } from '../../ports/kube-api.ts';
+import { authoritiesIn } from '../../ports/rotation.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { portWith } from '../world.ts';
 import { CertManager } from './cert-manager.ts';
@@ -21,6 +23,7 @@ export interface SimProcess {
   readonly kube: KubeApi;
   readonly etcd: EtcdAdmin;
   readonly asPeer: Pick<EtcdAdmin, 'status'>;
+  readonly asVault: Pick<EtcdAdmin, 'acceptsOther' | 'servedCertificate'>;
   readonly vault: Vault;
   readonly pki: Issuer;
   readonly clock: Clock;
@@ -57,6 +60,12 @@ export interface SimSet {
   readonly loseCa: () => void;
   /** Simulates using the vault of another etcd, which has a different CA. */
   readonly swapVault: () => void;
+  /** Copies the vault. Returns a function that swaps the vault and the copy. */
+  readonly copyVault: () => () => void;
+  /** Whether the client and every member accept each other's certificate. */
+  readonly serves: (client: { trusts: string; shows: string }) => boolean;
+  /** Returns what a client loads from the client Secret now. */
+  readonly client: () => { trusts: string; shows: string };
   /** Empties the vault, to simulate a user who does not have it. */
   readonly loseVault: () => void;
   /** Deletes the ConfigMap that marks the bootstrap as complete. */
@@ -136,6 +145,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
     return (found as { data?: Readonly<Record<string, string>> } | undefined)?.data;
   };
   const [peers, clients] = [`${name}-server-tls`, `${name}-client-tls`];
+  const secretAt = (port: number): string => (port === ports.peer ? peers : clients);
   const caIn = (secret: string): string => Buffer.from(dataOf('Secret', secret)?.['ca.crt'] ?? '', 'base64').toString();
   const trusted = (secret: string): string => dataOf('ConfigMap', `${name}-trust`)?.['ca.crt'] ?? caIn(secret);
   const trustedNow = () => ({ [peers]: trusted(peers), [clients]: trusted(clients) });
@@ -419,6 +429,17 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
             } as const;
           }),
       }),
+      asVault: {
+        acceptsOther: ({ host, port }) =>
+          look(() => {
+            const other = vault.rotation ? authoritiesIn(vault.rotation).other.certificate : null;
+            if (other === null || pods.get(host)?.runs !== true)
+              return { is: 'failed', reason: 'unreachable', message: 'no connection' } as const;
+            return { is: 'ok', value: accepts(pods.get(host)?.trusts[secretAt(port)], other), tookMs: 1 } as const;
+          }),
+        servedCertificate: ({ host, port }) =>
+          look(() => ({ is: 'ok', value: { pem: shows(host, secretAt(port)), chain: [] }, tookMs: 1 }) as const),
+      },
       vault: simVault(
         () => vault,
         (what, effect) => (what.startsWith('read') ? look : call)(effect),
@@ -501,8 +522,22 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
     swapVault: () => {
       if (vault.ca !== null) vault.ca = { ...vault.ca, certificate: authorities[0] ?? '' };
     },
+    copyVault: () => {
+      let copy = { rotation: null, ...vault };
+      return () => {
+        const present = { rotation: null, ...vault };
+        Object.assign(vault, copy);
+        copy = present;
+      };
+    },
+    client: () => ({ trusts: caIn(clients), shows: caIn(clients) }),
+    serves: (client) =>
+      [...pods].every(
+        ([pod, { trusts }]) => accepts(trusts[clients], client.shows) && accepts(client.trusts, shows(pod, clients)),
+      ),
     loseVault: () => {
       delete vault.backupAccess;
+      delete vault.rotation;
       Object.assign(vault, emptyVault());
     },
     forgetFounding: () => {

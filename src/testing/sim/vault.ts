@@ -253,6 +253,7 @@ export function simVault(
     retire: () =>
       call('retire', () => {
         delete current().backupAccess;
+        delete current().rotation;
         delete current().keyRotation;
         Object.assign(current(), emptyVault());
         return '';

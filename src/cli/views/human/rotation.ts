@@ -10,6 +10,14 @@ const NEXT: Readonly<Record<RotationPass, string>> = {
   drop: 'The rotation ends when every member refuses the other CA.',
 };
 
+const NEXT_FOR_PODS: Readonly<Record<RotationPass, string>> = {
+  trust:
+    'The next pass issues all certificates anew. Nothing restarts. Before that, clients must load ca.crt from their Secret again.',
+  issue:
+    'The next pass drops the other CA: members restart one by one, and refuse its certificates from then on. Before that, clients must load their certificate from their Secret again.',
+  drop: NEXT.drop,
+};
+
 const PASSES: Readonly<Record<RotationPass, string>> = {
   trust: 'pass 1 of 3: all trust the former key and the new one',
   issue: 'pass 2 of 3: the new key signs',
@@ -29,7 +37,10 @@ const NEXT_FOR_KEYS: Readonly<Record<RotationPass, string>> = {
   drop: 'The rotation ends when every API server and kubelet refuses the former keys.',
 };
 
-export function rotationLines({ etcdCa, kubernetes, rotation, keyRotation }: RotationReport): string[] {
+export function rotationLines(
+  { etcdCa, kubernetes, rotation, keyRotation }: RotationReport,
+  kind: 'cluster' | 'etcd',
+): string[] {
   const signing = [
     caLine('etcd’s CA', etcdCa),
     ...(kubernetes === undefined
@@ -56,7 +67,9 @@ export function rotationLines({ etcdCa, kubernetes, rotation, keyRotation }: Rot
     ...signing,
     `A rotation of etcd’s CA began on ${rotation.begunAt.slice(0, 10)}. The other CA is ${rotation.other}.`,
     ...progress(rotation),
-    rotation.undoing ? 'To go on, run keelson rotate etcd-ca --undo.' : NEXT[rotation.pass],
+    rotation.undoing
+      ? 'To go on, run keelson rotate etcd-ca --undo.'
+      : (kind === 'etcd' ? NEXT_FOR_PODS : NEXT)[rotation.pass],
   ];
 }
 

@@ -1,0 +1,70 @@
+import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { EtcdAdmin, Reply } from '../../ports/etcd-admin.ts';
+import type { Rotation, RotationState } from '../../ports/rotation.ts';
+import { ports } from '../render/names.ts';
+import { formOfPod } from '../render/tls-form.ts';
+import { isReady } from './conditions.ts';
+import { memberEndpoint } from './members.ts';
+import type { OldTrust } from './trust.ts';
+
+/** What new connections to one TLS port of a ready member have shown. */
+export interface PortFact {
+  pod: string;
+  port: number;
+  /** Whether the port accepts a certificate of the CA that does not sign. */
+  acceptsOther: Reply<boolean>;
+  /** The port's own certificate. It is read only in the pass that replaces it. */
+  shown?: Reply<{ pem: string }>;
+}
+
+/** A rotation of the CA in the vault, and how far the members have followed it. */
+export interface SetRotation extends Rotation {
+  ports: readonly PortFact[];
+}
+
+export interface RotationPorts {
+  /** An etcd client that authenticates with certificates of the vault's CAs. */
+  asVault: Pick<EtcdAdmin, 'acceptsOther' | 'servedCertificate'>;
+  clock: Pick<Clock, 'sleep'>;
+}
+
+const TRIES = 4;
+const PAUSE_MS = 500;
+
+export async function readSetRotation(
+  { asVault, clock }: RotationPorts,
+  { config, rotation, pods }: { config: EtcdClusterConfig; rotation: Rotation; pods: readonly KubeObject[] },
+  signal: AbortSignal,
+): Promise<SetRotation> {
+  // A port forward of kubectl ends when its pod is replaced or resets a connection. The next connection fails, and the one after it gets a new forward.
+  async function answer<T>(ask: () => Promise<Reply<T>>): Promise<Reply<T>> {
+    for (let n = 1; ; n += 1) {
+      const reply = await ask();
+      if (reply.is === 'ok' || reply.reason === 'timeout' || n === TRIES) return reply;
+      await clock.sleep(PAUSE_MS, signal);
+    }
+  }
+  const read = pods.filter(isReady).flatMap((one) => {
+    const { clients, peers } = formOfPod(one);
+    const withTls = [...(clients === 'plain' ? [] : [ports.client]), ...(peers === 'tls' ? [ports.peer] : [])];
+    return withTls.map(async (port): Promise<PortFact> => {
+      const pod = one.metadata.name;
+      const endpoint = { ...memberEndpoint(config, pod), port };
+      const acceptsOther = await answer(() => asVault.acceptsOther(endpoint, signal));
+      if (rotation.pass !== 'issue') return { pod, port, acceptsOther };
+      return { pod, port, acceptsOther, shown: await answer(() => asVault.servedCertificate(endpoint, signal)) };
+    });
+  });
+  return { ...rotation, ports: await Promise.all(read) };
+}
+
+/** Returns the members that must restart to trust the CAs of a pass. The pass `issue` restarts none, because it only swaps the two trusted CAs. */
+export function laggingIn({ pass }: RotationState, known: readonly PortFact[]): readonly OldTrust[] {
+  if (pass === 'issue') return [];
+  const wrong = known.filter(
+    ({ acceptsOther }) => acceptsOther.is === 'ok' && acceptsOther.value !== (pass === 'trust'),
+  );
+  return [...new Set(wrong.map(({ pod }) => pod))].map((pod) => ({ pod, refuses: [] }));
+}

@@ -1,0 +1,107 @@
+import { hasEnded } from '../../model/authority.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
+import type { Digest } from '../../model/ids.ts';
+import { wrongDirection } from '../../plan/refusals/rotate.ts';
+import { notNow } from '../../plan/refusals/rotate-now.ts';
+import type { IntentOf, PlanResult } from '../../plan/types.ts';
+import { authorityAt } from '../../plan/workflows/rotate.ts';
+import { type RotationState, stateAfter } from '../../ports/rotation.ts';
+import { wordOf } from '../../steps/rotation/pass-words.ts';
+import { laggingIn } from '../facts/rotation.ts';
+import type { SetView } from '../facts/view.ts';
+import { podNames } from '../render/names.ts';
+import { sameForm, wantedForm } from '../render/tls-form.ts';
+import { ownLeaves } from '../state/certificates.ts';
+import { passLacks } from '../state/rotation.ts';
+import { isCurrent, isReady, lossOf, podIn, setFacts } from '../state/set.ts';
+import { setCertificate } from '../steps/certificate.ts';
+import { setRotationEnded, setRotationMoved, setRotationProved } from '../steps/rotation.ts';
+import { setTrustRenewed } from '../steps/trust-renewed.ts';
+import { type Candidate, sealed } from './candidates.ts';
+import { neededFirst } from './planner.ts';
+import { setRefusals } from './refusals.ts';
+
+/**
+ * Plans one pass of a rotation of the CA in the vault. The `ca.crt` of each Secret lists the CAs of the pass, so the StatefulSet never changes. An interrupted
+ * pass is finished before the next one begins.
+ */
+export function planSetRotation(view: SetView, config: Digest, now: string, intent: IntentOf<'rotate'>): PlanResult {
+  const { rotation, ca } = setFacts(view);
+  const reasons = [
+    () => setRefusals(view),
+    () => pending(view),
+    () => withoutCa(view, now),
+    () => wrongDirection({ rotation: rotation ?? undefined, caCertificate: ca }, intent.undo === true, new Date(now)),
+  ];
+  for (const reason of reasons) {
+    const refusals = reason();
+    if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
+  }
+  return sealed(view, candidates(view, intent.undo === true && rotation?.back !== true), intent, config, now);
+}
+
+function candidates(view: SetView, turns: boolean): Candidate[] {
+  const { rotation } = setFacts(view);
+  const to = rotation === null ? ({ pass: 'trust' } as const) : stateAfter(rotation, turns);
+  if (to === null || to === 'ended' || (!turns && passLacks(view).length > 0)) return pass(view);
+  const why = 'every command then knows which CA signs';
+  return [{ step: setRotationMoved, params: { to: wordOf(to) }, why }, ...pass(viewAt(view, to))];
+}
+
+function pass(view: SetView): Candidate[] {
+  const { rotation } = setFacts(view);
+  const restarted = rotation?.pass === 'issue' ? [] : podNames(view.desired.config).toReversed();
+  return [
+    ...ownLeaves(view).map(({ name }) => ({
+      step: setCertificate,
+      params: { certificate: name },
+      why: 'members and clients read the CAs from its Secret',
+    })),
+    ...restarted.map((pod) => ({ step: setTrustRenewed, params: { pod }, why: 'one member at a time' })),
+    { step: setRotationProved, params: {}, why: 'the rotation goes on only after that' },
+    ...(rotation?.pass === 'drop' ? [{ step: setRotationEnded, params: {}, why: 'nobody trusts it any more' }] : []),
+  ].map((candidate) => ({ ...candidate, view }));
+}
+
+/** Returns the view as it will be after the vault has moved to the state `to`. */
+function viewAt(view: SetView, to: RotationState): SetView {
+  const { kube } = view.facts;
+  if (kube.is !== 'known') return view;
+  const { ca, rotation: now } = kube.value;
+  const { caCertificate, rotation } = authorityAt({ caCertificate: ca, rotation: now ?? undefined }, to);
+  // No member can trust a CA that does not exist yet.
+  const all = podNames(view.desired.config).map((pod) => ({ pod, refuses: [] }));
+  const oldTrust = now === null ? all : laggingIn(to, now.ports);
+  const value = { ...kube.value, ca: caCertificate, rotation: { ...rotation, ports: [] }, oldTrust };
+  return { ...view, facts: { kube: { ...kube, value } } };
+}
+
+/** Refuses while `apply` has work to do on the members, and refuses to begin while a member is away. */
+function pending(view: SetView): readonly Finding[] {
+  const { config, founded, standing, tls } = view.desired;
+  const { pods, trust, rotation } = setFacts(view);
+  const names = podNames(config);
+  const lost = names.find((pod) => lossOf(view, pod) !== null);
+  const causes: readonly (readonly [boolean, string])[] = [
+    [!founded, `no apply of ${config.metadata.name} has finished`],
+    [standing !== config.spec.replicas, 'members have yet to join or leave'],
+    [!sameForm(tls, wantedForm(config)) || trust.now !== null, 'the TLS settings are changing'],
+    [lost !== undefined, `${lost} has to be replaced`],
+    [neededFirst(view).length > 0, 'the members need a repair'],
+    [pods.some(({ metadata }) => !isCurrent(view, metadata.name)), 'members have yet to get new settings'],
+  ];
+  const [, why] = causes.find(([holds]) => holds) ?? [];
+  const notYet = 'keelson does not replace etcd’s CA now';
+  if (why !== undefined) return [refusal('rotate.not-ready', `${notYet}: ${why}`)];
+  const away = rotation === null ? names.find((pod) => !isReady(podIn(view, pod))) : undefined;
+  return away === undefined ? [] : [notNow(`${notYet}: ${away} is not ready`, 'Run keelson status: it shows why.')];
+}
+
+function withoutCa(view: SetView, now: string): readonly Finding[] {
+  const { ca, sealed: closed, rotation } = setFacts(view);
+  if (closed !== null) return [refusal(closed.code, closed.because)];
+  if (ca === null) return [refusal('vault.absent', 'no vault here has the CA of this etcd')];
+  if (rotation !== null || !hasEnded(ca, new Date(now))) return [];
+  const action = 'Run keelson reset and keelson apply, and restore a backup.';
+  return [notNow('etcd’s CA has expired: a member that restarts would not find the others again', action)];
+}

@@ -1,0 +1,90 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { noParams, wordParam } from '../../steps/lib/params.ts';
+import { type Check, defineStep } from '../../steps/lib/types.ts';
+import { passWords, stampOf, stateOf, type Word, wordOf } from '../../steps/rotation/pass-words.ts';
+import { passTexts } from '../../steps/rotation/rotation-moved.ts';
+import type { SetView } from '../facts/view.ts';
+import { namesOf } from '../render/names.ts';
+import { passLacks } from '../state/rotation.ts';
+import { setFacts } from '../state/set.ts';
+
+type None = Record<string, never>;
+
+/** What a pass does to the members. */
+const toMembers: Readonly<Record<Word, readonly string[]>> = {
+  trust: ['create a CA, its key sealed in the vault', 'members restart one by one to trust it'],
+  issue: ['the new CA signs from now on; nothing restarts'],
+  drop: ['members restart one by one, and then refuse the former CA', 'this pass cannot be undone'],
+  'issue-back': ['the former CA signs from now on; nothing restarts'],
+  'drop-back': ['members that know the new CA restart one by one, and then refuse it'],
+};
+
+/** Returns which clients stop working, and when. */
+function toClients(to: Word, secret: string): readonly string[] {
+  const lose = (what: string) => `clients lose etcd now unless they ${what}`;
+  const before = (what: string) => `before the next pass, clients must load ${what} of Secret ${secret} again`;
+  const renewed = [lose('trust both CAs'), before('tls.crt and tls.key')];
+  return {
+    trust: ['all clients go on working', before('ca.crt')],
+    issue: renewed,
+    drop: [lose(`have loaded their certificate from Secret ${secret} since pass 2`)],
+    'issue-back': renewed,
+    'drop-back': [lose('have a certificate of the former CA')],
+  }[to];
+}
+
+/** Records in the vault that a pass begins. The planner offers this step only when the pass before is proved, or when this step undoes it. */
+export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>({
+  kind: 'set-rotation-moved',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 10_000,
+  parse: (params) => ({ to: wordParam(params, 'to', passWords) }),
+  title: ({ to }) => passTexts[to].title,
+  reads: () => ['kube'],
+  judge: ({ to }, view): Check => {
+    const { rotation } = setFacts(view);
+    if (rotation !== null && wordOf(rotation) === to) return { is: 'satisfied' };
+    const { config, tls } = view.desired;
+    const clients = tls.clients === 'plain' ? [] : toClients(to, namesOf(config).clientCertificate.secret);
+    return { is: 'needed', changes: [...toMembers[to], ...clients].map((summary) => ({ summary })) };
+  },
+  apply: async ({ to }, { vault, pki, clock }, { desired: { config } }) => {
+    if (to !== 'trust') return vault.moveRotation(stateOf(to));
+    const validitySeconds = goDurationSeconds(config.spec.tls.caValidity);
+    const commonName = `etcd-ca-${stampOf(clock.now())}`;
+    await vault.beginRotation(await pki.createCa({ commonName, algorithm: 'ecdsa-p256', validitySeconds }));
+  },
+});
+
+/** Waits until new connections to every member prove the present pass. */
+export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
+  kind: 'set-rotation-proved',
+  risk: 'safe',
+  attempts: 1,
+  // A kubelet updates mounted Secrets about once a minute.
+  settleMs: 300_000,
+  parse: noParams,
+  title: () => 'connect to every member, and see that it has this pass',
+  reads: () => ['kube'],
+  judge: (_params, view): Check => {
+    const changes = passLacks(view).map((summary) => ({ summary }));
+    return changes.length === 0 ? { is: 'satisfied' } : { is: 'needed', changes };
+  },
+  apply: async () => undefined,
+});
+
+export const setRotationEnded = defineStep<None, Readonly<None>, SetView>({
+  kind: 'set-rotation-ended',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 10_000,
+  parse: noParams,
+  title: () => 'forget the dropped CA',
+  reads: () => ['kube'],
+  judge: (_params, view): Check =>
+    setFacts(view).rotation === null
+      ? { is: 'satisfied' }
+      : { is: 'needed', changes: [{ summary: 'remove the dropped CA and its key from the vault' }] },
+  apply: (_params, { vault }) => vault.endRotation(),
+});

@@ -1,0 +1,50 @@
+import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
+import { oldVault, unread } from '../../etcd-cluster/plan/refusals.ts';
+import { namesOf } from '../../etcd-cluster/render/names.ts';
+import { KEELSON, wantedForm } from '../../etcd-cluster/render/tls-form.ts';
+import { passLacks } from '../../etcd-cluster/state/rotation.ts';
+import { setFacts } from '../../etcd-cluster/state/set.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { caOf, progressOf, type RotationReport } from '../rotation-status.ts';
+import { refused } from '../run.ts';
+import type { EtcdClusterContext } from './open.ts';
+import { planEtcdCluster } from './run.ts';
+
+/** Throws unless the vault has the CA of this etcd. The error says how the CA of another issuer is replaced. */
+export function mustHaveOwnCa(config: EtcdClusterConfig): void {
+  const [issuer] = wantedForm(config).issuers;
+  if (issuer === KEELSON) return;
+  const { name, namespace } = config.metadata;
+  if (issuer === undefined)
+    throw new KeelsonError('usage', `${name} uses no TLS, so it has no CA`, {
+      action: 'To give it one, set spec.tls, and run keelson apply.',
+    });
+  const first =
+    config.spec.tls.issuer === 'certManager'
+      ? `Run kubectl delete secret ${namesOf(config).ca.secret} --namespace ${namespace}: cert-manager makes a new CA.`
+      : 'Make an issuer with the new CA, and name it in spec.tls.issuer.';
+  throw new KeelsonError(
+    'usage',
+    `the CA of ${name} belongs to cert-manager’s ${issuer}, so keelson cannot rotate it`,
+    {
+      action: `${first} Then run keelson apply: it moves the members to that CA.`,
+    },
+  );
+}
+
+/** Reads the progress of a CA rotation. Changes nothing. */
+export async function readEtcdClusterRotation(
+  context: EtcdClusterContext,
+  signal: AbortSignal,
+): Promise<RotationReport> {
+  mustHaveOwnCa(context.config);
+  const { view } = await planEtcdCluster(context, signal);
+  const refusals = [...unread(view), ...oldVault(view)];
+  if (refusals.length > 0) throw refused(refusals);
+  const { ca, sealed, rotation } = setFacts(view);
+  const { name } = context.config.metadata;
+  if (sealed !== null) throw new KeelsonError(sealed.code, sealed.because);
+  if (ca === null) throw new KeelsonError('vault.absent', `no vault here has a CA of ${name}`);
+  const report = { cluster: name, etcdCa: caOf(ca) };
+  return rotation === null ? report : { ...report, rotation: progressOf(rotation, passLacks(view)) };
+}
