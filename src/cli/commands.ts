@@ -718,7 +718,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'rotate',
     summary: 'Replace certificate authorities and keys while the cluster works',
     details:
-      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
+      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
     arguments: [
       {
         name: '[NAME...]',
