@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -39,6 +39,17 @@ async function serve(version: string, trusts: string): Promise<{ port: number; e
   return { port, end: () => void server.kill() };
 }
 
+/** Starts a relay that stays open after the server has closed, as a port forward of kubectl does for a while. */
+async function forward(to: number): Promise<{ port: number; end: () => void }> {
+  const relay = createServer((client) => {
+    const server = connect(to, '127.0.0.1');
+    for (const socket of [client, server]) socket.on('error', () => undefined);
+    client.pipe(server).pipe(client, { end: false });
+  });
+  await new Promise<void>((resolve) => relay.listen(0, '127.0.0.1', resolve));
+  return { port: (relay.address() as AddressInfo).port, end: () => void relay.close() };
+}
+
 it('needs no answer for an expired CA: nobody accepts its certificates', async () => {
   const endpoint = { host: hostId('etcd-0'), address: '127.0.0.1', port: 1 };
   const dial = () => Promise.reject(new Error('it was asked'));
@@ -61,9 +72,19 @@ it.each(['-tls1_2', '-tls1_3'])('tells whether a port accepts certificates of a 
     const { port, end } = await serve(version, trusts);
     const credentials = async () => ({ ca: ca.certificate, cert: own.certificate, key: own.key });
     const endpoint = { host: hostId('etcd-0'), address: '127.0.0.1', port };
-    const dial = async () => connect(port, '127.0.0.1');
-    const answer = await acceptsClient(endpoint, { dial, credentials }, AbortSignal.timeout(10_000));
+    const relay = await forward(port);
+    const ask = (through: number) =>
+      acceptsClient(
+        endpoint,
+        { dial: async () => connect(through, '127.0.0.1'), credentials },
+        AbortSignal.timeout(10_000),
+      );
+    const answers = [await ask(port), await ask(relay.port)];
+    relay.end();
     end();
-    expect(answer).toEqual({ is: 'ok', value });
+    expect(answers).toEqual([
+      { is: 'ok', value },
+      { is: 'ok', value },
+    ]);
   }
 });

@@ -39,11 +39,15 @@ export async function acceptsClient(
   }
 }
 
-/** Sends a request, and resolves with `answered` when data arrives. If the connection closes first, resolves with the connection's errors. */
+/** Sends a request, and resolves with `answered` when data arrives. If the connection closes or an alert arrives first, resolves with the connection's errors. */
 function firstAnswer(socket: TLSSocket): Promise<'answered' | readonly Error[]> {
   return new Promise((resolve) => {
     const errors: Error[] = [];
-    socket.on('error', (error) => errors.push(error));
+    socket.on('error', (error) => {
+      errors.push(error);
+      // After an alert Node does not report a close that comes later. A port forward of kubectl closes that late.
+      if (lostFailure('', errors).reason === 'tls') resolve(errors);
+    });
     socket.once('data', () => resolve('answered'));
     socket.once('close', () => resolve(errors));
     const ask = (): void => {

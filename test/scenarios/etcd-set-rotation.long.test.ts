@@ -158,6 +158,14 @@ describe('the CA of an etcd on Kubernetes', () => {
     expect([await apply(sim, OWN), await rotated(sim, OWN)]).toEqual(['safety.vault-old', 'safety.vault-old']);
   });
 
+  it('stays in its pass while a member does not tell which CAs it trusts', async () => {
+    const sim = await paused(1);
+    const process = sim.start();
+    const acceptsOther = async () => ({ is: 'failed', reason: 'timeout', message: 'no answer' }) as const;
+    const ended = await rotated(sim, OWN, { process: { ...process, asVault: { ...process.asVault, acceptsOther } } });
+    expect([ended, (await progress(sim))?.pass]).toEqual([expect.stringContaining('rotate.not-proved'), 'trust']);
+  });
+
   it('keeps its issuer until the rotation has ended', async () => {
     expect(await apply(await paused(1), textOf({ tls: '{ issuer: certManager }' }))).toBe('rotate.not-ready');
   });

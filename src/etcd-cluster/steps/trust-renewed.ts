@@ -1,3 +1,4 @@
+import { refusal } from '../../model/finding.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
 import { isTrustCut, refuseOneAnother } from '../state/certificates.ts';
@@ -25,6 +26,14 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetV
     const effect = 'The CA has another key, and members refuse one another. Most of them must be restarted to serve.';
     if (oldTrust.some((one) => one.pod === pod))
       return { is: 'needed', changes: [{ summary: `restart ${pod}` }], ...title, ...(isCut ? { effect } : {}) };
+    const [silent] = (rotation?.ports ?? []).flatMap((one) =>
+      one.pod === pod && one.acceptsOther.is === 'failed' ? [one.acceptsOther.message] : [],
+    );
+    if (silent !== undefined)
+      return {
+        is: 'blocked',
+        finding: refusal('rotate.not-proved', `${pod} does not tell which CAs it trusts: ${silent}`),
+      };
     const now = podIn(view, pod);
     // The member cannot be ready as long as others reject its certificate, so it is enough that it runs.
     if (isReady(now) || (isCut && isRunning(now))) return { is: 'satisfied' };
