@@ -46,7 +46,7 @@ export function machinesTarget(context: Context): Target {
       const { readStatus } = await import('./status.ts');
       return { kind: 'Status', report: await readStatus(context, signal) };
     },
-    rotation: async (signal) => (await import('./rotation-status.ts')).readRotation(context, signal),
+    readRotation: async (signal) => (await import('./rotation-status.ts')).readRotation(context, signal),
     backUp: async ({ note: _note, ...request }, signal) => {
       const { createBackup } = await import('./backup/create.ts');
       return createBackup(context, { ...request, configuration: context.text }, signal);

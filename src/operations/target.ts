@@ -30,7 +30,7 @@ export interface Target extends AsyncDisposable {
   readonly layout?: () => Layout;
   readonly status: (signal: AbortSignal) => Promise<TargetStatus>;
   /** Reads the progress of a rotation. Changes nothing. */
-  readonly rotation: (signal: AbortSignal) => Promise<RotationReport>;
+  readonly readRotation: (signal: AbortSignal) => Promise<RotationReport>;
   /** Saves all data of etcd to an encrypted file. */
   readonly backUp: (request: TargetBackup, signal: AbortSignal) => Promise<BackupReport>;
   /** Reads all facts, and makes a plan. Changes nothing. The result may be a refusal. */

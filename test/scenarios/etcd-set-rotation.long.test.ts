@@ -12,7 +12,7 @@ const OWN = textOf({ tls });
 const signal = new AbortController().signal;
 
 const targetOf = (sim: SimSet, text = OWN) => setTarget(contextOf(sim.start(), text));
-const progress = async (sim: SimSet, text = OWN) => (await targetOf(sim, text).rotation(signal)).rotation;
+const progress = async (sim: SimSet, text = OWN) => (await targetOf(sim, text).readRotation(signal)).rotation;
 
 async function preview(sim: SimSet) {
   const { result } = await previewRotation(targetOf(sim), {});
@@ -58,7 +58,7 @@ describe('the CA of an etcd on Kubernetes', () => {
     const second = sim.client();
     expect([sim.serves(first), await progress(sim)]).toMatchObject([true, { pass: 'trust', missing: [] }]);
     expect(await found(sim, OWN)).toEqual([expect.stringMatching(/^status\.rotation: .* pass 1 of 3/)]);
-    expect(rotationLines(await targetOf(sim).rotation(signal), 'etcd').at(-1)).toContain('must load ca.crt');
+    expect(rotationLines(await targetOf(sim).readRotation(signal), 'etcd').at(-1)).toContain('must load ca.crt');
 
     await pass(
       [expect.stringContaining('pass 2 of 3'), ...issued, proved],
@@ -87,9 +87,9 @@ describe('the CA of an etcd on Kubernetes', () => {
     ['TLS for clients alone', textOf({ tls: '{ issuer: keelson, peers: false }' })],
   ])('is replaced without a pause after a theft, with %s', async (_what, text) => {
     const sim = await founded(text);
-    const before = await targetOf(sim, text).rotation(signal);
+    const before = await targetOf(sim, text).readRotation(signal);
     expect(await rotated(sim, text, { stolen: true, unasked: true })).toBe('done');
-    const now = await targetOf(sim, text).rotation(signal);
+    const now = await targetOf(sim, text).readRotation(signal);
     expect([now.rotation, titles(await planned(sim, text)), sim.wrong]).toEqual([undefined, [], []]);
     expect(now.etcdCa.subject).not.toBe(before.etcdCa.subject);
   });

@@ -61,7 +61,7 @@ function showStatus(session: Session): Promise<number> {
   return withTarget(
     session,
     async (target) => {
-      const report = await session.during(target.waitsFor, target.rotation(session.interruption.cancel));
+      const report = await session.during(target.waitsFor, target.readRotation(session.interruption.cancel));
       await session.print(document('Rotation', report), () => rotationLines(report, target.kind));
       return 0;
     },

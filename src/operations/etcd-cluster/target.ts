@@ -20,7 +20,7 @@ export function setTarget(context: EtcdClusterContext): Target {
       const { readEtcdClusterStatus } = await import('./status.ts');
       return { kind: 'EtcdClusterStatus', report: await readEtcdClusterStatus(context, signal) };
     },
-    rotation: (signal) => readEtcdClusterRotation(context, signal),
+    readRotation: (signal) => readEtcdClusterRotation(context, signal),
     backUp: async (request, signal) => {
       const { backUpEtcdCluster } = await import('./backup.ts');
       return backUpEtcdCluster(context, { note: () => {}, ...request }, signal);
