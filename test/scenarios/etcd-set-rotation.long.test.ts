@@ -94,6 +94,14 @@ describe('the CA of an etcd on Kubernetes', () => {
     expect(now.etcdCa.subject).not.toBe(before.etcdCa.subject);
   });
 
+  it('is replaced once more if it was stolen during a rotation', async () => {
+    const sim = await paused(2);
+    const stolen = sim.client();
+    expect(await rotated(sim, OWN, { stolen: true, unasked: true })).toBe('done');
+    await expectEnded(sim);
+    expect(sim.serves({ ...sim.client(), shows: stolen.shows })).toBe(false);
+  });
+
   // Together the three cases kill the rotation at each of its writes.
   it.each([
     ['rotate', 1],

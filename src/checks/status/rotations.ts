@@ -17,7 +17,9 @@ export const rotations: StatusCheck = ({ view, locks }) => {
   if (locks.some(({ isDead }) => !isDead)) return [];
   if (keyRotation !== undefined) return [ofKeys(keyRotation)];
   const { vault } = view.facts;
-  return rotation === undefined ? [] : ofEtcdCa(rotation, view.desired.caCertificate, vault.is === 'known' ? new Date(vault.at) : null);
+  return rotation === undefined
+    ? []
+    : ofEtcdCa(rotation, view.desired.caCertificate, vault.is === 'known' ? new Date(vault.at) : null);
 };
 
 export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: Date | null): Finding[] {

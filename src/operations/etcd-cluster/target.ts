@@ -15,6 +15,12 @@ export function setTarget(context: EtcdClusterContext): Target {
     machines: machinesOf(context),
     operator: context.operator,
     servesOthers: true,
+    rotation: async () => {
+      // The plan says what is wrong with a vault that cannot be read.
+      const vault = await context.vault.read().catch(() => null);
+      if (vault?.is !== 'open' || vault.rotation === undefined) return null;
+      return vault.rotation.back === true ? { undo: true } : {};
+    },
     waitsFor: () => [`etcd ${context.config.metadata.name}`],
     status: async (signal) => {
       const { readEtcdClusterStatus } = await import('./status.ts');
