@@ -22,7 +22,7 @@ async function foundAfter(
   const secrets = new Map([['etcd-server-tls', { certificate: '', ca: ca.certificate, isOurs: true }]]);
   const view = {
     desired: { config: parsed.config, tls: wantedForm(parsed.config) },
-    facts: { kube: { is: 'known', value: { oldTrust: old, secrets } } },
+    facts: { kube: { is: 'known', value: { oldTrust: old, secrets, rotation: null } } },
   } as unknown as SetView;
   const now = new Date(Date.UTC(2026, 0, 1 + days));
   return caFindings(view, now).map(({ code, severity }) => `${severity} ${code}`);
