@@ -2,6 +2,7 @@ import { etcdSetObjects } from '../../../src/etcd-cluster/render/index.ts';
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
 import type { Rng } from '../../../src/testing/sim/random.ts';
 import { applyKilled, BACKUP, configOf, planned, restored, textOf, titles } from '../etcd-set-cases.ts';
+import { drawSetRotation, type SetRotates, setRotates, setRotationLine } from './etcd-set-rotations.ts';
 
 /** The values that operators write into etcd.yaml, by field. */
 const fields = {
@@ -47,6 +48,7 @@ export interface SetLife {
 export type SetEvent =
   | { is: 'edit'; to: Partial<SetFile> }
   | { is: 'take-back' }
+  | SetRotates
   | { is: 'apply' | 'restore'; killedAt?: number }
   /** `back` counts the applies that came to their end since those manifests were rendered. */
   | { is: 'gitops'; back?: number }
@@ -76,6 +78,7 @@ export const setFeatures = {
   'lost CAs': () => ({ is: 'lose-ca' }),
   quotas: (r) => ({ is: 'quota', on: r.chance(0.6) }),
   minutes: (r) => ({ is: 'wait', seconds: r.pick([5, 30, 90]) }),
+  rotations: drawSetRotation,
 } satisfies Record<string, (r: Rng, life: SetLife) => SetEvent>;
 
 export async function happensToSet(life: SetLife, event: SetEvent): Promise<void> {
@@ -89,6 +92,7 @@ export async function happensToSet(life: SetLife, event: SetEvent): Promise<void
   } else if (event.is === 'restore') await restored(sim, fileText(life.file), sim.start(event.killedAt));
   else if (event.is === 'gitops')
     sim.kubectlApply(etcdSetObjects(configOf(fileText(life.applied[event.back ?? 0] ?? life.applied[0]))));
+  else if (event.is === 'rotate') await setRotates(sim, fileText(life.file), event);
   else if (event.is === 'cordon') life.lostNodes.push(sim.cordon(event.pod));
   else if (event.is === 'wipe') sim.wipe(event.pod);
   else if (event.is === 'mount-late') sim.mountLate(event.pod);
@@ -112,6 +116,8 @@ export function setLineOf(event: SetEvent): string {
     case 'apply':
     case 'restore':
       return `keelson ${event.is}${event.killedAt === undefined ? '' : ` (killed at write ${event.killedAt})`}`;
+    case 'rotate':
+      return setRotationLine(event);
     case 'gitops':
       return `GitOps applies the manifests of the last complete apply${event.back === 1 ? ' but one' : ''} again`;
     case 'cordon':

@@ -9,6 +9,7 @@ import {
   type SetLife,
   setFeatures,
 } from './etcd-set-events.ts';
+import { endSetRotation } from './etcd-set-rotations.ts';
 
 const MOST_COMMANDS = 10;
 
@@ -70,11 +71,17 @@ async function heal(life: SetLife, trace: string[]): Promise<readonly string[]> 
     const text = fileText(life.file);
     const ended = await apply(sim, text);
     trace.push(`apply: ${ended}`);
-    if (ended === 'nothing-to-do') return complaints(life);
+    if (ended === 'nothing-to-do') {
+      const rotation = life.file.tls.includes('keelson') ? await endSetRotation(sim, text) : null;
+      if (rotation === null) return complaints(life);
+      trace.push(`rotate: ${rotation}`);
+      continue;
+    }
     if (ended === 'done') continue;
     failures += 1;
     const hasQuorum = (await readyIn(sim)).length * 2 > life.applied[0].replicas;
-    if (ended.includes('set.change')) [life.file] = life.applied;
+    if (ended.includes('rotate.not-ready')) life.file = { ...life.file, tls: '{ issuer: keelson }' };
+    else if (ended.includes('set.change')) [life.file] = life.applied;
     else if (ended.includes('set.volumes-gone')) trace.push(`reset: ${await reset(sim, text)}`);
     else if (ended.includes('restore.begun') || (failures > 1 && !hasQuorum))
       trace.push(`restore: ${await restored(sim, text)}`);
