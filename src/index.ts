@@ -30,6 +30,13 @@ export type { Finding, Severity } from './model/finding.ts';
 export { type Digest, type HostId, hostId, OPERATOR, type RunId, type StepId } from './model/ids.ts';
 export { Secret } from './model/secret.ts';
 export { type ApplyRequest, type Asks, apply, type PreviewRequest, preview } from './operations/apply.ts';
+export {
+  type AuditEvent,
+  type AuditReport,
+  type AuditRequest,
+  type AuditSource,
+  readAudit,
+} from './operations/audit.ts';
 export type { BackupAccess } from './operations/backup/access.ts';
 export { lastSaved, type SavedBefore, saveBefore } from './operations/backup/before-restore.ts';
 export { type BackupReport, type BackupRequest, createBackup } from './operations/backup/create.ts';

@@ -71,6 +71,7 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   apply: null,
   status: [],
   production: [],
+  audit: [],
   kubeconfig: ['--out', '-'],
   render: ['rendered', '--force'],
   'bundle create': null,

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import type { CommandSpec, OptionSpec } from './define.ts';
-import { parseDuration } from './duration.ts';
+import { parseDuration, parseMoment } from './duration.ts';
 import { DEFAULT_FILE } from './next-command.ts';
 
 // This file defines all commands and options as data. The help, the reference page and shell completion are generated from these definitions.
@@ -48,6 +48,18 @@ function durationOption(text: string): { ms: number; text: string } {
   const ms = parseDuration(text);
   if (ms === null) throw new InvalidArgumentError('Write a duration like 90s, 10m or 1h30m.');
   return { ms, text };
+}
+
+function momentOption(text: string): Date {
+  const moment = parseMoment(text, new Date());
+  if (moment === null)
+    throw new InvalidArgumentError('Write a time ago like 30m, 2h or 7d, or a time in UTC like 2026-03-01T14:00.');
+  return moment;
+}
+
+function countOption(text: string): number {
+  if (!/^[1-9][0-9]{0,6}$/.test(text)) throw new InvalidArgumentError('Write a whole number from 1 on.');
+  return Number(text);
 }
 
 function collect(text: string, previous: unknown): unknown {
@@ -322,6 +334,30 @@ export const commands: readonly CommandSpec[] = [
       },
     ],
     load: async () => (await import('./commands/production.ts')).production,
+  },
+  {
+    name: 'audit',
+    summary: 'Show who did what in the cluster, from the audit logs of all control planes',
+    details:
+      'Needs spec.audit. Each control plane searches its own log, with the rotated files; no API server has to answer. Shows the newest matching requests, the oldest first. Ends with exit code 3 if a control plane did not answer, because its events are missing then.',
+    options: [
+      { flags: '-n, --namespace <NAME>', description: 'only objects in this namespace' },
+      { flags: '--verb <VERB>', description: 'only this verb: create, update, patch, delete, get, list' },
+      { flags: '--user <NAME>', description: 'only this user, such as dora or system:serviceaccount:shop:ci' },
+      { flags: '--resource <NAME>', description: 'only this kind of object, in the plural: secrets, pods/exec' },
+      {
+        flags: '--since <TIME>',
+        description: 'from this time on: 2h or 7d ago, or 2026-03-01T14:00 in UTC',
+        parse: momentOption,
+      },
+      { flags: '--until <TIME>', description: 'before this time', parse: momentOption },
+      { flags: '--limit <N>', description: 'so many events at most (default: 1000)', parse: countOption },
+    ],
+    examples: [
+      { says: 'Who has deleted something in shop', line: 'keelson audit --namespace shop --verb delete --since 2h' },
+      { says: 'Who has opened a shell in a pod', line: 'keelson audit --resource pods/exec --since 7d' },
+    ],
+    load: async () => (await import('./commands/audit.ts')).audit,
   },
   {
     name: 'kubeconfig',
@@ -749,10 +785,7 @@ export const commands: readonly CommandSpec[] = [
       {
         flags: '--limit <N>',
         description: 'only the newest ones',
-        parse: (text) => {
-          if (!/^[1-9][0-9]{0,6}$/.test(text)) throw new InvalidArgumentError('Write a whole number from 1 on.');
-          return Number(text);
-        },
+        parse: countOption,
       },
     ],
     examples: [

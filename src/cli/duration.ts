@@ -10,3 +10,14 @@ export function parseDuration(text: string): number | null {
   // Node's timers cannot wait for 2^31 ms or longer.
   return total > 0 && total < 2 ** 31 ? total : null;
 }
+
+/** Returns the time that a text names: a time ago such as `2h` or `7d`, or a date in ISO 8601, which is in UTC unless it has an offset. Null for any other text. */
+export function parseMoment(text: string, now: Date): Date | null {
+  const [, count, unit] = /^(\d{1,4})([dh])$/.exec(text) ?? [];
+  const ago = count === undefined ? parseDuration(text) : Number(count) * FACTORS.h * (unit === 'd' ? 24 : 1);
+  if (ago !== null) return new Date(now.getTime() - ago);
+  const [, day, time = '00:00', zone = 'Z'] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/.exec(text) ?? [];
+  const date = new Date(`${day}T${time}${zone}`);
+  return day === undefined || Number.isNaN(date.getTime()) ? null : date;
+}

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { Access, Namespace } from './fields/access.ts';
 import { Backup } from './fields/backup.ts';
+import { Audit } from './fields/component-files.ts';
 import { ControlPlane } from './fields/control-plane.ts';
 import {
   ageRecipient,
@@ -472,6 +473,7 @@ const Spec = z
     proxy: MachineProxy.optional(),
     pki: Pki.prefault({}),
     vault: Vault.prefault({}),
+    audit: Audit.optional(),
     backup: Backup.optional(),
     access: Access.optional(),
     namespaces: z

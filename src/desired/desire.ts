@@ -258,7 +258,7 @@ function controlPlaneConfigOf(
   files: OperatorFiles,
   state: Pick<Desired, 'drains' | 'keyRotation'>,
 ): string {
-  const cluster = withExistingEtcd(kubeadmClusterOf(config, state));
+  const cluster = withExistingEtcd(kubeadmClusterOf(config, { ...state, files }));
   return withPatches(phaseConfigOf(config, node, criSocket, cluster, files), files.patches[node.host] ?? []);
 }
 

@@ -4,11 +4,12 @@ import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm-cluster.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { etcdCa } from './certificates.ts';
+import { withFiles } from './component-files.ts';
 import { rotationArguments } from './key-rotation.ts';
 import { SERVER_ENDS_MS } from './kubernetes-versions.ts';
 import { memberUrls } from './members.ts';
 import { type Node, nodesOf } from './nodes.ts';
-import type { OperatorFiles } from './operator-files.ts';
+import { noFiles, type OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
 import type { Desired } from './types.ts';
 
@@ -46,14 +47,14 @@ function joined(host: string, port: number): string {
  */
 export function kubeadmClusterOf(
   config: ClusterConfig,
-  state: Partial<Pick<Desired, 'drains' | 'keyRotation'>> = {},
+  state: Partial<Pick<Desired, 'drains' | 'keyRotation' | 'files'>> = {},
 ): KubeadmCluster {
-  const { drains = false } = state;
+  const { drains = false, files = noFiles } = state;
   const { spec } = config;
   const { controlPlane, pki, network } = spec;
   const none = { extraArgs: [], extraVolumes: [] };
   const manager = controlPlane?.controllerManager ?? none;
-  return {
+  const cluster: KubeadmCluster = {
     kubernetesVersion: spec.kubernetesVersion,
     controlPlaneEndpoint: controlPlaneEndpoint(config),
     encryptionAlgorithm: pki.algorithm === 'rsa-2048' ? 'RSA-2048' : 'ECDSA-P256',
@@ -74,6 +75,7 @@ export function kubeadmClusterOf(
     scheduler: controlPlane?.scheduler ?? none,
     etcd: etcdOf(config),
   };
+  return withFiles(cluster, config, files);
 }
 
 type Login = NonNullable<NonNullable<ClusterConfig['spec']['access']>['login']>;

@@ -3,6 +3,7 @@ import type { HostId } from '../model/ids.ts';
 import { accessPaths, type BackupConfig } from './backup.ts';
 import { certificateFiles, etcdCa } from './certificates.ts';
 import { clusterKeyFiles, controlPlaneCertificateFiles } from './cluster-keys.ts';
+import { type FilesConfig, fileSetsOf } from './component-files.ts';
 import { componentManifests, components, nextManifest } from './components.ts';
 import type { Node } from './nodes.ts';
 import { ownTimers } from './own-timers.ts';
@@ -168,7 +169,10 @@ export function managedPaths(
   desired: Listed &
     Pick<Desired, 'files'> &
     Parameters<typeof dutiesOf>[0] & {
-      config: BackupConfig & Parameters<typeof secretKeysFile>[0] & Parameters<typeof registriesOf>[0]['config'];
+      config: BackupConfig &
+        FilesConfig &
+        Parameters<typeof secretKeysFile>[0] &
+        Parameters<typeof registriesOf>[0]['config'];
     },
   on: HostId,
 ): ManagedPaths {
@@ -180,6 +184,7 @@ export function managedPaths(
     ...backupPaths(desired),
     ...upkeepPaths(desired, on),
     registryPaths(desired),
+    componentFilePaths(desired, on),
   ];
   return {
     text: parts.flatMap((part) => part.text),
@@ -195,6 +200,17 @@ function registryPaths(desired: Parameters<typeof registriesOf>[0]): ManagedPath
   return { text: [], plain: [], keys: [], folders };
 }
 
+/** Returns the paths of the components' files on a control plane. Only their metadata is inspected, because they may contain secrets. */
+function componentFilePaths(
+  desired: Listed & Pick<Desired, 'files'> & { config: FilesConfig },
+  on: HostId,
+): ManagedPaths {
+  const isControlPlane = desired.machines.some(({ id, role }) => id === on && role === 'control-plane');
+  const sets = isControlPlane ? fileSetsOf(desired.config, desired.files) : [];
+  const folders = sets.flatMap(({ folder, files }) => [folder, ...files.map(({ name }) => `${folder}/${name}`)]);
+  return { text: [], plain: [], keys: [], folders };
+}
+
 function patchPaths({ files }: Pick<Desired, 'files'>, on: HostId): ManagedPaths {
   const patches = files.patches[on] ?? [];
   return { text: patches.map(({ name }) => `${paths.patchDirectory}/${name}`), plain: [], keys: [], folders: [] };
@@ -206,4 +222,5 @@ export const ownFolders: readonly string[] = [
   paths.manifestDirectory,
   paths.kubeletDropInDirectory,
   paths.patchDirectory,
+  paths.componentFiles,
 ];

@@ -1,5 +1,15 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
+import type { Secret } from '../model/secret.ts';
+
+/** A file that a component of the control plane reads. */
+export interface ComponentFile {
+  name: string;
+  content: Secret;
+  sha256: string;
+  /** The names of the other files in `controlPlane.files` that occur in the content. */
+  mentions: readonly string[];
+}
 
 /** The content of the files that the configuration names. */
 export interface OperatorFiles {
@@ -9,6 +19,8 @@ export interface OperatorFiles {
   patches: Readonly<Record<string, readonly PatchFile[]>>;
   /** The CA certificates of registries (PEM). The keys are their paths in cluster.yaml. */
   certificates?: Readonly<Record<string, string>>;
+  /** The files of `controlPlane.files` and `audit.policy`. */
+  forComponents?: readonly ComponentFile[];
   /** The text of cluster.yaml, for backups. */
   configuration?: string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */

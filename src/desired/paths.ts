@@ -6,6 +6,8 @@ export const paths = {
   kubeadmConfig: '/etc/keelson/kubeadmcfg.yaml',
   /** The folder that keelson passes to kubeadm as `patches.directory`. */
   patchDirectory: '/etc/keelson/patches',
+  /** Contains a folder with the files of each control plane component that has any. */
+  componentFiles: '/etc/keelson/files',
   /** The path where etcd's new manifest is stored until it replaces the old one. */
   preparedManifest: '/etc/keelson/etcd.yaml',
   apiServerManifest: '/etc/kubernetes/manifests/kube-apiserver.yaml',

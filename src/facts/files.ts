@@ -37,11 +37,23 @@ export const filesProbe = defineProbe<FilesFact>({
     return {
       at: parseInspected(stat.stdout),
       text: new Map([...parseTexts(text.stdout), ...parsePlain(plain?.stdout ?? '')]),
-      entries: parseEntries(list.stdout),
+      ...listed(parseEntries(list.stdout)),
       publicKeys: new Map(lines(keys.stdout).map((line) => digested(pair(line)))),
     };
   },
 });
+
+/** Keeps the components' files apart from the other entries, because one of them may be called `ca.crt` and must not count as a control plane's. */
+function listed(all: readonly DirectoryEntry[]): Pick<FilesFact, 'entries' | 'fileSets'> {
+  const prefix = `${paths.componentFiles}/`;
+  const fileSets = all
+    .map(({ path }) => path)
+    .filter((path) => path.startsWith(prefix) && !path.includes('/', prefix.length));
+  return {
+    entries: all.filter(({ path }) => !path.startsWith(prefix)),
+    ...(fileSets.length === 0 ? {} : { fileSets }),
+  };
+}
 
 export const recordProbe = defineProbe<RecordFact>({
   commands: () => [readFiles([paths.record])],

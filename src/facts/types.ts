@@ -63,6 +63,8 @@ export interface FilesFact {
   /** Content of the managed text files; never of private keys. */
   text: ReadonlyMap<string, string>;
   entries: readonly DirectoryEntry[];
+  /** The folders in `paths.componentFiles`; absent if there are none. */
+  fileSets?: readonly string[];
   /** SHA-256 of the SubjectPublicKeyInfo for each readable private key. */
   publicKeys: ReadonlyMap<string, string>;
 }

@@ -113,7 +113,8 @@ export const errorCodes = {
   'config.not-mounted': {
     exit: 1,
     when: 'A flag of a control plane component names a file that the component’s pod cannot see. The component would exit as soon as it starts.',
-    action: 'Mount the folder of the file into the pod: add the folder to extraVolumes of the same component.',
+    action:
+      'List the file in spec.controlPlane.files. If it is a file of the machines, add its folder to extraVolumes of the same component.',
   },
   'config.port-conflict': {
     exit: 1,

@@ -1,8 +1,11 @@
 import { CERTIFICATE_MODE, etcdCa, etcdClientCertificateOf, KEY_MODE } from '../desired/certificates.ts';
 import { controlPlaneCertificateFiles } from '../desired/cluster-keys.ts';
+import { POLICY_FILE } from '../desired/component-files.ts';
 import type { Node } from '../desired/nodes.ts';
 import type { View } from '../facts/types.ts';
+import { AUDIT_POLICY } from '../render/audit-policy.ts';
 import { sharedKeys } from '../steps/kubernetes/control-plane/cluster-keys.ts';
+import { setsOf } from '../steps/kubernetes/control-plane/component-files.ts';
 import { patchFiles } from '../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import type { Rendered } from './render.ts';
 
@@ -29,6 +32,14 @@ export function renderedNode(view: View, node: Node): readonly Rendered[] {
       { path: keyPath, mode: KEY_MODE, content: null, note: 'issued by kubeadm on the machine' },
     ]),
     ...patches,
+    ...setsOf(view, node.host).flatMap(({ folder, files }) =>
+      files.map(({ name }): Rendered => {
+        const file = { path: `${folder}/${name}`, mode: '600' };
+        return name === POLICY_FILE && desired.config.spec.audit?.policy === undefined
+          ? { ...file, content: AUDIT_POLICY }
+          : { ...file, content: null, note: 'a copy of your file, which may hold secrets: never rendered' };
+      }),
+    ),
     {
       path: 'kubeadm.yaml',
       mode: '600',

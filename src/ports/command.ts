@@ -43,6 +43,7 @@ export type BuilderName =
   | 'certificates-in'
   | 'node-words'
   | 'founding-words'
+  | 'audit-events'
   | 'package-lock'
   // writing
   | 'make-directory'

@@ -19,6 +19,7 @@ import { etcdSurvivor } from './etcd/survivor.ts';
 import { apiServerCertificate } from './kubernetes/control-plane/api-server-certificate.ts';
 import { apiServersBack } from './kubernetes/control-plane/api-servers-back.ts';
 import { clusterKeys, controlPlaneKeys } from './kubernetes/control-plane/cluster-keys.ts';
+import { componentFiles, componentFilesRemoved } from './kubernetes/control-plane/component-files.ts';
 import { controlPlaneComponent } from './kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneEndpoint } from './kubernetes/control-plane/control-plane-endpoint.ts';
 import { controlPlaneKubeconfigs } from './kubernetes/control-plane/control-plane-kubeconfigs.ts';
@@ -119,6 +120,8 @@ export const stepKinds: readonly Step[] = [
   nodeKubeconfig,
   nodeKubelet,
   kubeadmPatches,
+  componentFiles,
+  componentFilesRemoved,
   loadBalancer,
   loadBalancerPods,
   kubeVip,

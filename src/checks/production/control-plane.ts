@@ -3,6 +3,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import { supportedUntil } from '../../desired/kubernetes-versions.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { secretKeysFile } from '../../desired/secret-keys.ts';
+import { size } from '../../model/text.ts';
 import type { DemandCheck } from './types.ts';
 
 const part = 'control plane';
@@ -154,14 +155,13 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     id: 'control-plane.audit',
     part,
     demand: 'a record of who changed what',
-    judge: ({ config }) =>
-      config.spec.controlPlane?.apiServer.extraArgs.some(({ name }) => name === 'audit-policy-file') === true
-        ? { is: 'met', found: 'API servers write an audit log' }
-        : {
-            is: 'missing',
-            found: 'API servers write no audit log',
-            next: 'give the API servers audit-policy-file and audit-log-path in controlPlane.apiServer.extraArgs',
-          },
+    judge: ({ config: { spec } }) => {
+      if (spec.audit !== undefined)
+        return { is: 'met', found: `each control plane keeps ${size(spec.audit.space)} of it; keelson audit reads it` };
+      const flags = (spec.controlPlane?.apiServer.extraArgs ?? []).map(({ name }) => name);
+      if (flags.includes('audit-policy-file')) return { is: 'met', found: 'API servers write an audit log' };
+      return { is: 'missing', found: 'API servers write no audit log', next: 'audit: { space: 5Gi }' };
+    },
   },
 ];
 

@@ -1,8 +1,11 @@
+import { FILES_VOLUME } from '../../config/fields/component-files.ts';
 import type { DemandCheck } from './types.ts';
 import { ofLive } from './workers.ts';
 
 const ADD_ACCESS =
   'access: { login: { issuer: "https://login.example.com", client: kubernetes }, admins: ["group:platform"] }';
+
+const ADMISSION = 'admission-control-config-file';
 
 export const peopleDemands: readonly DemandCheck[] = [
   {
@@ -31,6 +34,20 @@ export const peopleDemands: readonly DemandCheck[] = [
             next: 'namespaces: [{ name: shop, editors: [ci-shop] }]',
           }
         : { is: 'met', found: 'cluster.yaml says who may do what' },
+  },
+  {
+    id: 'people.admission',
+    part: 'people',
+    demand: 'admission rules for what may be created',
+    judge: ({ config: { spec } }) => {
+      const file = spec.controlPlane?.apiServer.extraArgs.find(({ name }) => name === ADMISSION)?.value;
+      if (file !== undefined) return { is: 'met', found: `the API servers read ${file}` };
+      return {
+        is: 'yours',
+        found: 'the API servers run their admission controllers with the default settings',
+        next: `controlPlane: { files: { admission.yaml: ./admission.yaml }, apiServer: { extraArgs: [{ name: ${ADMISSION}, value: ${FILES_VOLUME.mountPath}/admission.yaml }] } }`,
+      };
+    },
   },
   {
     id: 'people.administrators',

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { said } from '../yaml/problem-text.ts';
+import { ComponentFiles } from './component-files.ts';
 import {
   argumentName,
   certificateSan,
@@ -204,6 +205,7 @@ export const ControlPlane = z
       .meta({ description: 'Settings of the API server.' }),
     controllerManager: component('controllerManager', 'controller manager'),
     scheduler: component('scheduler', 'scheduler'),
+    files: ComponentFiles.optional(),
     featureGates: featureGates
       .default({})
       .meta({ description: 'kubeadm’s feature gates.', examples: [{ NodeLocalCRISocket: true }] }),

@@ -3,6 +3,7 @@ import { oneAddressFamily } from './address-family.ts';
 import { backupPlaces, backupTargets } from './backup.ts';
 import { cniManifests, withoutKubeProxy } from './cni.ts';
 import { componentArguments } from './component-arguments.ts';
+import { auditArguments, listedFiles, ownVolumes } from './component-files.ts';
 import { controlPlaneEndpoint, endpointLeadsSomewhere } from './control-plane-endpoint.ts';
 import { corruptCheck } from './corrupt-check.ts';
 import { duplicateAddresses, duplicateLogins } from './duplicate-addresses.ts';
@@ -36,6 +37,9 @@ export const rules: readonly ConfigRule[] = [
   componentArguments,
   duplicateVolumes,
   mountedFiles,
+  listedFiles,
+  ownVolumes,
+  auditArguments,
   electionTimeout,
   leafValidity,
   noMembers,

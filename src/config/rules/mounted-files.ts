@@ -1,3 +1,5 @@
+import { valueOr } from '../draft.ts';
+import { FILES_VOLUME } from '../fields/component-files.ts';
 import { controlPlaneComponents } from '../fields/reserved-arguments.ts';
 import { reservedVolumes } from '../fields/reserved-volumes.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
@@ -23,6 +25,7 @@ export const mountedFiles: ConfigRule = ({ spec }) => {
     const mounts = [
       ...reservedVolumes.filter((volume) => volume.of.includes(of)).map(({ mountPath }) => mountPath),
       ...extraVolumes.flatMap((volume) => volume?.mountPath ?? []),
+      ...(valueOr(spec?.controlPlane, 'files', null) === null ? [] : [FILES_VOLUME.mountPath]),
     ];
     const isMounted = (path: string): boolean =>
       mounts.some((mount) => path === mount || path.startsWith(`${mount.replace(/\/$/, '')}/`));
@@ -38,7 +41,10 @@ export const mountedFiles: ConfigRule = ({ spec }) => {
           code: 'config.not-mounted',
           path: ['spec', 'controlPlane', of, 'extraArgs', index, 'value'],
           message: `${quote(missing)} is a file of the machine, but no volume mounts it into the container, and the container would exit without it`,
-          action: `add { name: ${nameFor(folder)}, hostPath: ${folder}, mountPath: ${folder}, readOnly: true } to spec.controlPlane.${of}.extraVolumes`,
+          action:
+            folder === FILES_VOLUME.mountPath
+              ? 'list the file in spec.controlPlane.files'
+              : `add { name: ${nameFor(folder)}, hostPath: ${folder}, mountPath: ${folder}, readOnly: true } to spec.controlPlane.${of}.extraVolumes`,
         },
       ];
     });

@@ -210,7 +210,8 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
   const { configuration: _text, named: _texts, ...files } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
-    ...(some ? { files } : {}),
+    // A secret is left out of a digest, but each of the components' files has its own SHA-256 beside the content.
+    ...(some || files.forComponents !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),
     ...(configuredCa === null ? {} : { configuredCa }),

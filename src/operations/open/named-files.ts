@@ -5,7 +5,7 @@ import { resolvePath } from './paths.ts';
 
 /**
  * Returns the text of each file that cluster.yaml refers to, by its path in cluster.yaml. Unreadable files are skipped, because the code that needs them
- * reports the problem. Private keys are skipped, because they are in the vault.
+ * reports the problem. Private keys are skipped, because they are in the vault. `controlPlane.files` are skipped, because they may hold secrets, and plans show these texts.
  */
 export async function namedFiles({ spec }: ClusterConfig, folder: string): Promise<Readonly<Record<string, string>>> {
   const { cni } = spec.network;
@@ -17,6 +17,7 @@ export async function namedFiles({ spec }: ClusterConfig, folder: string): Promi
   };
   const certificates = (spec.registries ?? []).flatMap(({ ca }) => ca ?? []);
   for (const path of new Set([...(cni.kind === 'manifest' ? cni.manifests : []), ...certificates])) await take(path);
+  if (spec.audit?.policy !== undefined) await take(spec.audit.policy);
   for (const path of new Set(folders)) {
     const names = await readdir(resolvePath(path, folder)).catch(() => []);
     for (const name of names.toSorted((a, b) => a.localeCompare(b)))

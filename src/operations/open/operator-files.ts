@@ -9,6 +9,7 @@ import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
 import type { Finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import { readComponentFiles } from './component-files.ts';
 import { readPatches } from './patch-files.ts';
 import { resolvePath } from './paths.ts';
 
@@ -35,14 +36,15 @@ export async function filesOf(
   }
 }
 
-/** Reads and validates the registry CAs, the pod network's manifests and the kubeadm patches. An error lists all problems, with file and line. */
+/** Reads and validates the registry CAs, the pod network's manifests, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
 export async function readOperatorFiles(config: ClusterConfig, folder: string): Promise<OperatorFiles> {
   const certificates = await readCertificates(config, folder);
   const trusted = Object.keys(certificates).length === 0 ? {} : { certificates };
   if (nodesOf(config).length === 0) return { ...noFiles, ...trusted };
   const manifests = await readManifests(config, folder);
   const patches = await readPatches(config, folder);
-  return { manifests, patches, ...trusted };
+  const forComponents = await readComponentFiles(config, folder);
+  return { manifests, patches, ...trusted, ...(forComponents.length === 0 ? {} : { forComponents }) };
 }
 
 /** Reads the CA certificates of the registries. Throws if a file contains no certificate, because containerd would silently ignore it. */

@@ -1,6 +1,7 @@
 export const API_VERSION = 'keelson.dev/v1alpha1';
 
 export const documentKinds = [
+  'Audit',
   'Backup',
   'BackupAccess',
   'BackupFiles',

@@ -25,7 +25,8 @@ for container do
         # The reason for a panic stands above its stack trace.
         head -n -25 -- "$file" | grep -a -m 1 -E '^[^ ]+ stderr F panic: '
         tail -n 25 -- "$file"
-      } | cut -c 1-2000 | sed "s/^/log|$container|${instance%.log}|/"
+        # An API server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.
+      } | cut -c 1-2000 | sed "s/ is missing in '.*/ is missing in a file\"/; s/^/log|$container|${instance%.log}|/"
     done
 done
 

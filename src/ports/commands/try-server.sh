@@ -40,5 +40,6 @@ reason=$(grep -E '"command failed" err=|^(Error|panic): ' "$folder/said" | tail 
 case $reason in
   '' | *listen* | *'context deadline exceeded'* | *unreachable* | *'no such host'*) exit 0 ;;
 esac
-printf '%s\n' "$reason"
+# The server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.
+printf '%s\n' "$reason" | sed "s/ is missing in '.*/ is missing in a file\"/"
 exit 1

@@ -1,5 +1,6 @@
 import { parseAllDocuments } from 'yaml';
 import { remembered } from '../../model/remembered.ts';
+import type { ControlPlaneComponent } from '../../render/kubeadm-cluster.ts';
 import type { SimTaint } from './kubelet.ts';
 
 interface NameValue {
@@ -51,9 +52,9 @@ export interface ClusterDocument {
   kind: 'ClusterConfiguration';
   kubernetesVersion?: string;
   controlPlaneEndpoint?: string;
-  apiServer?: { extraArgs?: readonly NameValue[] };
-  controllerManager?: { extraArgs?: readonly NameValue[] };
-  scheduler?: { extraArgs?: readonly NameValue[] };
+  apiServer?: Partial<ControlPlaneComponent>;
+  controllerManager?: Partial<ControlPlaneComponent>;
+  scheduler?: Partial<ControlPlaneComponent>;
   etcd?: {
     local?: {
       dataDir?: string;

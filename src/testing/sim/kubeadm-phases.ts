@@ -168,11 +168,18 @@ export function componentManifest(name: string, cluster: ClusterDocument, port =
   const servers = cluster.etcd?.external?.endpoints.join(',') ?? 'https://127.0.0.1:2379';
   const own =
     name === 'kube-apiserver' ? [`--etcd-servers=${servers}`, `--secure-port=${port}`] : ['--leader-elect=true'];
-  const { extraArgs = [] } = cluster[SETTINGS[name] ?? 'scheduler'] ?? {};
+  const { extraArgs = [], extraVolumes = [] } = cluster[SETTINGS[name] ?? 'scheduler'] ?? {};
   const command = [name, ...own, ...extraArgs.map((argument) => `--${argument.name}=${argument.value}`)];
   const image = `registry.k8s.io/${name}:${cluster.kubernetesVersion ?? ''}`;
   const pod = { name, namespace: 'kube-system' };
-  return stringify({ apiVersion: 'v1', kind: 'Pod', metadata: pod, spec: { containers: [{ command, image, name }] } });
+  // Only keelson's own volumes are simulated. The recorded clusters in test/released have manifests without any.
+  const kept = extraVolumes.filter((volume) => volume.name.startsWith('keelson-'));
+  const volumeMounts = kept.map((volume) => ({ name: volume.name, mountPath: volume.mountPath }));
+  const volumes = kept.map((volume) => ({ name: volume.name, hostPath: { path: volume.hostPath } }));
+  const container = { command, image, name };
+  const spec =
+    kept.length === 0 ? { containers: [container] } : { containers: [{ ...container, volumeMounts }], volumes };
+  return stringify({ apiVersion: 'v1', kind: 'Pod', metadata: pod, spec });
 }
 
 /**

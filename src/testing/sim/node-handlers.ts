@@ -41,6 +41,8 @@ export const nodeHandlers = {
   },
   /** Simulated containers write no logs, so this command returns nothing. Only `node-words` below simulates logs, for a crashed etcd or kubelet. */
   'founding-words': () => ok(''),
+  /** Simulated API servers write no audit log. */
+  'audit-events': () => ok('absent\n'),
   'node-words': (m, _c, world) => {
     const ends = REFUSED.test(m.files.get(KUBELET_CONFIG)?.content ?? '');
     const said = 'E0101 00:00:00.000000 1 run.go:72] "command failed" err="imageGCHighThresholdPercent is too high"';

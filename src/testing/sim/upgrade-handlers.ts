@@ -25,9 +25,13 @@ export const upgradeHandlers = {
     const refused = refusedByEtcd(argv) ?? refusedByComponent(version, [program, ...argv]);
     return refused === null ? ok(`Kubernetes ${version}\n`) : said(1, refused);
   },
-  'try-server': (_m, c) => {
-    const [, , , , ...argv] = args(c);
-    const refused = refusedAtStart(argv);
+  'try-server': (m, c) => {
+    const [, , mounts = '', , ...argv] = args(c);
+    const [, folder, inside = ''] = /^(\/etc\/keelson\/files\/[^|]+)\|([^|]+)/m.exec(mounts) ?? [];
+    const files = argv.flatMap((word) => (folder === undefined ? [] : (word.split(`=${inside}/`)[1] ?? [])));
+    // A simulated API server accepts any file that has a kind.
+    const wrong = files.find((name) => m.files.get(`${folder}/${name}`)?.content?.includes('kind:') !== true);
+    const refused = wrong === undefined ? refusedAtStart(argv) : `cannot load ${inside}/${wrong}`;
     return refused === null
       ? ok()
       : said(1, `E0101 00:00:00.000000       1 run.go:72] "command failed" err="${refused}"`);

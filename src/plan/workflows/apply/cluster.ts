@@ -14,6 +14,7 @@ import { podNetwork } from '../../../steps/objects/pod-network.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import { clusterInfo } from '../../../steps/rotation/cluster-info.ts';
 import type { Add } from '../../candidate.ts';
+import { removeFormerFiles } from './component-files.ts';
 import { joinControlPlanes } from './control-planes.ts';
 import { publishKeys } from './keys.ts';
 import { leaveMachines } from './leaving.ts';
@@ -38,6 +39,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   if (site.made && clusterOf(view) === null) return [untilOneAnswers(site, begun)];
   const open = openCluster(site, first, begun);
   const control = joinControlPlanes(site, controlPlanes, open);
+  removeFormerFiles(view, [...control.joined, ...control.hardened], add);
   const joined = joinNodes(site, open, control);
   const seen = seeNodes(site, [...joined.settings, ...control.carried, ...joined.kept]);
   const away = add(superAdminRemoved, first.host, [seen.ready], 'nothing needs it any more');

@@ -18,6 +18,7 @@ import { podNetworkFile } from '../../../steps/machine/pod-network-file.ts';
 import { machineProxy } from '../../../steps/machine/proxy.ts';
 import { bundleImages, bundlePrograms, containerRuntime } from '../../../steps/machine/software.ts';
 import type { Add } from '../../candidate.ts';
+import { giveFiles } from './component-files.ts';
 
 /** Returns a function that adds, once for each machine, the step that writes keelson's record to the machine. */
 export function claims(after: readonly string[], add: Add): (on: HostId) => string {
@@ -88,7 +89,8 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
   );
   const kubelet = add(nodeKubelet, on, [own], 'kubeadm configures and starts it');
   const why = 'kubeadm reads them each time that it runs';
-  return { software, ready: [concernPatches(view, on) ? add(kubeadmPatches, on, [kubelet], why) : kubelet] };
+  const patched = concernPatches(view, on) ? add(kubeadmPatches, on, [kubelet], why) : kubelet;
+  return { software, ready: giveFiles(view, on, [patched], add) };
 }
 
 /** Configures containerd if it comes from a package. A containerd from a bundle is already configured. */

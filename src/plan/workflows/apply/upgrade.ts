@@ -33,6 +33,7 @@ import { versionRecorded } from '../../../steps/upgrade/version-recorded.ts';
 import { workerUpgraded } from '../../../steps/upgrade/worker-upgraded.ts';
 import { workersAtOnce } from '../../budget.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
+import { giveFiles } from './component-files.ts';
 import { upgradeMembers } from './external-etcd.ts';
 import { forgetDead } from './leaving.ts';
 import { joinReplacements } from './replacements.ts';
@@ -58,7 +59,9 @@ export function upgradeCandidates(view: View, change: VersionChange): readonly C
     .map(({ host }) => host);
   const imported = importInTurn(view, [...servers, ...workers], cleared, add);
   const prepared = new Map([
-    ...servers.map((on) => [on, prepare(on, hops, imported.get(on) ?? cleared, add)] as const),
+    ...servers.map(
+      (on) => [on, prepare(on, hops, giveFiles(view, on, imported.get(on) ?? cleared, add), add)] as const,
+    ),
     ...workers.map((on) => [on, prepare(on, [hop], imported.get(on) ?? cleared, add)] as const),
   ]);
 

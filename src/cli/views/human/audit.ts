@@ -1,0 +1,39 @@
+import { moment } from '../../../model/text.ts';
+import type { AuditEvent, AuditReport, AuditRequest, AuditSource } from '../../../operations/audit.ts';
+import type { Style } from './style.ts';
+import { type Column, table } from './table.ts';
+
+const columns: readonly Column<AuditEvent>[] = [
+  { head: 'TIME', cell: ({ at }) => moment(at) },
+  { head: 'USER', cell: ({ user, as }) => `${user || '-'}${as === undefined ? '' : ` as ${as}`}` },
+  { head: 'VERB', cell: ({ verb }) => verb },
+  { head: 'NAMESPACE', cell: ({ namespace = '-' }) => namespace },
+  { head: 'OBJECT', cell: ({ resource, name, uri }) => `${resource ?? uri} ${name ?? ''}`.trim() },
+  { head: 'CODE', cell: ({ code = '-' }) => String(code) },
+  { head: 'ON', cell: ({ host }) => host },
+];
+
+/** Returns one line for each event, however narrow the terminal is, so that grep finds whole events. */
+export function auditLines({ events }: AuditReport, style: Style): string[] {
+  return events.length === 0 ? [] : table(columns, events, style);
+}
+
+/** Returns what the reader must know about the list: why it is empty, and what it lacks. */
+export function auditNotes({ events, truncated, controlPlanes }: AuditReport, { resource }: AuditRequest): string[] {
+  const isEmpty = events.length === 0 && controlPlanes.some(({ is }) => is === 'read');
+  const hint = resource === undefined ? '' : ' --resource takes the full name in the plural, such as deployments.';
+  return [
+    ...(isEmpty ? [`No event matches.${hint}`] : []),
+    ...(truncated ? [`These are the newest ${events.length} events. Use --until or --limit to see older ones.`] : []),
+    ...controlPlanes.flatMap(sourceNotes),
+  ];
+}
+
+function sourceNotes(source: AuditSource): string[] {
+  const { host } = source;
+  if (source.is === 'no-log') return [`${host} has no audit log.`];
+  if (source.is === 'read')
+    return source.damaged === 0 ? [] : [`Damaged lines in the log of ${host} were skipped: ${source.damaged}.`];
+  const { code, message, action } = source.error;
+  return [`${host} did not answer, so its events are missing: ${message} [${code}]`, `  ${action}`];
+}

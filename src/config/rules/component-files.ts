@@ -1,0 +1,87 @@
+import { valueOr } from '../draft.ts';
+import { AUDIT_VOLUME, FILES_VOLUME } from '../fields/component-files.ts';
+import { controlPlaneComponents } from '../fields/reserved-arguments.ts';
+import type { FieldProblem } from '../yaml/issues.ts';
+import { quote } from '../yaml/path.ts';
+import type { ConfigRule } from './types.ts';
+
+const KEEP_LOG = 'remove it, or remove spec.audit and keep a log of your own';
+const BY_SPACE = 'remove it; spec.audit.space decides how much is kept';
+
+/** The flags that `spec.audit` sets, or that would make its log unreadable for `keelson audit`, each with advice. */
+const auditFlags: ReadonlyMap<string | undefined, string> = new Map([
+  ['audit-policy-file', 'remove it, and name your policy in spec.audit.policy'],
+  ['audit-log-path', KEEP_LOG],
+  ['audit-log-format', KEEP_LOG],
+  ['audit-log-compress', KEEP_LOG],
+  ['audit-log-maxsize', BY_SPACE],
+  ['audit-log-maxbackup', BY_SPACE],
+]);
+
+export const auditArguments: ConfigRule = ({ spec }) => {
+  if (spec?.audit === undefined) return [];
+  return (spec.controlPlane?.apiServer?.extraArgs ?? []).flatMap((arg, index): FieldProblem[] => {
+    const action = auditFlags.get(arg?.name);
+    if (action === undefined) return [];
+    const path = ['spec', 'controlPlane', 'apiServer', 'extraArgs', index, 'name'];
+    return [
+      { code: 'config.duplicate-argument', path, message: `${quote(arg?.name)} is decided by spec.audit`, action },
+    ];
+  });
+};
+
+/** Refuses a volume with the name or the path of one that keelson adds for `spec.audit` or `controlPlane.files`. */
+export const ownVolumes: ConfigRule = ({ spec }) =>
+  controlPlaneComponents.flatMap((of) => {
+    const audits = of === 'apiServer' && spec?.audit !== undefined;
+    const hasFiles = spec?.controlPlane?.files !== undefined;
+    const own = [
+      ...(audits ? [{ ...AUDIT_VOLUME, by: 'spec.audit' }] : []),
+      ...(audits || hasFiles ? [{ ...FILES_VOLUME, by: hasFiles ? 'spec.controlPlane.files' : 'spec.audit' }] : []),
+    ];
+    return (spec?.controlPlane?.[of]?.extraVolumes ?? []).flatMap((volume, index) =>
+      (['name', 'mountPath'] as const).flatMap((field): FieldProblem[] => {
+        const taken = own.find((one) => `${volume?.[field]}/`.startsWith(`${one[field]}/`));
+        if (taken === undefined) return [];
+        return [
+          {
+            code: 'config.duplicate-volume',
+            path: ['spec', 'controlPlane', of, 'extraVolumes', index, field],
+            message: `${quote(volume?.[field])} belongs to the volume that keelson adds for ${taken.by}`,
+            action: 'remove the volume, or choose another name and path',
+          },
+        ];
+      }),
+    );
+  });
+
+/** Refuses a flag that names a file which `controlPlane.files` does not list, or which must not be listed there. */
+export const listedFiles: ConfigRule = ({ spec }) => {
+  const files = valueOr(spec?.controlPlane, 'files', null);
+  if (files === null || files === undefined) return [];
+  return controlPlaneComponents.flatMap((of) =>
+    (spec?.controlPlane?.[of]?.extraArgs ?? []).flatMap((arg, index): FieldProblem[] => {
+      const path = ['spec', 'controlPlane', of, 'extraArgs', index, 'value'];
+      const names = filesNamedIn(arg?.value ?? '');
+      if (arg?.name === 'encryption-provider-config' && names.length > 0) {
+        const message = 'names a file of spec.controlPlane.files, and backups would lack the keys to their own Secrets';
+        const action = 'keep this file on a control plane, and mount it with extraVolumes';
+        return [{ code: 'config.unsafe-argument', path, message, action }];
+      }
+      return names
+        .filter((name) => !Object.hasOwn(files, name))
+        .map((name) => ({
+          code: 'config.not-mounted',
+          path,
+          message: `${quote(name)} is not in spec.controlPlane.files`,
+          action: `add "${name}: ./${name}" there, or correct the name`,
+        }));
+    }),
+  );
+};
+
+/** Returns the names of the files in {@link FILES_VOLUME} that a flag's value names. A value may list several paths. */
+export function filesNamedIn(value: string): readonly string[] {
+  const folder = `${FILES_VOLUME.mountPath}/`;
+  return value.split(/[,:=]/).flatMap((path) => (path.startsWith(folder) ? [path.slice(folder.length)] : []));
+}

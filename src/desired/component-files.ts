@@ -1,0 +1,102 @@
+import { createHash } from 'node:crypto';
+import { AUDIT_VOLUME, FILES_VOLUME } from '../config/fields/component-files.ts';
+import { type ControlPlaneComponentName, controlPlaneComponents } from '../config/fields/reserved-arguments.ts';
+import { filesNamedIn } from '../config/rules/component-files.ts';
+import type { ClusterConfig } from '../config/schema.ts';
+import { digestOf } from '../model/canonical-json.ts';
+import { Secret } from '../model/secret.ts';
+import { AUDIT_POLICY } from '../render/audit-policy.ts';
+import type { ControlPlaneComponent, KubeadmCluster } from '../render/kubeadm-cluster.ts';
+import type { ComponentFile, OperatorFiles } from './operator-files.ts';
+import { paths } from './paths.ts';
+
+/** The name of the audit policy among the API server's files. */
+export const POLICY_FILE = 'keelson-audit-policy.yaml';
+
+/**
+ * The files of one component. The folder's name contains a digest of the files. So a changed file changes the component's manifest, and the running component
+ * never sees it. That matters, because an API server reloads some files by itself.
+ */
+export interface FileSet {
+  of: ControlPlaneComponentName;
+  folder: string;
+  files: readonly ComponentFile[];
+}
+
+/** The part of the configuration that decides which component gets which files. */
+export interface FilesConfig {
+  spec: Pick<ClusterConfig['spec'], 'controlPlane' | 'audit'>;
+}
+
+/** Returns a file for a component. `names` are the names of all files in `controlPlane.files`. */
+export function componentFile(name: string, text: string, names: readonly string[] = []): ComponentFile {
+  const words = new Set(text.split(/[^\w.-]+/));
+  return {
+    name,
+    content: new Secret(text),
+    sha256: createHash('sha256').update(text).digest('hex'),
+    mentions: names.filter((other) => other !== name && words.has(other)),
+  };
+}
+
+/**
+ * Returns the files of each component that has any. A component gets the files that its flags name, and the files that those mention, as an admission
+ * configuration mentions a webhook's kubeconfig. The API server also gets all remaining files, because a patch may name them.
+ */
+export function fileSetsOf({ spec }: FilesConfig, { forComponents = [] }: OperatorFiles): readonly FileSet[] {
+  const ownPolicy = spec.audit !== undefined && spec.audit.policy === undefined;
+  const all = ownPolicy ? [...forComponents, componentFile(POLICY_FILE, AUDIT_POLICY)] : forComponents;
+  if (all.length === 0) return [];
+  const reached = (of: ControlPlaneComponentName): ReadonlySet<string> => {
+    const names = new Set((spec.controlPlane?.[of].extraArgs ?? []).flatMap(({ value }) => filesNamedIn(value)));
+    // The loop also visits the names that it adds.
+    for (const name of names)
+      for (const other of all.find((file) => file.name === name)?.mentions ?? []) names.add(other);
+    return names;
+  };
+  const named = new Map(controlPlaneComponents.map((of) => [of, reached(of)]));
+  const isNamed = (name: string): boolean => [...named.values()].some((names) => names.has(name));
+  return controlPlaneComponents.flatMap((of) => {
+    const files = all
+      .filter(({ name }) => named.get(of)?.has(name) === true || (of === 'apiServer' && !isNamed(name)))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const digest = digestOf(files.map(({ name, sha256 }) => [name, sha256])).slice(-12);
+    return files.length === 0 ? [] : [{ of, folder: `${paths.componentFiles}/${of}-${digest}`, files }];
+  });
+}
+
+/** Adds the volumes of the components' files, and the API server's settings for `spec.audit`. */
+export function withFiles(cluster: KubeadmCluster, config: FilesConfig, files: OperatorFiles): KubeadmCluster {
+  const sets = fileSetsOf(config, files);
+  const mounting = <T extends ControlPlaneComponent>(of: ControlPlaneComponentName, component: T): T => {
+    const set = sets.find((one) => one.of === of);
+    if (set === undefined) return component;
+    const volume = { ...FILES_VOLUME, hostPath: set.folder, readOnly: true, pathType: 'Directory' };
+    return { ...component, extraVolumes: [...component.extraVolumes, volume] };
+  };
+  return {
+    ...cluster,
+    apiServer: withAudit(mounting('apiServer', cluster.apiServer), config),
+    controllerManager: mounting('controllerManager', cluster.controllerManager),
+    scheduler: mounting('scheduler', cluster.scheduler),
+  };
+}
+
+function withAudit<T extends ControlPlaneComponent>(server: T, { spec: { audit } }: FilesConfig): T {
+  if (audit === undefined) return server;
+  // The log consists of at least ten files, so that a rotation deletes at most a tenth of it.
+  const mebibytes = Math.floor(audit.space / 2 ** 20);
+  const each = Math.min(100, Math.floor(mebibytes / 10));
+  const log = { ...AUDIT_VOLUME, hostPath: AUDIT_VOLUME.mountPath, readOnly: false, pathType: 'DirectoryOrCreate' };
+  return {
+    ...server,
+    extraArgs: [
+      ...server.extraArgs,
+      { name: 'audit-policy-file', value: `${FILES_VOLUME.mountPath}/${POLICY_FILE}` },
+      { name: 'audit-log-path', value: `${AUDIT_VOLUME.mountPath}/audit.log` },
+      { name: 'audit-log-maxsize', value: String(each) },
+      { name: 'audit-log-maxbackup', value: String(Math.floor(mebibytes / each) - 1) },
+    ],
+    extraVolumes: [...server.extraVolumes, log],
+  };
+}

@@ -1,0 +1,52 @@
+import { readFile, stat } from 'node:fs/promises';
+import { LineCounter, parseAllDocuments } from 'yaml';
+import type { ClusterConfig } from '../../config/schema.ts';
+import { componentFile, POLICY_FILE } from '../../desired/component-files.ts';
+import type { ComponentFile } from '../../desired/operator-files.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { cannotRead } from '../../model/file-error.ts';
+import { resolvePath } from './paths.ts';
+
+const MAX_BYTES = 1024 * 1024;
+
+/** Reads the files of `controlPlane.files` and `audit.policy`. No error quotes a file, because it may hold secrets. */
+export async function readComponentFiles({ spec }: ClusterConfig, folder: string): Promise<readonly ComponentFile[]> {
+  const listed = spec.controlPlane?.files ?? {};
+  const found: ComponentFile[] = [];
+  for (const [name, path] of Object.entries(listed)) {
+    const text = await readOne(path, folder, `spec.controlPlane.files.${name}`);
+    if (/\.(?:ya?ml|json)$/.test(name)) mustBeYaml(text, path);
+    found.push(componentFile(name, text, Object.keys(listed)));
+  }
+  const policy = spec.audit?.policy;
+  if (policy === undefined) return found;
+  const text = await readOne(policy, folder, 'spec.audit.policy');
+  mustBeYaml(text, policy);
+  return [...found, componentFile(POLICY_FILE, text)];
+}
+
+async function readOne(path: string, folder: string, field: string): Promise<string> {
+  const file = resolvePath(path, folder);
+  const action = `Correct ${field} in cluster.yaml: the path is relative to the folder of cluster.yaml.`;
+  const unreadable = (cause: unknown): never => {
+    throw new KeelsonError('config.unreadable', cannotRead(file, cause), { where: file, action, cause });
+  };
+  if ((await stat(file).catch(unreadable)).size > MAX_BYTES)
+    throw new KeelsonError('config.too-large', `${path} is larger than 1 MiB`, { where: file, action });
+  const bytes = await readFile(file).catch(unreadable);
+  const text = bytes.toString('utf8');
+  if (Buffer.from(text).equals(bytes)) return text;
+  throw new KeelsonError('config.encoding', `${path} is not UTF-8 text`, { where: file });
+}
+
+function mustBeYaml(text: string, path: string): void {
+  // An ABAC policy has one JSON object on each line, whatever the file's name is.
+  if (text.split('\n').every((line) => /^\s*(?:\{.*\}|#.*)?\s*$/.test(line))) return;
+  const lineCounter = new LineCounter();
+  const documents = parseAllDocuments(text, { logLevel: 'silent', prettyErrors: false, lineCounter });
+  const [error] = documents.flatMap(({ errors }) => errors);
+  if (error === undefined) return;
+  const where = `${path}:${lineCounter.linePos(Math.min(error.pos[0], text.trimEnd().length)).line || 1}`;
+  const what = error.code.toLowerCase().replaceAll('_', ' ');
+  throw new KeelsonError('config.syntax', `${where}: is not valid YAML (${what})`, { where });
+}

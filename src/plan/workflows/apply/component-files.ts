@@ -1,0 +1,20 @@
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import {
+  componentFiles,
+  componentFilesRemoved,
+  formerSets,
+  setsOf,
+} from '../../../steps/kubernetes/control-plane/component-files.ts';
+import type { Add } from '../../candidate.ts';
+
+/** Lists the step that places the components' files on a control plane. Returns its key, or `after` if the machine needs no files. */
+export function giveFiles(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
+  return setsOf(view, on).length === 0 ? after : [add(componentFiles, on, after, 'its components read them')];
+}
+
+/** Lists the steps that remove former files. `after` has the keys of the steps after which all components run with the present files. */
+export function removeFormerFiles(view: View, after: readonly string[], add: Add): void {
+  for (const on of view.desired.controlPlanes.keys())
+    if (formerSets(view, on).length > 0) add(componentFilesRemoved, on, after, 'no component reads them any more');
+}

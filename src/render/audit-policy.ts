@@ -1,0 +1,47 @@
+import { yamlText } from './yaml.ts';
+
+const READS = ['get', 'list', 'watch'];
+
+/** Kubernetes' own programs, and all programs that run in pods. A rule matches users and groups together, so they need a rule each. */
+const programs = [
+  { users: ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler'] },
+  { userGroups: ['system:nodes', 'system:serviceaccounts'] },
+];
+
+/** What programs write all the time, although nothing changes that anybody has asked for. */
+const routine = [
+  { group: '', resources: ['events', '*/status'] },
+  { group: 'apps', resources: ['*/status'] },
+  { group: 'autoscaling', resources: ['*/status'] },
+  { group: 'batch', resources: ['*/status'] },
+  { group: 'coordination.k8s.io', resources: ['leases'] },
+  { group: 'events.k8s.io' },
+  { group: 'authentication.k8s.io' },
+  { group: 'authorization.k8s.io' },
+];
+
+/**
+ * The audit policy of `spec.audit`. The first rule that matches a request decides. Only roles and their bindings are recorded with their content: any other
+ * object may hold a password, a pod's environment as well as a Secret.
+ */
+export const AUDIT_POLICY = yamlText({
+  apiVersion: 'audit.k8s.io/v1',
+  kind: 'Policy',
+  omitStages: ['RequestReceived'],
+  omitManagedFields: true,
+  rules: [
+    // kubectl opens these connections with the verb get.
+    { level: 'Metadata', resources: [{ group: '', resources: ['pods/exec', 'pods/attach', 'pods/portforward'] }] },
+    ...programs.map((who) => ({ level: 'None', ...who, verbs: [...READS] })),
+    { level: 'Metadata', resources: [{ group: '', resources: ['secrets'] }] },
+    { level: 'None', verbs: [...READS] },
+    ...programs.map((who) => ({
+      level: 'None',
+      ...who,
+      verbs: ['create', 'update', 'patch'],
+      resources: structuredClone(routine),
+    })),
+    { level: 'Request', resources: [{ group: 'rbac.authorization.k8s.io' }] },
+    { level: 'Metadata' },
+  ],
+});

@@ -1,0 +1,120 @@
+import { AUDIT_VOLUME, FILES_VOLUME } from '../../../config/fields/component-files.ts';
+import { type FileSet, fileSetsOf } from '../../../desired/component-files.ts';
+import { componentManifests, components, nextManifest } from '../../../desired/components.ts';
+import { paths } from '../../../desired/paths.ts';
+import type { FilesFact, View } from '../../../facts/types.ts';
+import { KeelsonError } from '../../../model/errors.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { makeDirectory, removePaths } from '../../../ports/commands/files.ts';
+import type { World } from '../../../ports/world.ts';
+import { manifestImage } from '../../../render/manifest.ts';
+import { factOf } from '../../../state/fact.ts';
+import { attributeChanges, folderChanges, needed } from '../../lib/compare.ts';
+import { must } from '../../lib/must.ts';
+import { noParams } from '../../lib/params.ts';
+import { placeFiles } from '../../lib/place-files.ts';
+import { type Change, defineStep } from '../../lib/types.ts';
+import { mustAccept } from './must-accept.ts';
+
+/**
+ * Places the files of `controlPlane.files` and the audit policy on a control plane, beside those that its components use now. If an API server runs there, a
+ * second one tries the new files. So a wrong file ends the run before kubeadm's ConfigMap or any manifest names it.
+ */
+export const componentFiles = defineStep({
+  kind: 'component-files',
+  traits: { besideEtcd: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `place the files of the control plane’s components on ${on}`,
+  reads: (_params, on) => [
+    { on, fact: 'files' },
+    { on, fact: 'node' },
+  ],
+  judge: (_params, view, on) => needed(setsOf(view, on).flatMap((set) => changesOf(factOf(view, on, 'files'), set))),
+  apply: async (_params, world, view, on) => {
+    if (view.desired.config.spec.audit !== undefined) await must(world, makeDirectory(AUDIT_VOLUME.mountPath, '700'));
+    for (const set of setsOf(view, on)) {
+      if (changesOf(factOf(view, on, 'files'), set).length === 0) continue;
+      await must(world, makeDirectory(set.folder, '700'));
+      const files = set.files.map(({ name, content }) => ({ path: `${set.folder}/${name}`, content, mode: '600' }));
+      await placeFiles(world, view, on, files);
+      if (set.of === 'apiServer') await tryFiles(world, view, on, set);
+    }
+  },
+});
+
+/** Removes earlier versions of the components' files, and files that have left cluster.yaml. */
+export const componentFilesRemoved = defineStep({
+  kind: 'component-files-removed',
+  traits: { besideEtcd: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `remove the former files of the control plane’s components on ${on}`,
+  reads: (_params, on) => [{ on, fact: 'files' }],
+  judge: (_params, view, on) => needed(formerSets(view, on).map((path) => ({ summary: `remove ${path}` }))),
+  apply: async (_params, world, view, on) => {
+    const folders = formerSets(view, on);
+    const used = folders.find((folder) => isMounted(factOf(view, on, 'files'), folder));
+    if (used !== undefined)
+      throw new KeelsonError('plan.stale', `a manifest on ${on} still mounts ${used}`, { host: on });
+    await must(world, removePaths(folders));
+  },
+});
+
+/** Returns the sets of files that the machine must have. Only control planes have any. */
+export function setsOf({ desired }: View, on: HostId): readonly FileSet[] {
+  return desired.controlPlanes.has(on) ? fileSetsOf(desired.config, desired.files) : [];
+}
+
+/** Returns the folders of files that the machine has, and that cluster.yaml no longer asks for. */
+export function formerSets(view: View, on: HostId): readonly string[] {
+  const files = view.facts.hosts.get(on)?.files;
+  const there = files?.is === 'known' ? (files.value.fileSets ?? []) : [];
+  return there.filter((path) => !setsOf(view, on).some(({ folder }) => folder === path));
+}
+
+/** Compares digests, so that no content is read from the machine or shown in a plan. */
+function changesOf(files: FilesFact, set: FileSet): readonly Change[] {
+  const own = set.files.flatMap(({ name, sha256 }) => {
+    const path = `${set.folder}/${name}`;
+    const fact = files.at.get(path);
+    if (fact === undefined || fact.is === 'absent') return [{ summary: `create ${path} (600)` }];
+    return [
+      ...(fact.sha256 === sha256 ? [] : [{ summary: `change ${path}` }]),
+      ...attributeChanges(files, path, '600'),
+    ];
+  });
+  return [...folderChanges(files, set.folder, '700'), ...own];
+}
+
+/** Whether a component runs with this folder, or will when an interrupted restart is finished. */
+function isMounted({ text }: FilesFact, folder: string): boolean {
+  const manifests = components.flatMap((name) => [componentManifests[name], nextManifest(name)]);
+  return [...manifests, paths.heldApiServer].some((path) => text.get(path)?.includes(folder) === true);
+}
+
+async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSet): Promise<void> {
+  const files = factOf(view, on, 'files');
+  const made = view.facts.hosts.get(on)?.components;
+  const manifest = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts['kube-apiserver'] : null;
+  const runs = (factOf(view, on, 'node')?.componentArguments.get('kube-apiserver') ?? []).length > 0;
+  if (manifest === null || !runs || isMounted(files, folder)) return;
+  // An upgrade tries the files itself, with the new version.
+  if (manifestImage(manifest) !== manifestImage(files.text.get(paths.apiServerManifest) ?? '')) return;
+  world.note('trying the files with a second API server');
+  try {
+    await mustAccept(world, view, on, 'kube-apiserver', manifest);
+  } catch (error) {
+    if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
+    // A later step may place another file that is missing now. The API server is tried again before its restart.
+    if (error.message.includes('no such file') && !error.message.includes(FILES_VOLUME.mountPath)) return;
+    await must(world, removePaths([folder]));
+    const action =
+      'Correct the file of spec.controlPlane.files or spec.audit.policy, or the setting in cluster.yaml, then run keelson apply again.';
+    throw new KeelsonError(error.code, error.message, { ...error.details, action });
+  }
+}
