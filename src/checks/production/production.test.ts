@@ -71,6 +71,16 @@ describe('the demands of the page “Production environment”', () => {
     expect(missing(large, null)).toEqual(['control-plane.secrets', 'control-plane.audit']);
   });
 
+  it('know spec.audit, and an admission configuration among the control plane’s files', () => {
+    const extraArgs = [{ name: 'admission-control-config-file', value: '/etc/kubernetes/files/admission.yaml' }];
+    const controlPlane = { files: { 'admission.yaml': './admission.yaml' }, apiServer: { extraArgs } };
+    const config = configOf({ audit: { space: '5Gi' }, controlPlane }, [['cp-0', 'control-plane', 'a']]);
+    const both = (of: ClusterConfig) =>
+      productionDemands({ config: of, use: null, now }).filter(({ id }) => /\.(?:audit|admission)$/.test(id));
+    expect(both(config)).toMatchObject([{ is: 'met', found: expect.stringContaining('5 GiB') }, { is: 'met' }]);
+    expect(both(small)).toMatchObject([{ next: 'audit: { space: 5Gi }' }, { is: 'yours' }]);
+  });
+
   it('name the zone whose loss stops the cluster', () => {
     const config = configOf({}, [
       ['cp-0', 'control-plane', 'a'],

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseConfig } from '../../config/parse.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { noFiles } from '../../desired/operator-files.ts';
+import { digestOf } from '../../model/canonical-json.ts';
 import { filesOf, readOperatorFiles } from './operator-files.ts';
 
 let folder: string;
@@ -94,4 +95,33 @@ describe('manifests of the pod network', () => {
 
 it('reads nothing where nothing is named', async () => {
   expect(await readOperatorFiles(configWith(''), folder)).toEqual(noFiles);
+});
+
+describe('files of the components', () => {
+  const read = (content: string | Buffer, name = 'hook.yaml') => {
+    writeFileSync(join(folder, 'hook'), content);
+    return readOperatorFiles(configWith(`  controlPlane: { files: { ${name}: ./hook } }`), folder);
+  };
+
+  it('are kept as secrets, and another content makes a saved plan stale', async () => {
+    const [one, other] = [await read('token: first'), await read('token: second')];
+    expect(JSON.stringify(one)).not.toContain('first');
+    expect(digestOf(one)).not.toBe(digestOf(other));
+  });
+
+  it('are refused with their line, and without their content', async () => {
+    await expect(read('a: 1\ntoken: "pin" code\n')).rejects.toMatchObject({
+      code: 'config.syntax',
+      message: './hook:2: is not valid YAML (unexpected token)',
+    });
+    await expect(read(Buffer.from([0xff]), 'key')).rejects.toMatchObject({ code: 'config.encoding' });
+    await expect(read('x'.repeat(2 ** 20 + 1))).rejects.toMatchObject({ code: 'config.too-large' });
+    await expect(
+      readOperatorFiles(configWith('  audit: { space: 1Gi, policy: ./none.yaml }'), folder),
+    ).rejects.toMatchObject({ code: 'config.unreadable', action: expect.stringContaining('spec.audit.policy') });
+  });
+
+  it('may have one JSON object on each line', async () => {
+    expect((await read('{"kind": "Policy"}\n{"kind": "Policy"}\n', 'abac.json')).forComponents).toHaveLength(1);
+  });
 });

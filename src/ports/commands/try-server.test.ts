@@ -56,6 +56,12 @@ it('a server that refuses a setting says which', () => {
   expect(tries(`echo '${line}' >&2; exit 1`)).toMatchObject({ status: 1, said: line });
 });
 
+it('a file that the server quotes is not passed on', () => {
+  const { said } = tries(`echo "Error: Object 'Kind' is missing in 'token: secret'" >&2; exit 1`);
+  expect(said).toContain("Object 'Kind' is missing in a file");
+  expect(said).not.toContain('secret');
+});
+
 it('a server that refuses a file after its first connections to etcd says which', () => {
   const line =
     'E1223 05:54:21.566771       1 run.go:72] "command failed" err="loading audit policy file: no such file"';
