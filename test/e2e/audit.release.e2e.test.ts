@@ -110,7 +110,10 @@ describe('a control plane with an audit log and an admission configuration', () 
       return stdout + stderr;
     };
     write('admission.yaml', admission('strictest'));
-    expect(await refusal()).toContain('defaults.enforce');
+    expect(await refusal()).toContain('PodSecurity configuration error');
+    // The API server quotes a file without a kind.
+    write('admission.yaml', `token: ${TOKEN}\n`);
+    expect(await refusal()).toContain('is missing in the file');
     write('admission.yaml', admission('baseline'));
 
     cluster.editConfig(({ spec }) => {
@@ -118,9 +121,6 @@ describe('a control plane with an audit log and an admission configuration', () 
     });
     write('audit.yaml', 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: Everything }]\n');
     expect(await refusal()).toContain('Everything');
-    // The API server quotes a file without a kind.
-    write('audit.yaml', `token: ${TOKEN}\n`);
-    await refusal();
     cluster.editConfig(({ spec }) => {
       spec.audit = { space: '100Mi' };
     });

@@ -24,9 +24,9 @@ for container do
         [ "$(wc -l <"$file")" -le 25 ] || head -n 1 -- "$file"
         # The reason for a panic stands above its stack trace.
         head -n -25 -- "$file" | grep -a -m 1 -E '^[^ ]+ stderr F panic: '
-        tail -n 25 -- "$file"
         # An API server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.
-      } | cut -c 1-2000 | sed "s/ is missing in '.*/ is missing in a file\"/; s/^/log|$container|${instance%.log}|/"
+        tail -n 2000 -- "$file" | sed "/ is missing in '/{s/ is missing in '.*/ is missing in the file\"/;q;}" | tail -n 25
+      } | cut -c 1-2000 | sed "s/^/log|$container|${instance%.log}|/"
     done
 done
 

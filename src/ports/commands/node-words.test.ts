@@ -69,3 +69,13 @@ it('gives the newest containers’ last lines, and the kubelet’s words by what
     'kubelet|E1121 kubelet.go:1] "Unable to register node"',
   ]);
 });
+
+it('leaves out a file that the API server quotes, however long it is', () => {
+  const lines = ["\tObject 'Kind' is missing in 'token: secret", ...Array.from({ length: 40 }, () => '\tkey: secret')];
+  writeFileSync(join(folder, '0.log'), `${['started', ...lines].join('\n')}\n`);
+  program('find', `case $* in */kube-apiserver/*) echo "1.5 ${folder}/0.log";; esac`);
+  const [name, ...args] = nodeWords(10).argv;
+  const { stdout } = spawnSync(name, args, { env: { PATH: `${folder}:/usr/bin:/bin` }, encoding: 'utf8' });
+  expect(stdout).toContain("Object 'Kind' is missing in the file");
+  expect(stdout).not.toContain('secret');
+});

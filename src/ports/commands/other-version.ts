@@ -43,9 +43,26 @@ export function tryServer(
   const words = argv.filter((word) => !word.startsWith('--bind-address='));
   return writeCommand(
     'try-server',
-    script(shellFile(import.meta.url, './try-server.sh'), [socket, image, volumes.join('\n'), ...words]),
+    script(shellFile(import.meta.url, './try-server.sh'), [
+      socket,
+      image,
+      volumes.join('\n'),
+      ...readingAdmission(words),
+    ]),
     { mayBeLong: true, timeoutMs: TRY_MS },
   );
+}
+
+/**
+ * Returns arguments with which an API server reads its admission configuration although it has no etcd. From 1.36 on, the proxy between API servers is on by
+ * default, and waits for etcd before that file is read. So the trial switches the proxy off, with the `--peer-` flags that need it.
+ */
+function readingAdmission(argv: readonly string[]): readonly string[] {
+  if (!argv.some((word) => word.startsWith('--admission-control-config-file='))) return argv;
+  // Either all feature gates name their component, or none does.
+  const component = argv.some((word) => /^--feature-gates=(?:.*,)?kube:/.test(word)) ? 'kube:' : '';
+  const gate = `--feature-gates=${component}UnknownVersionInteroperabilityProxy=false`;
+  return [...argv.filter((word) => !word.startsWith('--peer-')), gate];
 }
 
 /** Makes the new kubelet parse the flags of the machine's present kubelet, except the flags that the new version no longer has. */

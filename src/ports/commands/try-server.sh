@@ -36,10 +36,13 @@ until [ -e "$folder/ended" ] || [ $rounds -ge 150 ]; do
   rounds=$((rounds + 1))
   sleep 0.2
 done
-reason=$(grep -E '"command failed" err=|^(Error|panic): ' "$folder/said" | tail -n 1)
+# Of a message with several lines only the first is kept. The server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.
+reason=$(sed '/"command failed" err=<$/{N;s/<\n[[:space:]]*/"/;s/$/"/;}' "$folder/said" |
+  grep -E '"command failed" err=|^(Error|panic): ' |
+  tail -n 1 |
+  sed "s/ is missing in '.*/ is missing in the file\"/")
 case $reason in
   '' | *listen* | *'context deadline exceeded'* | *unreachable* | *'no such host'*) exit 0 ;;
 esac
-# The server quotes the whole of a file that lacks `kind` or `apiVersion`, and the file may hold secrets.
-printf '%s\n' "$reason" | sed "s/ is missing in '.*/ is missing in a file\"/"
+printf '%s\n' "$reason"
 exit 1

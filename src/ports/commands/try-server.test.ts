@@ -57,9 +57,19 @@ it('a server that refuses a setting says which', () => {
 });
 
 it('a file that the server quotes is not passed on', () => {
-  const { said } = tries(`echo "Error: Object 'Kind' is missing in 'token: secret'" >&2; exit 1`);
-  expect(said).toContain("Object 'Kind' is missing in a file");
-  expect(said).not.toContain('secret');
+  const start = 'E1226 03:08:55.064516 1 run.go:72] "command failed" err=';
+  const lines = [`${start}<`, "\tObject 'Kind' is missing in 'token: secret", "\tlisten: secret'", ' >'];
+  expect(tries(`cat <<'END'\n${lines.join('\n')}\nEND\nexit 1`)).toMatchObject({
+    status: 1,
+    said: `${start}"Object 'Kind' is missing in the file"`,
+  });
+});
+
+it('a server with an admission configuration is tried without the proxy that would wait for etcd first', () => {
+  const file = '--admission-control-config-file=/a.yaml';
+  const last = (...argv: readonly string[]) => tryServer('/run/c.sock', 'image', [], argv).argv.slice(-2);
+  expect(last(file, '--peer-ca-file=/ca')).toEqual([file, '--feature-gates=UnknownVersionInteroperabilityProxy=false']);
+  expect(last(file, '--feature-gates=kube:A=true')[1]).toMatch(/^--feature-gates=kube:Unknown/);
 });
 
 it('a server that refuses a file after its first connections to etcd says which', () => {
