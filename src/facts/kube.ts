@@ -4,9 +4,10 @@ import type { Desired } from '../desired/types.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
-import { DNS, dnsFact, readDnsPods } from './kube-dns.ts';
+import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
 import { podsOn } from './kube-pods.ts';
 import { keyOf, refOf } from './kube-refs.ts';
 import { readRights } from './kube-rights.ts';
@@ -100,7 +101,7 @@ async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promi
 /** Reads the state of the cluster through one API server. Returns null when that server no longer answers, although it was ready before. */
 async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Promise<KubeClusterFact | null> {
   try {
-    const [nodes, tokens, made, proxy, leases, network, rights, dnsPods] = await Promise.all([
+    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists] = await Promise.all([
       listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
       listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
       Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
@@ -108,7 +109,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       Promise.all(LEADERS.map(async (name) => ({ name, got: await kube.get(call, leaseRef(name)) }))),
       readNetwork(desired, kube, call),
       readRights(desired, kube, call),
-      readDnsPods(kube, call),
+      readDnsLists(kube, call),
     ]);
     if (nodes.is !== 'ok' || tokens.is !== 'ok' || rights === null) return null;
     if (made.some(({ got }) => got.is === 'refused')) return null;
@@ -147,7 +148,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       applied: new Map(network.map(({ sent, found }) => [keyOf(sent), digestOf(sent, found)])),
       rights,
       workloads: own.flatMap(workloadFact),
-      dns: dnsFact(madeBy('Deployment', 'coredns'), dnsPods),
+      dns: dnsFact(madeBy('Deployment', 'coredns'), dnsLists),
     };
   } catch {
     call.signal.throwIfAborted();
@@ -266,6 +267,7 @@ interface NodeShape {
   };
   status?: {
     conditions?: readonly { type: string; status: string; reason?: string; message?: string }[];
+    capacity?: { cpu?: string };
     nodeInfo?: { kubeletVersion?: string; machineID?: string; bootID?: string };
   };
 }
@@ -274,6 +276,16 @@ interface NodeShape {
 export function isSilentNode(object: KubeObject): boolean {
   const { conditions = [] } = (object as NodeShape).status ?? {};
   return !conditions.some(({ type, status }) => type === 'Ready' && status !== 'Unknown');
+}
+
+/** The conditions under which the kubelet evicts pods. */
+const PRESSURES: ReadonlySet<string> = new Set(['MemoryPressure', 'DiskPressure', 'PIDPressure']);
+/** Matches the names of conditions that are true when all is well, such as `NetworkingReady`. */
+const GOOD = /(?<!Not)(?:Ready|Healthy|Available)$/;
+
+/** Whether a condition from a program other than the kubelet reports trouble. By convention a condition names a problem, and is true while the node has it. */
+function isTrouble({ type, status }: { type: string; status: string }): boolean {
+  return type !== 'Ready' && !PRESSURES.has(type) && status === (GOOD.test(type) ? 'False' : 'True');
 }
 
 export function nodeFact(object: KubeObject): KubeNodeFact {
@@ -286,8 +298,10 @@ export function nodeFact(object: KubeObject): KubeNodeFact {
     silent: isSilentNode(object),
     why: ready?.message ?? 'the kubelet has not reported yet',
     pressures: (status.conditions ?? [])
-      .filter((condition) => condition.type.endsWith('Pressure') && condition.status === 'True')
+      .filter((condition) => PRESSURES.has(condition.type) && condition.status === 'True')
       .map(({ type, message }) => message ?? type),
+    troubles: (status.conditions ?? []).filter(isTrouble).map(({ type, message = '' }) => ({ type, message })),
+    cores: readQuantity(status.capacity?.cpu ?? '0'),
     resourceVersion: object.metadata.resourceVersion ?? '',
     labels: object.metadata.labels ?? {},
     annotations: object.metadata.annotations ?? {},

@@ -301,6 +301,10 @@ export interface KubeNodeFact {
   why: string;
   /** The resources that the node is running out of, as the kubelet names them. Such a node evicts pods and gets no new ones, although it is still Ready. */
   pressures: readonly string[];
+  /** The other conditions that report trouble, such as those of node-problem-detector. */
+  troubles: readonly { type: string; message: string }[];
+  /** The number of processors; 0 until the kubelet has reported. */
+  cores: number;
   labels: Readonly<Record<string, string>>;
   annotations: Readonly<Record<string, string>>;
   taints: readonly { key: string; value: string; effect: string }[];
@@ -329,12 +333,21 @@ export interface KubePodFact {
   endsBy: string | null;
 }
 
-/** The pods of kubeadm's CoreDNS that run, or will run. */
+/** The state of kubeadm's CoreDNS. */
 export interface KubeDnsFact {
-  /** `node` is null until the scheduler has chosen a node. */
+  /** The pods that run, or will run. `node` is null until the scheduler has chosen a node. */
   pods: readonly { name: string; uid: string; node: string | null; ready: boolean }[];
   /** The uids of pods that the scheduler placed on the same node again after keelson had evicted one to spread them. See `keelson.dev/placed-together`. */
   together: string;
+  replicas: number;
+  /** The number of replicas that kubeadm or the user has set. It differs from `replicas` after keelson has scaled the Deployment. */
+  setByOthers: number;
+  /** The resource version of the Deployment. */
+  resourceVersion: string;
+  /** Whether keelson's PodDisruptionBudget exists. */
+  hasOwnBudget: boolean;
+  /** The names of other PodDisruptionBudgets that cover the pods. */
+  otherBudgets: readonly string[];
 }
 
 /** The lease that decides which of several controller managers, or schedulers, is the leader. */
@@ -412,7 +425,7 @@ export interface KubeClusterFact {
   rights: ReadonlyMap<string, KubeRightFact>;
   /** The DaemonSets and Deployments of kubeadm and the pod network. A workload is left out until its controller has seen it. */
   workloads: readonly KubeWorkloadFact[];
-  /** The CoreDNS pods; null when the cluster does not use kubeadm's CoreDNS. */
+  /** The state of CoreDNS; null when the cluster does not use kubeadm's CoreDNS. */
   dns: KubeDnsFact | null;
 }
 

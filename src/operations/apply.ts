@@ -2,7 +2,7 @@ import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { checkApproved } from '../plan/approved.ts';
+import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
 import { refuseLocked, releaseDeadLock } from './lock.ts';
 import { refuseUnnamed, unnamedRemovals } from './removal.ts';
@@ -121,10 +121,14 @@ async function planToRun(
 ): Promise<{ planned: Planned; plan: Plan }> {
   const restarts = approved?.intent.kind === 'apply' && approved.intent.restartFounding;
   const planned = await reading(target.plan(applying(restartFounding || restarts), { signal, onWait: note }));
-  const plan = planOf(planned.report.result);
+  const { report } = planned;
+  const fresh = planOf(report.result);
+  if (approved === undefined) return { planned, plan: fresh };
+  const plan = withoutWaiting(fresh, approved);
   // The run repeats this check under the lock. Checking here as well avoids asking the user about a plan that cannot run.
-  if (approved !== undefined) checkApproved(plan, approved);
-  return { planned, plan };
+  checkApproved(plan, approved);
+  const result = report.result.ok ? { ...report.result, plan } : report.result;
+  return { planned: { ...planned, report: { ...report, result } }, plan };
 }
 
 /** Shows the plan, and asks whether to run it. Rejects when the plan cannot be run. */

@@ -11,6 +11,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { RunEvent } from '../model/events.ts';
 import type { Finding } from '../model/finding.ts';
 import type { Digest, HostId, RunId } from '../model/ids.ts';
+import { withoutWaiting } from '../plan/approved.ts';
 import { awayWorkers, withoutAway } from '../plan/away.ts';
 import { plan as planner } from '../plan/planner.ts';
 import { type Policy, standardPolicy } from '../plan/policy.ts';
@@ -135,7 +136,8 @@ export async function runPlan(
       { clock, note, signal },
     );
     if (!fresh.result.ok) throw refused(fresh.result.refusals);
-    const { plan, warnings } = fresh.result;
+    const { warnings } = fresh.result;
+    const plan = withoutWaiting(fresh.result.plan, request.approved);
     const away = fresh.planned.desired.away.map(({ id }) => id);
     request.leftOut?.(warnings);
     if (plan.steps.length === 0) return 'nothing-to-do';

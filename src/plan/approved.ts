@@ -1,6 +1,15 @@
 import { KeelsonError } from '../model/errors.ts';
 import { isRiskier } from '../steps/lib/compare.ts';
+import { traitsOf } from '../steps/registry.ts';
+import { sealPlan } from './make-plan.ts';
 import type { Plan } from './types.ts';
+
+/** Returns the fresh plan without the steps that were not approved and may wait. So a plan still runs if it was saved before keelson had such a step. */
+export function withoutWaiting(fresh: Plan, approved: Plan): Plan {
+  const kept = new Set([...approved.steps.map(({ id }) => id), ...fresh.steps.flatMap(({ needs }) => needs)]);
+  const steps = fresh.steps.filter((step) => kept.has(step.id) || traitsOf(step).mayWait !== true);
+  return steps.length === fresh.steps.length ? fresh : sealPlan(fresh.intent, fresh.basis, steps, fresh);
+}
 
 /** Rejects with `plan.stale` when the fresh plan has a step that the approved plan lacks, or a step whose risk has risen since the approval. */
 export function checkApproved(fresh: Plan, approved: Plan): void {

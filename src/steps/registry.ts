@@ -40,6 +40,7 @@ import { nodeKubelet } from './kubernetes/kubelet/node-kubelet.ts';
 import { nodeKubeletConfig } from './kubernetes/kubelet/node-kubelet-config.ts';
 import { nodeRegistered } from './kubernetes/kubelet/node-registered.ts';
 import { nodeRuntime } from './kubernetes/kubelet/node-runtime.ts';
+import { dnsSized } from './kubernetes/node/dns-sized.ts';
 import { dnsSpread } from './kubernetes/node/dns-spread.ts';
 import { joinTokensRemoved } from './kubernetes/node/join-tokens-removed.ts';
 import { kubeProxyConfig } from './kubernetes/node/kube-proxy-config.ts';
@@ -147,6 +148,7 @@ export const stepKinds: readonly Step[] = [
   nodeSettings,
   nodesReady,
   dnsSpread,
+  dnsSized,
   nodeNetwork,
   podSubnet,
   superAdminRemoved,

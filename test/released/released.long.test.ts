@@ -17,13 +17,17 @@ import { describeApplied } from '../scenarios/sim/apply.ts';
 import { applyStored, planStored } from './apply-stored.ts';
 import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
+/** "CoreDNS grows with the cluster, and gets a disruption budget". */
+const DNS_SIZED = 'dns-sized on the operator';
+
 /**
  * Steps that today's plan has for a cluster that an older version left as it should be, by release and cluster: `KIND on HOST`. Each stands in a
  * release note, which is named beside it.
  */
 const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
-  c6ae39d: {},
+  c6ae39d: { external: [DNS_SIZED], stacked: [DNS_SIZED] },
   e65270f9: {
+    external: [DNS_SIZED],
     kept: [
       // "Only root reads the mark of the proxy's password".
       ...['etcd-0', 'etcd-2', 'etcd-1', 'cp-0', 'worker-0'].map((host) => `machine-proxy on ${host}`),
@@ -31,6 +35,7 @@ const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readon
       ...['etcd-0', 'etcd-1', 'etcd-2'].map((host) => `backup-schedule on ${host}`),
       // "Machines get a new job for certificates and for room in etcd".
       ...['etcd-0', 'etcd-1', 'etcd-2', 'cp-0'].map((host) => `upkeep-schedule on ${host}`),
+      DNS_SIZED,
     ],
   },
 };
@@ -90,7 +95,8 @@ it.each(changed)('$release, $cluster: a plan that was saved is still what has to
   const approved = await readSavedPlan(join(copy, 'changed.plan.json'));
   expect(approved.steps).not.toEqual([]);
   expect(describeApplied(await applyStored(stored, 'changed.yaml', { approved }))).toBe('done');
-  expect(await stepsOf(stored, 'changed.yaml')).toEqual([]);
+  // The saved plan has run only its own steps. Those of the release notes are left for the next plan.
+  expect(await stepsOf(stored, 'changed.yaml')).toEqual(toldInReleaseNotes[one.release]?.[one.cluster] ?? []);
   expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
 });
 

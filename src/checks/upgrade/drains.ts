@@ -3,6 +3,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { selects } from '../../model/label-selector.ts';
+import { isDnsBudget } from '../../render/dns.ts';
 import { isAlone, mustLeave, podName } from '../../state/leaving-pods.ts';
 import { isDrained } from '../../state/upgrade.ts';
 import { list, plural } from '../text.ts';
@@ -29,7 +30,9 @@ export const drains: UpgradeCheck = (input) => {
     return [finding('check.unknown', 'warning', message)];
   }
   const leaving = leavingPods(input, workloads);
-  return [...alone(leaving), ...held(leaving, workloads.budgets), ...localData(leaving)];
+  // keelson's own budget for CoreDNS gives way to a drain.
+  const budgets = workloads.budgets.filter((budget) => !isDnsBudget(budget));
+  return [...alone(leaving), ...held(leaving, budgets), ...localData(leaving)];
 };
 
 function alone(leaving: readonly LeavingPod[]): Finding[] {

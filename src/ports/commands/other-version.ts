@@ -154,16 +154,18 @@ const kubeadmParts = {
 } as const;
 export type KubeadmPart = keyof typeof kubeadmParts;
 
-/** Makes the new kubeadm upgrade a part of the cluster. */
+/** Makes the new kubeadm upgrade a part of the cluster. `patches` is a folder with patches for kubeadm. */
 export function kubeadmUpgrade(
   part: KubeadmPart,
   folder: string,
   version: string,
   ignored: readonly string[],
+  patches: string | null = null,
 ): WriteCommand {
+  const patched = patches === null ? [] : [`--patches=${patches}`];
   const skip = ignored.length === 0 || part === 'proxy' ? [] : [`--ignore-preflight-errors=${ignored.join(',')}`];
   const text = shellFile(import.meta.url, './kubeadm-upgrade.sh');
-  return writeCommand('kubeadm-upgrade', script(text, [folder, ...kubeadmParts[part](version), ...skip]), {
+  return writeCommand('kubeadm-upgrade', script(text, [folder, ...kubeadmParts[part](version), ...skip, ...patched]), {
     mayBeLong: true,
     timeoutMs: KUBEADM_MS,
   });

@@ -60,6 +60,8 @@ export interface StepTraits {
   changesCluster?: true;
   /** Only an API server can tell whether the step is done. */
   seenByApi?: true;
+  /** The step is an improvement that no other step needs. If a saved plan lacks it, that plan still runs, and the step is left for the next plan. */
+  mayWait?: true;
   /** The step only waits, and changes nothing. */
   onlyWaits?: true;
   /** Returns the work that is left for another plan, after a plan with this step; null when no further plan is needed. */

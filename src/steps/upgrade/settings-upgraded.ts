@@ -9,6 +9,7 @@ import { factOf } from '../../state/fact.ts';
 import { hasReached } from '../../state/upgrade.ts';
 import { defineStep } from '../lib/types.ts';
 import { dnsRolledOut } from './dns-rolled-out.ts';
+import { keepDnsSettings } from './dns-settings-kept.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { isToldVersion } from './joins-with-version.ts';
 import { folderOf } from './new-manifests.ts';
@@ -71,7 +72,8 @@ export async function settleNode(world: World, view: View, on: HostId, version: 
 
 async function runKubeadm(world: World, view: View, on: HostId, part: KubeadmPart, version: string): Promise<void> {
   const { ignorePreflightErrors } = view.desired.config.spec.kubeadm;
-  const command = kubeadmUpgrade(part, folderOf(version), version, ignorePreflightErrors);
+  const patches = part === 'apply' ? await keepDnsSettings(world, view, on, version) : null;
+  const command = kubeadmUpgrade(part, folderOf(version), version, ignorePreflightErrors, patches);
   const result = await world.host.run(command, world.signal);
   world.output(result.stdout);
   if (result.exitCode === 0) return;

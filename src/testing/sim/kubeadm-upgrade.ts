@@ -32,7 +32,10 @@ export function* runKubeadmUpgrade(m: SimMachine, c: Command, world: HandlerWorl
         `[upgrade/version] FATAL: the --version argument is invalid due to these errors:\n\n\t- ${refused}\n`,
       );
     yield 1_000;
-    if (!isProxy) upload(store, version);
+    if (!isProxy) {
+      upload(store, version);
+      upgradeDns(store, m, more);
+    }
     // kubeadm upgrades add-ons only when all API servers have the same version.
     else if (world.kube.serverVersions().size === 1) upgradeProxy(store, version);
     yield 1_000;
@@ -77,8 +80,7 @@ function upload(store: KubeStore, version: string): void {
 }
 
 /**
- * Upgrades kube-proxy as kubeadm does: replaces the whole DaemonSet, and keeps the ConfigMap's data but drops its annotations. CoreDNS is not changed here,
- * because its version is independent of Kubernetes'.
+ * Upgrades kube-proxy as kubeadm does: replaces the whole DaemonSet, and keeps the ConfigMap's data but drops its annotations.
  */
 function upgradeProxy(store: KubeStore, version: string): void {
   const place = { namespace: 'kube-system', name: 'kube-proxy' };
@@ -89,6 +91,24 @@ function upgradeProxy(store: KubeStore, version: string): void {
   store.put({ ...pods, spec: { template: { spec: { containers } } } }, 'kubeadm');
   const { annotations: _annotations, ...metadata } = map.metadata;
   store.put({ ...map, metadata }, 'kubeadm');
+}
+
+/** Upgrades CoreDNS as kubeadm does: replaces the whole Deployment except its replicas, with the `add` operations of a JSON patch. */
+function upgradeDns(store: KubeStore, m: SimMachine, flags: readonly string[]): void {
+  const place = { namespace: 'kube-system', name: 'coredns' };
+  const old = store.find({ apiVersion: 'apps/v1', kind: 'Deployment', ...place });
+  if (old === undefined) return;
+  const { replicas } = old.spec as { replicas?: number };
+  const template = { metadata: {}, spec: { containers: [{ name: 'coredns' }] } };
+  const made = { ...old, metadata: { ...place, annotations: {} }, spec: { replicas, template } };
+  const folder = flags.find((flag) => flag.startsWith('--patches='))?.slice('--patches='.length);
+  const patch = folder === undefined ? undefined : m.files.get(`${folder}/corednsdeployment+json.json`);
+  for (const { path, value } of JSON.parse(patch?.content ?? '[]') as { path: string; value: unknown }[]) {
+    const names = path.split('/').slice(1);
+    const parent = names.slice(0, -1).reduce((inner: object, name) => Reflect.get(inner, name), made);
+    Reflect.set(parent, names.at(-1) ?? '', value);
+  }
+  store.put(made, 'kubeadm');
 }
 
 /** Returns a failed result with the message in stdout, because the real command redirects stderr to stdout. */

@@ -24,7 +24,12 @@ interface SetShape {
 }
 
 interface BudgetShape {
-  spec?: { minAvailable?: number; selector?: { matchLabels?: Readonly<Record<string, string>> } };
+  spec?: {
+    minAvailable?: number;
+    maxUnavailable?: number;
+    unhealthyPodEvictionPolicy?: string;
+    selector?: { matchLabels?: Readonly<Record<string, string>> };
+  };
 }
 
 export interface PodsWorld {
@@ -143,7 +148,7 @@ export function removePod(store: KubeStore, ref: KubeRef, options: KubeRemoval, 
   return { is: 'ok', pending: true };
 }
 
-/** Evicts a pod like the `policy/v1` Eviction API. Disruption budgets are supported only with a numeric `minAvailable`. */
+/** Evicts a pod like the `policy/v1` Eviction API. Disruption budgets are supported only with a numeric `minAvailable` or `maxUnavailable`. */
 export function evictPod(
   store: KubeStore,
   { namespace, name }: KubePodRef,
@@ -175,12 +180,15 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
       reason: 'InternalError',
       message: 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.',
     };
-  const { minAvailable = 0 } = (budget as BudgetShape).spec ?? {};
+  const { spec = {} } = budget as BudgetShape;
+  if (!isReady(pod) && spec.unhealthyPodEvictionPolicy === 'AlwaysAllow') return null;
   const { namespace } = pod.metadata;
-  const healthy = store
+  const covered = store
     .all('Pod')
     .filter((p) => p.metadata.namespace === namespace && p.metadata.deletionTimestamp === undefined)
-    .filter((p) => isReady(p) && matches(p, { labels: labelsOf(budget) })).length;
+    .filter((p) => matches(p, { labels: labelsOf(budget) }));
+  const healthy = covered.filter(isReady).length;
+  const minAvailable = spec.minAvailable ?? covered.length - (spec.maxUnavailable ?? covered.length);
   const spare = healthy - minAvailable;
   // A pod that is not ready may be evicted as long as the ready pods satisfy the budget.
   if (spare > 0 || (!isReady(pod) && spare >= 0)) return null;

@@ -27,6 +27,8 @@ export function kubeNode(change: Partial<KubeNodeFact> = {}): KubeNodeFact {
     silent: false,
     why: 'kubelet is posting ready status',
     pressures: [],
+    troubles: [],
+    cores: 2,
     labels: {},
     annotations: { 'keelson.dev/network-seen': 'u' },
     taints: [],

@@ -6,6 +6,7 @@ import { isSilent } from '../../../state/leaving-machine.ts';
 import { startsFirst } from '../../../state/stopped-members.ts';
 import { versionChangeOf } from '../../../state/upgrade.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
+import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { isUpgradeLeft, upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { inventory } from '../../../steps/vault/inventory.ts';
@@ -38,6 +39,8 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   // Upgrade files remain on a node if an apply was interrupted after the upgrade, or if the upgrade was abandoned.
   for (const { host } of nodes) if (isUpgradeLeft(view, host)) add(upgradeRemoved, host, last, 'nothing waits for it');
   const unseen = nodes.length > 0 && isMade(view) && clusterOf(view) === null;
+  // No step may wait for this one, because a saved plan that lacks it runs without it.
+  if (nodes.length > 0 && !unseen) add(dnsSized, OPERATOR, last, 'DNS grows with the cluster, and outlives drains');
   add(inventory, OPERATOR, [...last, ...backed, ...kept], 'later changes are measured against it', {
     ...forgotten(view, unseen),
     ...(unseen ? { settings: 'keep' } : {}),

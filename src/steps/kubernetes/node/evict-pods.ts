@@ -9,6 +9,7 @@ import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { isAlone, isOverdue, listed, mustLeave, podName } from '../../../state/leaving-pods.ts';
 import { kubeletReports } from '../kubelet/kubelet-reports.ts';
+import { dnsGivesWay } from './dns-gives-way.ts';
 
 const AT_A_TIME = 8;
 const ENDING_POLL_MS = 1_000;
@@ -34,6 +35,8 @@ interface Held {
 
 /** How long a kubelet must stay silent before the drain stops waiting for it. A kubelet that is only busy or restarting reports again within this time. */
 const SILENT_MS = 60_000;
+/** How long keelson's own budget for CoreDNS may hold a pod. A shorter `timeouts.drain` shortens this time to half of it. */
+const DNS_MS = 60_000;
 
 /**
  * Evicts the node's pods, a few at a time, and waits until they are gone. Returns whether all pods are gone. An eviction that a PodDisruptionBudget forbids is
@@ -54,7 +57,9 @@ export async function evictPods(
 ): Promise<boolean> {
   const { clock, signal, idle } = world;
   const { drain } = view.desired.config.spec.timeouts;
-  const end = clock.monotonicMs() + goDurationSeconds(drain) * 1000;
+  const drainMs = goDurationSeconds(drain) * 1000;
+  const end = clock.monotonicMs() + drainMs;
+  const dnsEnd = clock.monotonicMs() + Math.min(DNS_MS, drainMs / 2);
   const others = view.desired.nodes.filter(({ role, host }) => role === 'control-plane' && host !== through);
   const servers = [through, ...others.map(({ host }) => host)];
   let said = '';
@@ -66,6 +71,7 @@ export async function evictPods(
       const call = { on: servers[turn % servers.length] ?? through, signal };
       round = await evictOnce(world, call, node, alone);
       if (round.left.length === 0) return true;
+      await dnsGivesWay(world, call, heldIn(round), clock.monotonicMs() >= dnsEnd);
       const asked = round.left.every((pod) => pod.endsBy !== null);
       const kubelet = asked ? await kubeletReports(world.kube, call, node) : 'ready';
       silentSince = kubelet === null ? (silentSince ?? clock.monotonicMs()) : null;
@@ -94,6 +100,10 @@ interface Round {
   left: readonly KubePodFact[];
   /** The pods whose eviction was refused, by pod uid. */
   held: ReadonlyMap<string, Held>;
+}
+
+function heldIn({ left, held }: Round): readonly KubePodFact[] {
+  return left.filter(({ uid }) => held.has(uid));
 }
 
 async function evictOnce(world: World, call: KubeCall, node: string, lone: 'refused' | 'stay'): Promise<Round> {

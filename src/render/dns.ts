@@ -1,0 +1,76 @@
+import type { KubeObject } from '../model/kube-object.ts';
+
+/** The labels of kubeadm's CoreDNS pods. */
+export const DNS_LABELS = { 'k8s-app': 'kube-dns' } as const;
+
+/**
+ * keelson's PodDisruptionBudget for CoreDNS. With `maxUnavailable` it fits any number of replicas. Pods that are not ready may always be evicted, because they
+ * answer no queries.
+ */
+export const DNS_BUDGET: KubeObject = {
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: 'keelson-coredns', namespace: 'kube-system' },
+  spec: { maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: { matchLabels: DNS_LABELS } },
+};
+
+/** Whether a PodDisruptionBudget is keelson's own for CoreDNS. */
+export function isDnsBudget({ namespace, name }: { namespace?: string; name: string }): boolean {
+  return namespace === DNS_BUDGET.metadata.namespace && name === DNS_BUDGET.metadata.name;
+}
+
+/** Annotation of the CoreDNS Deployment: `2 to 5` says that keelson has set 5 replicas, and that somebody else had set 2. */
+export const DNS_SCALED = 'keelson.dev/scaled';
+
+/** The name tells kubeadm the patch's target and its type. */
+export const DNS_PATCH_FILE = 'corednsdeployment+json.json';
+
+/** The settings that an upgrade keeps. Image, ports, probes and security context are left out, because they belong to the version of CoreDNS. */
+const KEPT = {
+  deployment: ['strategy', 'minReadySeconds'],
+  metadata: ['labels', 'annotations'],
+  pod: [
+    'affinity',
+    'nodeSelector',
+    'tolerations',
+    'topologySpreadConstraints',
+    'priorityClassName',
+    'imagePullSecrets',
+    'dnsPolicy',
+    'dnsConfig',
+    'volumes',
+  ],
+  container: ['resources', 'args', 'env', 'envFrom', 'volumeMounts'],
+} as const;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+interface DeploymentShape {
+  spec?: Fields & { template?: { metadata?: Fields; spec?: Fields & { containers?: readonly Fields[] } } };
+}
+
+/**
+ * Returns a JSON patch (RFC 6902) that gives kubeadm's new CoreDNS Deployment the settings of the present one; null when there are none. `kubeadm upgrade`
+ * replaces the whole Deployment, and keeps only the number of replicas (kubeadm#3033).
+ */
+export function dnsUpgradePatch(deployment: KubeObject): string | null {
+  const { spec } = deployment as DeploymentShape;
+  const pod = spec?.template?.spec;
+  const container = pod?.containers?.find(({ name }) => name === 'coredns');
+  const scaled = deployment.metadata.annotations?.[DNS_SCALED];
+  const operations = [
+    ...(scaled === undefined ? [] : added('/metadata', { annotations: { [DNS_SCALED]: scaled } }, ['annotations'])),
+    ...added('/spec', spec, KEPT.deployment),
+    ...added('/spec/template/metadata', spec?.template?.metadata, KEPT.metadata),
+    ...added('/spec/template/spec', pod, KEPT.pod),
+    ...added('/spec/template/spec/containers/0', container, KEPT.container),
+  ];
+  return operations.length === 0 ? null : `${JSON.stringify(operations)}\n`;
+}
+
+/** The operation `add` also replaces a field that exists. */
+function added(at: string, from: Fields | undefined, names: readonly string[]): readonly Fields[] {
+  return names.flatMap((name) =>
+    from?.[name] === undefined ? [] : [{ op: 'add', path: `${at}/${name}`, value: from[name] }],
+  );
+}

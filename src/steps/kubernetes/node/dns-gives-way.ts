@@ -1,0 +1,35 @@
+import { readDns } from '../../../facts/kube-dns.ts';
+import { refOf } from '../../../facts/kube-refs.ts';
+import type { KubePodFact } from '../../../facts/types.ts';
+import type { KubeCall } from '../../../ports/kube-api.ts';
+import type { World } from '../../../ports/world.ts';
+import { DNS_BUDGET } from '../../../render/dns.ts';
+
+/**
+ * Keeps keelson's own budget for CoreDNS from blocking a drain. `held` lists the pods whose eviction was refused.
+ *
+ * - If the user has added a budget for the same pods, the API refuses every eviction. keelson's budget is deleted, and the user's budget decides.
+ * - With `isLate`, the replacement of another pod has not become ready in time, for example because no other node can run it. The pods are deleted, as they would
+ *   have been without the budget.
+ */
+export async function dnsGivesWay(
+  { kube, note }: World,
+  call: KubeCall,
+  held: readonly KubePodFact[],
+  isLate: boolean,
+): Promise<void> {
+  if (!held.some(({ namespace }) => namespace === DNS_BUDGET.metadata.namespace)) return;
+  const dns = await readDns(kube, call);
+  const pods = held.filter(({ uid }) => dns?.pods.some((one) => one.uid === uid));
+  if (dns?.hasOwnBudget !== true || pods.length === 0) return;
+  const [other] = dns.otherBudgets;
+  if (other !== undefined) {
+    note(`deleting the PodDisruptionBudget ${DNS_BUDGET.metadata.name}: the pods of CoreDNS have ${other}`);
+    await kube.remove(call, refOf(DNS_BUDGET));
+    return;
+  }
+  for (const { namespace, name, uid } of isLate ? pods : []) {
+    note(`deleting ${namespace}/${name}, although another pod of CoreDNS is not ready`);
+    await kube.remove(call, { apiVersion: 'v1', kind: 'Pod', namespace, name }, { uid });
+  }
+}

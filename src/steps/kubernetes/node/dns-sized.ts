@@ -1,0 +1,88 @@
+import { DNS, readDns } from '../../../facts/kube-dns.ts';
+import { refOf } from '../../../facts/kube-refs.ts';
+import type { KubeDnsFact } from '../../../facts/types.ts';
+import { KeelsonError } from '../../../model/errors.ts';
+import { list } from '../../../model/text.ts';
+import { DNS_BUDGET, DNS_SCALED } from '../../../render/dns.ts';
+import { isMade } from '../../../state/cluster-complete.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { type ClusterSize, dnsReplicasFor, sizeAfterPlan } from '../../../state/dns-size.ts';
+import { needed } from '../../lib/compare.ts';
+import { noParams } from '../../lib/params.ts';
+import { type Change, defineStep } from '../../lib/types.ts';
+import { noApiServer } from '../control-plane/api-server.ts';
+
+type Sized = Pick<KubeDnsFact, 'replicas' | 'setByOthers' | 'hasOwnBudget' | 'otherBudgets'>;
+
+/** CoreDNS as `kubeadm init` creates it. */
+const NEW: Sized = { replicas: 2, setByOthers: 2, hasOwnBudget: false, otherBudgets: [] };
+
+/**
+ * Scales CoreDNS with the cluster, and gives it a PodDisruptionBudget. The step never goes below the number of replicas that somebody else has set. It does not
+ * wait for new pods, because the others answer in the meantime.
+ */
+export const dnsSized = defineStep({
+  kind: 'dns-sized',
+  traits: { changesCluster: true, seenByApi: true, mayWait: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 5_000,
+  parse: noParams,
+  title: () => 'fit CoreDNS to the size of the cluster',
+  reads: () => ['kube', 'vault'],
+  judge: (_params, view) => {
+    const dns = clusterOf(view)?.dns ?? (isMade(view) ? null : NEW);
+    return needed(dns === null ? [] : changesOf(dns, sizeAfterPlan(view)));
+  },
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const call = { on: cluster.through, signal: world.signal };
+    const dns = await readDns(world.kube, call);
+    if (dns === null) return;
+    const { replicas, hasOwnBudget } = wantedOf(dns, sizeAfterPlan(view));
+    if (replicas !== dns.replicas) {
+      const annotations = { [DNS_SCALED]: replicas === dns.setByOthers ? null : `${dns.setByOthers} to ${replicas}` };
+      // The resource version keeps the patch from overwriting a number that somebody sets at the same moment.
+      const patch = { metadata: { annotations, resourceVersion: dns.resourceVersion }, spec: { replicas } };
+      mustSucceed('scale CoreDNS', await world.kube.mergePatch(call, DNS, patch));
+    }
+    if (hasOwnBudget === dns.hasOwnBudget) return;
+    if (hasOwnBudget) mustSucceed(`create ${BUDGET}`, await world.kube.apply(call, DNS_BUDGET, { force: true }));
+    else mustSucceed(`delete ${BUDGET}`, await world.kube.remove(call, refOf(DNS_BUDGET)));
+  },
+});
+
+const BUDGET = `the PodDisruptionBudget ${DNS_BUDGET.metadata.name}`;
+
+/**
+ * Zero replicas stay, because they mean that another program resolves names. A single node gets no budget, because nobody could ever drain it. Pods with a
+ * budget of the user get no second one, because the API refuses to evict a pod with two.
+ */
+function wantedOf(dns: Sized, size: ClusterSize): Pick<Sized, 'replicas' | 'hasOwnBudget'> {
+  if (dns.replicas === 0) return { replicas: 0, hasOwnBudget: false };
+  return {
+    replicas: Math.max(dns.setByOthers, dnsReplicasFor(size)),
+    hasOwnBudget: size.nodes > 1 && dns.otherBudgets.length === 0,
+  };
+}
+
+function changesOf(dns: Sized, size: ClusterSize): Change[] {
+  const { replicas, hasOwnBudget } = wantedOf(dns, size);
+  const changes: Change[] = [];
+  if (replicas !== dns.replicas) {
+    const nodes = size.nodes === 1 ? '1 node' : `${size.nodes} nodes`;
+    changes.push({ summary: `scale from ${dns.replicas} to ${replicas} pods, for ${nodes} with ${size.cores} cores` });
+  }
+  if (hasOwnBudget && !dns.hasOwnBudget) changes.push({ summary: `create ${BUDGET}: drains take one pod at a time` });
+  if (!hasOwnBudget && dns.hasOwnBudget) {
+    const why = dns.otherBudgets.length === 0 ? '' : `: the pods have ${list(dns.otherBudgets)}`;
+    changes.push({ summary: `remove ${BUDGET}${why}` });
+  }
+  return changes;
+}
+
+function mustSucceed(what: string, answer: { is: 'ok' | 'absent' } | { is: string; message: string }): void {
+  if ('message' in answer)
+    throw new KeelsonError('kube.refused', `the API server refused to ${what}: ${answer.message}`);
+}
