@@ -3,6 +3,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
+import { nodeFact } from './kube.ts';
 
 /** An amount of resources: CPU in cores, and memory in bytes. */
 export interface Room {
@@ -19,6 +20,10 @@ export interface NodeUse {
   /** Whether ordinary pods can be scheduled on the node: it is not cordoned, and has no blocking taint, such as the control plane taint. */
   takesPods: boolean;
   pods: number;
+  /** The number of processors. */
+  cores: number;
+  /** The trouble that the node's conditions report, such as `NotReady` or `KernelDeadlock`. */
+  troubles: readonly string[];
 }
 
 /** The current use of the cluster: resource requests, missing quotas, administrators and DNS pods. */
@@ -60,8 +65,9 @@ export async function gatherLiveUse(
     [...quotas, ...network.map(({ object }) => object)].map(({ metadata }) => metadata.namespace),
   );
   const used = new Set(live.map(({ namespace }) => namespace));
+  const byNode = Map.groupBy(live, ({ node }) => node);
   return {
-    nodes: nodes.map((node) => nodeUse(node, live)),
+    nodes: nodes.map((node) => nodeUse(node, byNode.get(node.metadata.name) ?? [])),
     unlimited: [...used].filter((name) => !limited.has(name) && !name.startsWith('kube-')).sort(),
     admins: bindings.flatMap(adminsIn),
     dnsPods: live.filter(({ isDns }) => isDns).length,
@@ -97,9 +103,9 @@ interface NodeShape {
   status?: { allocatable?: { cpu?: string; memory?: string } };
 }
 
-function nodeUse(object: KubeObject, pods: readonly ReturnType<typeof podUse>[]): NodeUse {
+function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]): NodeUse {
   const { spec = {}, status } = object as NodeShape;
-  const own = pods.filter(({ node }) => node === object.metadata.name);
+  const { ready, pressures, troubles, cores } = nodeFact(object);
   return {
     name: object.metadata.name,
     room: {
@@ -109,6 +115,8 @@ function nodeUse(object: KubeObject, pods: readonly ReturnType<typeof podUse>[])
     asked: { cpu: sum(own.map(({ asked }) => asked.cpu)), memory: sum(own.map(({ asked }) => asked.memory)) },
     takesPods: spec.unschedulable !== true && !(spec.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule'),
     pods: own.length,
+    cores,
+    troubles: [...(ready ? [] : ['NotReady']), ...pressures, ...troubles.map(({ type }) => type)],
   };
 }
 

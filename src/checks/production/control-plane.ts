@@ -177,14 +177,15 @@ function zones(config: ClusterConfig): ReturnType<DemandCheck['judge']> {
       next: 'hosts: give each machine its zone, such as zone: room-1; three zones outlive the loss of one',
     };
   const all = [...new Set([...members, ...servers])];
-  const fatal = all.find((zone) => {
-    const left = members.filter((one) => one !== zone).length;
-    return left <= members.length / 2 || servers.every((one) => one === zone);
-  });
+  const losses = (zone: string | undefined): readonly string[] => [
+    ...(members.filter((one) => one !== zone).length <= members.length / 2 ? ['etcd’s quorum'] : []),
+    ...(servers.every((one) => one === zone) ? ['all API servers'] : []),
+  ];
+  const fatal = all.find((zone) => losses(zone).length > 0);
   if (fatal === undefined) return { is: 'met', found: `${all.length} zones, and any one may fail` };
   return {
     is: 'missing',
-    found: `the loss of ${fatal} takes etcd’s quorum or all API servers`,
+    found: `the loss of ${fatal} takes ${losses(fatal).join(' and ')}`,
     next: 'hosts: spread members and control planes evenly over three zones',
   };
 }

@@ -1,3 +1,5 @@
+import { dnsReplicasFor } from '../../state/dns-size.ts';
+import { plural } from '../text.ts';
 import type { DemandCheck } from './types.ts';
 import { ofLive } from './workers.ts';
 
@@ -21,12 +23,13 @@ export const limitDemands: readonly DemandCheck[] = [
     part: 'limits',
     demand: 'DNS that grows with the cluster',
     judge: ofLive(({ dnsPods, nodes }) => {
-      const cores = nodes.reduce((all, { room }) => all + room.cpu, 0);
-      // This is the formula of Kubernetes' cluster-proportional-autoscaler.
-      const wanted = Math.max(nodes.length > 1 ? 2 : 1, Math.ceil(nodes.length / 16), Math.ceil(cores / 256));
-      const found = `CoreDNS has ${dnsPods === 1 ? '1 pod' : `${dnsPods} pods`} for ${nodes.length} nodes`;
+      const cores = nodes.reduce((all, node) => all + node.cores, 0);
+      const wanted = dnsReplicasFor({ nodes: nodes.length, cores });
+      const found = `CoreDNS has ${plural(dnsPods, 'pod')} for ${plural(nodes.length, 'node')}`;
       if (dnsPods >= wanted) return { is: 'met', found };
-      const next = `kubectl -n kube-system scale deployment coredns --replicas=${wanted}`;
+      // apply leaves a CoreDNS without replicas alone.
+      const scale = `kubectl -n kube-system scale deployment coredns --replicas=${wanted}`;
+      const next = dnsPods === 0 ? scale : 'keelson apply scales it';
       return { is: 'missing', found: `${found}; ${wanted} would be right`, next };
     }),
   },

@@ -55,7 +55,11 @@ export const peopleDemands: readonly DemandCheck[] = [
     demand: 'few administrators, all of them known',
     judge: ofLive(({ admins }) =>
       admins.length === 0
-        ? { is: 'met', found: 'only those of cluster.yaml, and whoever can open the vault' }
+        ? {
+            is: 'met',
+            found:
+              'only those of cluster.yaml, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires',
+          }
         : {
             is: 'missing',
             found: `others may do everything, too: ${admins.join(', ')}`,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ClusterConfig } from '../../config/schema.ts';
-import { gatherLiveUse, type LiveUse } from '../../facts/live-use.ts';
+import { gatherLiveUse, type LiveUse, type NodeUse } from '../../facts/live-use.ts';
 import { hostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubePage } from '../../ports/kube-api.ts';
@@ -88,7 +88,7 @@ describe('the demands of the page “Production environment”', () => {
       ['cp-2', 'control-plane', 'b'],
     ]);
     const zones = productionDemands({ config, use: null, now }).find(({ id }) => id === 'control-plane.zones');
-    expect(zones?.found).toBe('the loss of a takes etcd’s quorum or all API servers');
+    expect(zones?.found).toBe('the loss of a takes etcd’s quorum');
   });
 });
 
@@ -98,7 +98,7 @@ describe('a running cluster', () => {
     kind: 'Node',
     metadata: { name },
     spec,
-    status: { allocatable: { cpu: '3920m', memory } },
+    status: { allocatable: { cpu: '3920m', memory }, conditions: [{ type: 'Ready', status: 'True' }] },
   });
   const pod = (namespace: string, nodeName: string, memory: string, labels = {}): KubeObject => ({
     apiVersion: 'v1',
@@ -145,5 +145,28 @@ describe('a running cluster', () => {
     expect(found('limits.namespaces')).toBe('no quota in shop');
     expect(found('people.administrators')).toBe('others may do everything, too: User guest (dashboard)');
     expect(found('limits.dns')).toBe('CoreDNS has 1 pod for 3 nodes; 2 would be right');
+  });
+
+  const demandOf = (id: string, ...nodes: readonly Partial<NodeUse>[]) => {
+    const usual = { room: { cpu: 4, memory: 8 }, asked: { cpu: 2, memory: 1 }, takesPods: true, pods: 1, cores: 4 };
+    const all = nodes.map((one, n) => ({ name: `worker-${n}`, troubles: [], ...usual, ...one }));
+    const use = { nodes: all, unlimited: [], admins: [], dnsPods: 2 };
+    return productionDemands({ config: large, use, now }).find((one) => one.id === id);
+  };
+
+  it('names the worker whose loss hurts most, even if another one has more memory', () => {
+    const fast = { room: { cpu: 32, memory: 4 }, asked: { cpu: 20, memory: 1 } };
+    expect(demandOf('workers.enough', {}, fast, {})).toMatchObject({
+      is: 'missing',
+      found: 'without worker-1, pods ask for 19 % of the memory that is left, and for 300 % of the processors',
+    });
+  });
+
+  it('names sick nodes', () => {
+    expect(demandOf('workers.health', {}, {})?.is).toBe('yours');
+    expect(demandOf('workers.health', {}, { troubles: ['KernelDeadlock'] })).toMatchObject({
+      is: 'missing',
+      found: 'trouble on worker-1 (KernelDeadlock)',
+    });
   });
 });

@@ -1,4 +1,5 @@
-import type { LiveUse, Room } from '../../facts/live-use.ts';
+import type { LiveUse, NodeUse, Room } from '../../facts/live-use.ts';
+import { list, said } from '../text.ts';
 import type { DemandCheck, ProductionInput, Verdict } from './types.ts';
 
 const part = 'workers';
@@ -27,15 +28,22 @@ export const workerDemands: readonly DemandCheck[] = [
     }),
   },
   {
-    id: 'workers.health',
+    id: 'workers.validated',
     part,
-    demand: 'sick nodes noticed',
+    demand: 'machines checked before they join',
+    judge: () => ({ is: 'met', found: 'keelson apply refuses a machine in which keelson check finds an error' }),
+  },
+  {
+    id: 'workers.scaling',
+    part,
+    demand: 'workers that come and go with the load',
     judge: () => ({
       is: 'yours',
-      found: 'keelson status shows nodes that are not Ready or short of memory, disk or process ids',
-      next: 'install node-problem-detector for faults of kernel and hardware',
+      found: 'keelson does not create machines',
+      next: 'keep a spare machine; add or remove it in hosts, and run keelson apply',
     }),
   },
+  { id: 'workers.health', part, demand: 'sick nodes noticed', judge: health },
   {
     id: 'workers.hardware',
     part,
@@ -48,26 +56,45 @@ export const workerDemands: readonly DemandCheck[] = [
   },
 ];
 
+/** Returns a function that tells which share of the remaining room the workers' pods ask for when one worker is lost, in percent. */
+function loadOf(workers: readonly NodeUse[]): (lost: NodeUse) => Room {
+  const total = (of: 'asked' | 'room', name: keyof Room): number =>
+    workers.reduce((all, node) => all + node[of][name], 0);
+  const percent = (name: keyof Room) => {
+    const [asked, room] = [total('asked', name), total('room', name)];
+    return (lost: NodeUse): number => (asked === 0 ? 0 : Math.round((100 * asked) / (room - lost.room[name])));
+  };
+  const [cpu, memory] = [percent('cpu'), percent('memory')];
+  return (lost) => ({ cpu: cpu(lost), memory: memory(lost) });
+}
+
+/** Judges the loss that hurts most. The node with the most memory need not be the one with the most processors. */
 function enough({ nodes }: LiveUse): Verdict {
   const workers = nodes.filter(({ takesPods }) => takesPods);
-  const [largest] = workers.toSorted((a, b) => b.room.memory - a.room.memory);
-  if (largest === undefined || workers.length < 2)
+  const without = loadOf(workers);
+  const [worst] = workers
+    .map((node) => ({ name: node.name, ...without(node) }))
+    .toSorted((a, b) => Math.max(b.cpu, b.memory) - Math.max(a.cpu, a.memory));
+  if (worst === undefined || workers.length < 2)
     return {
       is: 'missing',
       found: `${workers.length === 0 ? 'no node takes' : 'one node takes'} ordinary pods`,
       next: 'hosts: add machines with roles: [worker]',
     };
-  const total = (of: (node: (typeof workers)[number]) => Room): Room => ({
-    cpu: workers.reduce((all, node) => all + of(node).cpu, 0),
-    memory: workers.reduce((all, node) => all + of(node).memory, 0),
-  });
-  const [asked, room] = [total((node) => node.asked), total((node) => node.room)];
-  const percent = (name: keyof Room): number => {
-    const left = room[name] - largest.room[name];
-    return left <= 0 ? Number.POSITIVE_INFINITY : Math.round((100 * asked[name]) / left);
-  };
-  const [cpu, memory] = [percent('cpu'), percent('memory')];
-  const found = `without ${largest.name}, pods ask for ${memory} % of the memory that is left, and for ${cpu} % of the processors`;
+  const { name, cpu, memory } = worst;
+  const found = `without ${name}, pods ask for ${memory} % of the memory that is left, and for ${cpu} % of the processors`;
   if (Math.max(cpu, memory) <= 100) return { is: 'met', found };
   return { is: 'missing', found, next: 'hosts: add a machine with roles: [worker]' };
+}
+
+function health({ use }: ProductionInput): Verdict {
+  const sick = (use?.nodes ?? []).filter(({ troubles }) => troubles.length > 0);
+  if (sick.length === 0)
+    return {
+      is: 'yours',
+      found: 'keelson status shows full disks, and every node condition that reports trouble',
+      next: 'install node-problem-detector, which sets conditions for faults of kernel and hardware',
+    };
+  const found = list(sick.map(({ name, troubles }) => `${name} (${troubles.map(said).join(', ')})`));
+  return { is: 'missing', found: `trouble on ${found}`, next: 'keelson status names the next step' };
 }

@@ -6,7 +6,7 @@ export const titles = {
   'control plane': 'Production control plane',
   workers: 'Production worker nodes',
   people: 'Production user management',
-  limits: 'Limits on workload resources',
+  limits: 'Set limits on workload resources',
 } as const satisfies Readonly<Record<Demand['part'], string>>;
 
 const MARKS = { met: '✔', missing: '✖', yours: '·', unknown: '?' } as const;
