@@ -1244,6 +1244,41 @@ export const errorCodes = {
     action:
       'Free space or memory on the machine: df -h, free -h and ctr -n k8s.io images ls show what is used. kubectl describe node shows more.',
   },
+  'status.node-condition': {
+    exit: 0,
+    when: 'A program such as node-problem-detector reports trouble in a condition of a node. The node may still be Ready, and get new pods.',
+    action:
+      'Run kubectl describe node NODE, and read journalctl -k on the machine. kubectl cordon NODE keeps new pods away. If a reboot helps, run keelson reboot NODE.',
+  },
+  'status.disk-full': {
+    exit: 0,
+    when: 'The disk of a node has less than 15 % of its space free, or less than 5 % of its inodes. By default the kubelet then removes unused images, and soon evicts pods.',
+    action:
+      'Enlarge the disk, or free space on the machine: du -xsh /var/lib/containerd /var/lib/kubelet /var/log shows what uses it.',
+  },
+  'status.service-waits': {
+    exit: 0,
+    when: 'A Service of type LoadBalancer has no address. Kubernetes itself gives it none, and keelson’s load balancer serves only the API servers.',
+    action:
+      'Install a controller for such Services, such as MetalLB, or change the type to NodePort. If you have a controller, kubectl describe service shows why it gives no address.',
+  },
+  'status.claim-waits': {
+    exit: 0,
+    when: 'A PersistentVolumeClaim gets no volume, because its StorageClass does not exist. A new cluster has no storage: neither kubeadm nor keelson installs any.',
+    action:
+      'Run kubectl get storageclass. Install a driver for your storage if there is no class. Then name a class in the claim, or make one the default.',
+  },
+  'status.namespace-stuck': {
+    exit: 0,
+    when: 'A namespace was deleted more than two minutes ago, and still exists. Usually an API service does not answer, or an object has a finalizer that no program removes.',
+    action: 'Run kubectl describe namespace NAME, which shows what is left.',
+  },
+  'status.login': {
+    exit: 0,
+    when: 'An API server cannot read the keys of the issuer in access.login, so it answers “Unauthorized” to every token. Certificates still work.',
+    action:
+      'On the control plane, run curl ISSUER/.well-known/openid-configuration. It must succeed without -k, and its issuer must equal access.login.issuer.',
+  },
   'status.node-missing': {
     exit: 3,
     when: 'A machine in cluster.yaml is not a node of the cluster.',

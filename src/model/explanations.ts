@@ -214,6 +214,27 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     '    keelson hosts trust --replace NAME\n    keelson apply',
   ],
 
+  // --- objects and people in the cluster
+  'status.claim-waits': [
+    'A StorageClass names a driver that creates volumes: the CSI driver of your storage system, or one that uses the disks of the nodes, such as Longhorn or local-path-provisioner. Claims that name no class get the default class, even if they are older. To make a class the default:',
+    '    kubectl annotate storageclass NAME storageclass.kubernetes.io/is-default-class=true',
+    'The class of a claim cannot be changed. If its name is wrong, delete the claim and create it again.',
+  ],
+  'status.namespace-stuck': [
+    'Kubernetes deletes a namespace only when it is sure that the namespace is empty. It asks every API service for its objects, so one API service that does not answer blocks the deletion of all namespaces. This often happens after metrics-server was removed in part:',
+    '    kubectl get apiservices',
+    'A finalizer keeps an object until a program has cleaned up after it, for example by deleting a volume. If that program is gone for good, remove the finalizer, and do the cleanup yourself:',
+    '    kubectl -n NAMESPACE patch KIND NAME --type=merge -p \'{"metadata":{"finalizers":null}}\'',
+    'Do not remove the finalizer kubernetes from the namespace. Its objects would stay in etcd, and appear again in a new namespace of the same name.',
+  ],
+  'status.login': [
+    'If the message speaks of an unknown authority, add the CA of the issuer to the trust store of each control plane (update-ca-certificates), and restart the API servers. If the issuer did not match, copy it from the discovery document into cluster.yaml: a slash at the end counts.',
+    'If keelson status reports nothing and a login still gets “Unauthorized”, the API server refuses the token itself, and logs the reason:',
+    '    kubectl -n kube-system logs -l component=kube-apiserver --tail=500 | grep "Unable to authenticate"',
+    'The usual reasons: the audience of the token is not access.login.client, the token has no verified email (choose another claim with access.login.name), or a clock is wrong.',
+    '“Forbidden” means that the login works, and that the person has no rights. Compare the output of kubectl auth whoami with the names in cluster.yaml.',
+  ],
+
   // --- vault
   'vault.identity-missing': [
     'The secrets in the vault are encrypted with age. The first keelson apply has created the age identity that opens them, in ~/.config/keelson/identity.txt of the user who ran it. To use another file, set --identity or KEELSON_IDENTITY_FILE.',

@@ -11,14 +11,17 @@ import type { Cause } from '../diagnosis/component-cause.ts';
 import { type PodTrouble, podTroubles } from '../diagnosis/pod-trouble.ts';
 import type { Ports } from '../engine/types.ts';
 import { gatherServedByMembers, type ServedByMember } from '../facts/etcd.ts';
+import { gatherLoginErrors } from '../facts/login-errors.ts';
 import { gatherNodeCertificates, type NodeCertificatesFact } from '../facts/node-certificates.ts';
 import { gatherRoom } from '../facts/preflight/disk-space.ts';
 import { gatherStaticPods, type StaticPods } from '../facts/static-pods.ts';
 import type { View } from '../facts/types.ts';
+import { gatherWaiting, type WaitingObjects } from '../facts/waiting-objects.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import type { EtcdPhase } from '../ports/vault.ts';
+import { clusterOf } from '../state/cluster-view.ts';
 import { notJoined } from '../state/new-member.ts';
 import { isSilentForLoad } from '../state/overload.ts';
 import { renewedUntil } from '../state/self-renewal.ts';
@@ -48,15 +51,19 @@ export async function readStatus(
   const { view } = made;
   const isDead = (await operator?.('status'))?.isDead ?? (() => false);
   const answering = new Map([...ports.machines].filter(([id]) => view.facts.hosts.get(id)?.files.is === 'known'));
-  const [room, served, causes, nodeCertificates, strangers, staticPods, locks] = await Promise.all([
-    gatherRoom(view, hosts, ports.clock, signal),
-    gatherServedByMembers(view, ports.etcd, signal),
-    componentCauses(view, hosts, signal),
-    gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
-    foreignHolders(view, hosts, signal),
-    gatherStaticPods(view, ports.kube, signal),
-    readHolders(answering, isDead, signal),
-  ]);
+  const through = clusterOf(view)?.through;
+  const [room, served, causes, nodeCertificates, strangers, staticPods, locks, waiting, loginErrors] =
+    await Promise.all([
+      gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
+      gatherServedByMembers(view, ports.etcd, signal),
+      componentCauses(view, hosts, signal),
+      gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
+      foreignHolders(view, hosts, signal),
+      gatherStaticPods(view, ports.kube, signal),
+      readHolders(answering, isDead, signal),
+      through === undefined ? null : gatherWaiting(ports.kube, { on: through, signal }),
+      gatherLoginErrors(view, ports, signal),
+    ]);
   const troubles = await troublesOf(view, staticPods, ports.kube, signal);
   return statusReport(made, room, ports.clock.now(), {
     served,
@@ -66,6 +73,8 @@ export async function readStatus(
     strangers,
     staticPods,
     locks,
+    waiting,
+    loginErrors,
   });
 }
 
@@ -100,6 +109,8 @@ export interface StatusExtras {
   strangers?: readonly string[];
   staticPods?: ReadonlyMap<HostId, StaticPods>;
   locks?: readonly HeldLock[];
+  waiting?: WaitingObjects | null;
+  loginErrors?: ReadonlyMap<HostId, string>;
 }
 
 /** Builds the status report from facts that were already read, and from the plan for these facts. */
@@ -115,6 +126,8 @@ export function statusReport(
     strangers = [],
     staticPods = new Map(),
     locks = [],
+    waiting = null,
+    loginErrors = new Map(),
   }: StatusExtras = {},
 ): StatusReport {
   const { machines, cluster } = view.desired;
@@ -134,6 +147,8 @@ export function statusReport(
     strangers,
     staticPods,
     locks,
+    waiting,
+    loginErrors,
     room,
     now,
   };

@@ -10,7 +10,9 @@ import { databaseSize, uncompacted } from './database.ts';
 import { clusterId, founding, refusals, replaceable, unopened, vault } from './identity.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
+import { login } from './login.ts';
 import { learners, membersDown, membership, membersToJoin, quorum, versionSkew } from './members.ts';
+import { nodeConditions, nodeDisks } from './node-troubles.ts';
 import {
   apiServers,
   controlPlaneCertificates,
@@ -32,6 +34,7 @@ import { supportEnds } from './support-ends.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 import { unread } from './unread.ts';
 import { drift } from './upkeep.ts';
+import { waiting } from './waiting.ts';
 import { workloads } from './workloads.ts';
 
 const checks: readonly StatusCheck[] = [
@@ -61,6 +64,8 @@ const checks: readonly StatusCheck[] = [
   standbys,
   kubeconfigs,
   nodes,
+  nodeConditions,
+  nodeDisks,
   nodeNetworks,
   leases,
   workloads,
@@ -75,6 +80,8 @@ const checks: readonly StatusCheck[] = [
   services,
   reboots,
   rotations,
+  login,
+  waiting,
   unread,
   drift,
 ];

@@ -16,7 +16,9 @@ export const room: StatusCheck = (input) => {
   const { view } = input;
   const holding = [...input.room].filter(([host]) => {
     const data = view.facts.hosts.get(host)?.etcdData;
-    return data?.is === 'known' && data.value.is === 'data';
+    return (
+      view.desired.members.some((member) => member.host === host) && data?.is === 'known' && data.value.is === 'data'
+    );
   });
   const found = { view, preflight: new Map(holding) };
   return [diskSpace, fileSystem, unknown].flatMap((check) => check.judge(found)).map((f) => weighed(f, input));

@@ -3,6 +3,7 @@ import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { PreflightFacts } from '../../facts/preflight/types.ts';
 import type { StaticPods } from '../../facts/static-pods.ts';
 import type { View } from '../../facts/types.ts';
+import type { WaitingObjects } from '../../facts/waiting-objects.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { PlanResult } from '../../plan/types.ts';
@@ -199,6 +200,10 @@ export interface StatusInput {
   strangers: readonly string[];
   room: ReadonlyMap<HostId, Pick<PreflightFacts, 'disks'>>;
   locks: readonly HeldLock[];
+  /** Objects of the user that wait; null when no API server answers. */
+  waiting: WaitingObjects | null;
+  /** The reasons why API servers cannot reach the issuer of the company's login. */
+  loginErrors: ReadonlyMap<HostId, string>;
   /** Milliseconds since 1970. */
   now: number;
 }

@@ -8,14 +8,18 @@ import type { DiskFact, PreflightFacts } from './types.ts';
 
 type Disks = Pick<PreflightFacts, 'disks'>;
 
-/** Reads the free disk space on reachable etcd machines. The preflight reads this fact too, but `status` and restores need it without the rest of the preflight. */
+/**
+ * Reads the free disk space on reachable machines, by default on those of etcd. The preflight reads this fact too, but `status` and restores need it without
+ * the rest of the preflight.
+ */
 export async function gatherRoom(
   view: View,
   hosts: ReadonlyMap<HostId, ReadHost>,
   clock: Clock,
   signal: AbortSignal,
+  on: readonly { host: HostId }[] = view.desired.members,
 ): Promise<ReadonlyMap<HostId, Disks>> {
-  const asked = view.desired.members.flatMap(({ host }) => {
+  const asked = [...new Set(on.map(({ host }) => host))].flatMap((host) => {
     const connection = hosts.get(host);
     if (connection === undefined || view.facts.hosts.get(host)?.machine.is !== 'known') return [];
     return [read(view, connection, clock, signal).then((disks): [HostId, Disks] => [host, { disks }])];
