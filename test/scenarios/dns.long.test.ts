@@ -38,11 +38,7 @@ it('a saved plan that lacks the budget runs without it, and the next apply creat
       plan: (one) => shown.push(...(one.result.ok ? one.result.plan.steps.map(({ kind }) => kind) : [])),
     }),
   );
-  expect([report?.outcome, shown, budgetsOf(sim)]).toEqual([
-    'done',
-    result.plan.steps.map(({ kind }) => kind),
-    [],
-  ]);
+  expect([report?.outcome, shown, budgetsOf(sim)]).toEqual(['done', result.plan.steps.map(({ kind }) => kind), []]);
   expect([await applyOnce(sim, changed), budgetsOf(sim)]).toEqual(['done', ['keelson-coredns']]);
 });
 
