@@ -754,12 +754,20 @@ export const commands: readonly CommandSpec[] = [
     name: 'rotate',
     summary: 'Replace certificate authorities and keys while the cluster works',
     details:
-      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
+      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and lose the former one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
     arguments: [
       {
         name: '[NAME...]',
-        description: 'what is replaced; all means the first four',
-        choices: ['etcd-ca', 'kubernetes-ca', 'front-proxy-ca', 'service-account-key', 'all', 'vault'],
+        description: 'what is replaced; all means each CA and key that the cluster has',
+        choices: [
+          'etcd-ca',
+          'kubernetes-ca',
+          'front-proxy-ca',
+          'service-account-key',
+          'encryption-key',
+          'all',
+          'vault',
+        ],
       },
     ],
     options: [
@@ -773,6 +781,7 @@ export const commands: readonly CommandSpec[] = [
       { says: 'Pass by pass, with a question before each', line: 'keelson rotate etcd-ca' },
       { says: 'How far it has come', line: 'keelson rotate --status' },
       { says: 'Back to the former CA', line: 'keelson rotate etcd-ca --undo' },
+      { says: 'Encrypt Secrets with a new key', line: 'keelson rotate encryption-key' },
       { says: 'Somebody has copied the keys of a control plane', line: 'keelson rotate all --stolen' },
       { says: 'Seal the vault with fresh keys', line: 'keelson rotate vault' },
     ],

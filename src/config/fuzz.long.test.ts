@@ -32,6 +32,7 @@ const ofNodes = new Set([
   'kubeadm',
   'access',
   'namespaces',
+  'encryption',
   'labels',
   'taints',
   'zone',

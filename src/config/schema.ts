@@ -3,6 +3,7 @@ import { Access, Namespace } from './fields/access.ts';
 import { Backup } from './fields/backup.ts';
 import { Audit } from './fields/component-files.ts';
 import { ControlPlane } from './fields/control-plane.ts';
+import { Encryption } from './fields/encryption.ts';
 import {
   ageRecipient,
   backupSchedule,
@@ -474,6 +475,7 @@ const Spec = z
     pki: Pki.prefault({}),
     vault: Vault.prefault({}),
     audit: Audit.optional(),
+    encryption: Encryption.optional(),
     backup: Backup.optional(),
     access: Access.optional(),
     namespaces: z

@@ -40,10 +40,12 @@ export function desire(
   const nodes = knownFirst(nodesOf(config), vault);
   const drains = drainsServers(config, vault);
   const rotating = vault.is === 'open' && vault.keyRotation !== undefined ? { keyRotation: vault.keyRotation } : {};
+  const encrypting = vault.is === 'open' && vault.encryption !== undefined ? { encryption: vault.encryption } : {};
+  const state = { drains, ...rotating, ...encrypting };
   const controlPlanes = new Map(
     nodes
       .filter((node) => node.role === 'control-plane')
-      .map((node) => [node.host, controlPlaneConfigOf(config, node, criSocket, files, { drains, ...rotating })]),
+      .map((node) => [node.host, controlPlaneConfigOf(config, node, criSocket, files, state)]),
   );
   const etcdClusterId = identity?.etcd.clusterId ?? null;
   const token = identity?.clusterToken ?? TOKEN_PLACEHOLDER;
@@ -98,6 +100,7 @@ export function desire(
     caCertificate: authorityOf(vault, configuredCa, leavesOfAll(hosts)),
     ...(vault.is === 'open' && vault.rotation !== undefined ? { rotation: vault.rotation } : {}),
     ...rotating,
+    ...encrypting,
     configuredCa,
     machines,
     nodes,
@@ -142,6 +145,7 @@ export function manifestConfigsFor(desired: Desired, on: HostId, kubernetesVersi
   const node = nodes.find(({ host, role }) => host === on && role === 'control-plane');
   const member = members.find(({ host }) => host === on);
   const token = cluster.token ?? TOKEN_PLACEHOLDER;
+  const state = { drains: true, ...(desired.encryption === undefined ? {} : { encryption: desired.encryption }) };
   const etcd =
     member === undefined
       ? null
@@ -149,7 +153,7 @@ export function manifestConfigsFor(desired: Desired, on: HostId, kubernetesVersi
         ? withPatches(stackedConfigOf(config, member, nodes, criSocket, files), files.patches[on] ?? [])
         : kubeadmConfigOf(config, member, members, token, 'running', criSocket);
   return {
-    components: node === undefined ? null : controlPlaneConfigOf(config, node, criSocket, files, { drains: true }),
+    components: node === undefined ? null : controlPlaneConfigOf(config, node, criSocket, files, state),
     etcd,
   };
 }
@@ -256,7 +260,7 @@ function controlPlaneConfigOf(
   node: Node,
   criSocket: string,
   files: OperatorFiles,
-  state: Pick<Desired, 'drains' | 'keyRotation'>,
+  state: Pick<Desired, 'drains' | 'keyRotation' | 'encryption'>,
 ): string {
   const cluster = withExistingEtcd(kubeadmClusterOf(config, { ...state, files }));
   return withPatches(phaseConfigOf(config, node, criSocket, cluster, files), files.patches[node.host] ?? []);

@@ -5,6 +5,7 @@ import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { etcdCa } from './certificates.ts';
 import { withFiles } from './component-files.ts';
+import { withEncryption } from './encryption.ts';
 import { rotationArguments } from './key-rotation.ts';
 import { SERVER_ENDS_MS } from './kubernetes-versions.ts';
 import { memberUrls } from './members.ts';
@@ -47,12 +48,13 @@ function joined(host: string, port: number): string {
  */
 export function kubeadmClusterOf(
   config: ClusterConfig,
-  state: Partial<Pick<Desired, 'drains' | 'keyRotation' | 'files'>> = {},
+  state: Partial<Pick<Desired, 'drains' | 'keyRotation' | 'files' | 'encryption'>> = {},
 ): KubeadmCluster {
   const { drains = false, files = noFiles } = state;
   const { spec } = config;
   const { controlPlane, pki, network } = spec;
   const none = { extraArgs: [], extraVolumes: [] };
+  const server = withEncryption(controlPlane?.apiServer ?? none, state.encryption);
   const manager = controlPlane?.controllerManager ?? none;
   const cluster: KubeadmCluster = {
     kubernetesVersion: spec.kubernetesVersion,
@@ -68,7 +70,7 @@ export function kubeadmClusterOf(
       dnsDomain: network.dnsDomain,
     },
     apiServer: {
-      ...withLogin(withDelay(controlPlane?.apiServer ?? none, drains), spec.access?.login),
+      ...withLogin(withDelay(server, drains), spec.access?.login),
       certSANs: apiServerSans(config),
     },
     controllerManager: { ...manager, extraArgs: [...manager.extraArgs, ...rotationArguments(state)] },

@@ -5,6 +5,7 @@ import { certificateFiles, etcdCa } from './certificates.ts';
 import { clusterKeyFiles, controlPlaneCertificateFiles } from './cluster-keys.ts';
 import { type FilesConfig, fileSetsOf } from './component-files.ts';
 import { componentManifests, components, nextManifest } from './components.ts';
+import { encryptionFile } from './encryption.ts';
 import type { Node } from './nodes.ts';
 import { ownTimers } from './own-timers.ts';
 import { paths } from './paths.ts';
@@ -139,7 +140,12 @@ function upkeepPaths(desired: Parameters<typeof dutiesOf>[0], on: HostId): reado
  * Returns the paths of the file with the encryption keys for Secrets, and of its folder. Only their metadata is inspected. The content is read only when
  * keelson makes an encrypted copy of the file.
  */
-function secretKeysPaths({ config }: { config: Parameters<typeof secretKeysFile>[0] }): ManagedPaths {
+function secretKeysPaths({
+  config,
+  encryption,
+}: Pick<Desired, 'encryption'> & { config: Parameters<typeof secretKeysFile>[0] }): ManagedPaths {
+  const own = encryptionFile(encryption);
+  if (own !== null) return { text: [], plain: [], keys: [], folders: [own] };
   const path = secretKeysFile(config);
   return { text: [], plain: [], keys: [], folders: path === null ? [] : [path, posix.dirname(path)] };
 }
@@ -167,7 +173,7 @@ export function mayBalance({ machines }: Pick<Listed, 'machines'>, on: HostId): 
 
 export function managedPaths(
   desired: Listed &
-    Pick<Desired, 'files'> &
+    Pick<Desired, 'files' | 'encryption'> &
     Parameters<typeof dutiesOf>[0] & {
       config: BackupConfig &
         FilesConfig &

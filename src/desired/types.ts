@@ -3,6 +3,7 @@ import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
 import type { ClusterConfig, Role } from '../config/schema.ts';
 import type { HostRecord } from '../model/host-record.ts';
 import type { HostId } from '../model/ids.ts';
+import type { Encryption } from '../ports/encryption.ts';
 import type { KeyRotation } from '../ports/key-rotation.ts';
 import type { Rotation } from '../ports/rotation.ts';
 import type { ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
@@ -104,6 +105,8 @@ export interface Desired {
   rotation?: Rotation;
   /** The rotation of Kubernetes' keys; absent when none is in progress. */
   keyRotation?: KeyRotation;
+  /** How API servers encrypt objects; absent if they never have. It follows cluster.yaml pass by pass. */
+  encryption?: Encryption;
   /** The CA that the configuration names, as PEM; null when keelson creates the CA. */
   configuredCa: string | null;
   machines: readonly DesiredMachine[];

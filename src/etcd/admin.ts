@@ -5,6 +5,7 @@ import type {
   EtcdAdmin,
   EtcdAlarm,
   EtcdEndpoint,
+  EtcdEnvelope,
   EtcdHash,
   EtcdMember,
   EtcdSnapshot,
@@ -268,6 +269,15 @@ export function createEtcdAdmin(options: EtcdAdminOptions): OpenEtcdAdmin {
         needsLeader: linearizable,
         writes: false,
       }),
+    envelopes: (endpoint, { prefix, after, limit }, signal) =>
+      call(endpoint, signal, {
+        method: KV.method.range,
+        // The digit 0 is the character that follows the slash.
+        message: { key: bytes(`${after}\0`), rangeEnd: bytes(`${prefix.slice(0, -1)}0`), limit: BigInt(limit) },
+        read: toEnvelopes,
+        needsLeader: true,
+        writes: false,
+      }),
     put: (endpoint, key, value, signal) =>
       call(endpoint, signal, {
         method: KV.method.put,
@@ -410,6 +420,14 @@ function toMember(member: Member): EtcdMember {
     clientUrls: member.clientUrls,
     isLearner: member.isLearner,
   };
+}
+
+function toEnvelopes({ kvs }: RangeResponse): EtcdEnvelope[] {
+  const text = new TextDecoder();
+  return kvs.map(({ key, value }) => ({
+    key: text.decode(key),
+    envelope: /^k8s:enc:[^:]*:[^:]*:(?:[!-9;-~]*:)?/.exec(text.decode(value.subarray(0, 200)))?.[0] ?? '',
+  }));
 }
 
 function toValue(reply: RangeResponse): EtcdValue {

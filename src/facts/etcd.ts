@@ -1,13 +1,13 @@
+import { ENCRYPTION_KEY } from '../desired/encryption.ts';
 import { SECRET_KEYS, secretKeysFile } from '../desired/secret-keys.ts';
 import type { Desired, Member } from '../desired/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { EtcdAdmin, EtcdEndpoint, EtcdValue, Reply, ServedCertificate } from '../ports/etcd-admin.ts';
+import { parseNote } from './encryption.ts';
 import { alarmsIn } from './etcd-alarms.ts';
 import type { EtcdEndpointFacts, EtcdFacts, View } from './types.ts';
 
-/** The key for the linearizable read. It need not exist. */
-const PROBE_KEY = 'keelson/probe';
 const NO_LEADER: Reply<EtcdValue> = { is: 'failed', reason: 'no-leader', message: 'the member sees no leader' };
 
 export function clientEndpoint(desired: Pick<Desired, 'config'>, member: Member): EtcdEndpoint {
@@ -57,13 +57,15 @@ async function readEndpoint(
     return { status, members: failed, linearizableRead: failed, alarms: [] };
   }
   const leaderless = status.value.leaderId === null;
-  const key = secretKeysFile(desired.config) === null ? PROBE_KEY : SECRET_KEYS;
+  // The key of the linearizable read need not exist.
+  const key = secretKeysFile(desired.config) === null ? ENCRYPTION_KEY : SECRET_KEYS;
   const [members, read, acceptsOther] = await Promise.all([
     etcd.members(endpoint, signal, { linearizable: false }),
     // The read is skipped when there is no leader, because it would hang until its timeout and delay every decision.
     leaderless ? NO_LEADER : etcd.get(endpoint, key, signal, { linearizable: true }),
     desired.rotation === undefined ? undefined : etcd.acceptsOther(endpoint, signal),
   ]);
+  const encryption = key === ENCRYPTION_KEY && read.is === 'ok' ? parseNote(read.value.value) : null;
   return {
     status,
     members,
@@ -71,6 +73,7 @@ async function readEndpoint(
     // The status of a member lists the cluster's alarms among its errors.
     alarms: status.value.errors,
     ...(acceptsOther === undefined ? {} : { acceptsOther }),
+    ...(encryption === null ? {} : { encryption }),
     ...(key === SECRET_KEYS && read.is === 'ok' && read.value.value !== null
       ? { secretKeys: read.value.value.split('\n', 1)[0] ?? '' }
       : {}),

@@ -7,6 +7,7 @@ import type { HostId } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { EtcdHash, EtcdMember, MemberStatus, Reply } from '../ports/etcd-admin.ts';
 import type { VaultState } from '../ports/vault.ts';
+import type { EncryptionNote } from './encryption.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
 
@@ -446,6 +447,8 @@ export interface EtcdEndpointFacts {
   acceptsOther?: Reply<boolean>;
   /** A digest of the encryption keys for Secrets, read from the copy of these keys that is stored in etcd. */
   secretKeys?: string;
+  /** What etcd's data says about its encryption by `spec.encryption`. */
+  encryption?: EncryptionNote;
   /** Hash of the member's data. Read only while an etcd alarm reports that members have different data. */
   hash?: Reply<EtcdHash>;
 }

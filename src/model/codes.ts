@@ -75,6 +75,11 @@ export const errorCodes = {
     when: 'A setting for access or namespaces is wrong in one of three ways. (1) A group: or login: name is used, but spec.access.login configures no OIDC provider. (2) OIDC is configured twice: in spec.access.login, and in a flag of the API server. (3) spec.namespaces lists a system namespace, such as kube-system.',
     action: 'Correct the entry as the message says.',
   },
+  'config.encryption': {
+    exit: 1,
+    when: 'Encryption is configured twice: in spec.encryption, and in a flag of the API server.',
+    action: 'Keep the one that the cluster uses now, and remove the other.',
+  },
   'config.registry': {
     exit: 1,
     when: 'An entry in spec.registries is empty, contradicts itself, or would send a password without encryption.',
@@ -736,6 +741,12 @@ export const errorCodes = {
     action:
       'Read its log on the machine (/var/log/pods/kube-system_*). Correct the setting in cluster.yaml, then run keelson apply again.',
   },
+  'encryption.not-rewritten': {
+    exit: 1,
+    when: 'Some objects in etcd are not encrypted as cluster.yaml says, and the API server does not write them again. Usually an admission webhook refuses the write. API servers keep all their keys, so every object stays readable.',
+    action:
+      'Let the API accept a change of the object that the message names, or delete it. Then run the same command again.',
+  },
   'kube.secret-keys': {
     exit: 3,
     when: 'The API server is configured to encrypt Secrets, but the file with the encryption keys is missing on a control plane. keelson has no copy of this file.',
@@ -1330,7 +1341,7 @@ export const errorCodes = {
   },
   'status.rotation': {
     exit: 0,
-    when: 'A rotation of a CA or of the service accounts’ key was started, and is not finished yet. A rotation has three stages, which keelson calls passes.',
+    when: 'A rotation of a CA or of a key, or a change of spec.encryption, was started, and is not finished yet. A rotation has three stages, which keelson calls passes.',
     action: 'Run keelson rotate etcd-ca to continue with the next pass. keelson rotate --status shows the progress.',
   },
   'status.reboot-left': {
@@ -1551,6 +1562,12 @@ export const errorCodes = {
     exit: 5,
     when: 'The endpoint of an existing cluster was changed in cluster.yaml.',
     action: 'Restore the old spec.controlPlane.endpoint: kubeadm cannot change the endpoint of a cluster.',
+  },
+  'change.encryption': {
+    exit: 5,
+    when: 'cluster.yaml changes between spec.encryption and an encryption-provider-config of your own. API servers could not read the existing objects afterwards.',
+    action:
+      'Keep your file. Or first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument. Add spec.encryption afterwards.',
   },
   'change.setting': {
     exit: 5,

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+
 const REDACTED = '[redacted]';
 
 /**
@@ -23,6 +25,11 @@ export class Secret {
   /** Joins texts and secrets to one secret. */
   static join(parts: readonly (string | Secret)[]): Secret {
     return new Secret(parts.map((part) => (part instanceof Secret ? part.#value : part)).join(''));
+  }
+
+  /** Returns the digest by which a file with this text is recognised. Use it only for random keys: a password can be guessed from its digest. */
+  sha256(): string {
+    return createHash('sha256').update(this.#value).digest('hex');
   }
 
   /** Whether the secret is a single line that is not empty, as a password is. */

@@ -40,6 +40,11 @@ export function machinesTarget(context: Context): Target {
         ...(keyRotation?.stolen === true ? { stolen: true } : {}),
       };
     },
+    encryption: async () => {
+      if (subject.config.spec.encryption === undefined) return null;
+      const vault = await ports.vault.read().catch(() => null);
+      return vault?.is === 'open' ? (vault.encryption ?? null) : null;
+    },
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),
     status: async (signal) => {

@@ -6,6 +6,7 @@ import type { Finding } from '../model/finding.ts';
 import { list } from '../model/text.ts';
 import type { IntentOf, Plan } from '../plan/types.ts';
 import { clusterKeyNames } from '../ports/vault.ts';
+import { encryptionRotated } from '../steps/encryption/encryption-moved.ts';
 import { keysEnded } from '../steps/rotation/keys-ended.ts';
 import { rotationEnded } from '../steps/rotation/rotation-ended.ts';
 import { type Asks, isStale, MOST_CHANGES } from './apply.ts';
@@ -17,10 +18,10 @@ import { runAndReport, type Tells } from './run-and-report.ts';
 import type { Target } from './target.ts';
 
 /** What a rotation can replace. `all` stands for each of them that the cluster has. */
-export type RotatedName = 'etcd-ca' | (typeof keyWords)[keyof typeof keyWords] | 'all';
+export type RotatedName = 'etcd-ca' | (typeof keyWords)[keyof typeof keyWords] | 'encryption-key' | 'all';
 
 export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
-  /** By default etcd's CA. It is replaced first. The keys of Kubernetes follow, and share their passes. */
+  /** By default etcd's CA. It is replaced first. The keys of Kubernetes follow, and share their passes. The encryption key comes last. */
   names?: readonly RotatedName[];
   /** Whether to undo the rotation that is in progress, and return to the previous keys. */
   undo?: boolean;
@@ -49,7 +50,8 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
   let ended = await runPasses(target, first, request);
   for (const intent of later) {
     if (!ended.isOver) break;
-    const words = intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca'];
+    const own = intent.encryption === true ? [] : (intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca']);
+    const words = [...own, ...(later.some(({ encryption }) => encryption === true) ? ['encryption-key'] : [])];
     const command = ['keelson rotate', ...words, ...(intent.stolen === true ? ['--stolen'] : [])].join(' ');
     request.note?.(`\nThat rotation has ended, and the next one follows. To begin it later, run ${command}.`);
     ended = await runPasses(target, intent, request);
@@ -118,8 +120,34 @@ export async function previewRotation(
   return (await reading(target.plan(intent, { signal }))).report;
 }
 
-/** Returns the rotations that the request has still to run, in order. An undo concerns only the one that is in progress. */
+/**
+ * Returns the rotations that the request has still to run, in order. The encryption key comes last, because a thief with the former CAs could read the new key
+ * from a control plane.
+ */
 async function intentsOf(
+  target: Target,
+  request: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'note'>,
+): Promise<readonly [Rotate, ...Rotate[]]> {
+  const { names = [], undo, stolen, note } = request;
+  const own: Rotate = {
+    kind: 'rotate',
+    encryption: true,
+    ...(undo === true ? { undo } : {}),
+    ...(stolen === true ? { stolen } : {}),
+  };
+  if (names.length > 0 && names.every((name) => name === 'encryption-key')) return [own];
+  const present = names.includes('all') || names.includes('encryption-key') ? await target.encryption?.() : null;
+  if (undo === true || !(present || names.includes('encryption-key'))) return signersOf(target, request);
+  const resumes = present?.rotation !== undefined && (stolen !== true || present.rotation.stolen === true);
+  if (!resumes || (await target.rotation?.())) return [...(await signersOf(target, request)), own];
+  note?.(
+    'A rotation of the encryption key is in progress. This command goes on with it, and leaves the other keys as they are.',
+  );
+  return [own];
+}
+
+/** Returns the rotations of CAs and of the service accounts' key. An undo concerns only the one that is in progress. */
+async function signersOf(
   target: Target,
   { names = ['etcd-ca'], undo, stolen, note }: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'note'>,
 ): Promise<readonly [Rotate, ...Rotate[]]> {
@@ -129,6 +157,8 @@ async function intentsOf(
     (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
   );
   const ofKeys = { ...etcd, keys };
+  // The refusal of keys that do not exist comes before anything is replaced.
+  if (keys.length > 0 && target.servesOthers === true) return [ofKeys];
   const asked: readonly [Rotate, ...Rotate[]] =
     keys.length === 0 ? [etcd] : isAll || names.includes('etcd-ca') ? [etcd, ofKeys] : [ofKeys];
   const running = (await target.rotation?.()) ?? null;
@@ -144,7 +174,9 @@ async function intentsOf(
   return [ofKeys];
 }
 
-function isLast({ steps }: Plan): boolean {
+function isLast({ intent, steps }: Plan): boolean {
+  if (intent.kind === 'rotate' && intent.encryption === true)
+    return steps.some(({ kind }) => kind === encryptionRotated.kind);
   return steps.some(({ kind }) => [rotationEnded.kind, keysEnded.kind, setRotationEnded.kind].includes(kind));
 }
 

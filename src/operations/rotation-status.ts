@@ -10,6 +10,7 @@ import type { Rotation, RotationPass } from '../ports/rotation.ts';
 import { clusterKeyNames } from '../ports/vault.ts';
 import { keysLacking } from '../state/key-rotation.ts';
 import { lacking } from '../state/rotation.ts';
+import { type EncryptionReport, encryptionReport } from './encryption-status.ts';
 import { findLeftBehind } from './left-behind.ts';
 import { makePlan, type Subject } from './run.ts';
 
@@ -38,6 +39,8 @@ export interface RotationReport {
     /** The command that goes on with the rotation. */
     next: string;
   };
+  /** Absent when `spec.encryption` has given the API servers no key. */
+  encryption?: EncryptionReport;
   /** Absent when no rotation of etcd's CA is in progress. */
   rotation?: {
     pass: RotationPass;
@@ -62,7 +65,12 @@ export async function readRotation(
   if (vault.value.is === 'sealed') throw new KeelsonError(vault.value.code, vault.value.because);
   const { cluster, caCertificate, rotation } = view.desired;
   if (caCertificate === null) throw new KeelsonError('vault.absent', `${cluster.name} has no CA of etcd yet`);
-  const report = { cluster: cluster.name, etcdCa: caOf(caCertificate), ...(await ofKubernetes(view, ports, signal)) };
+  const report = {
+    cluster: cluster.name,
+    etcdCa: caOf(caCertificate),
+    ...(await ofKubernetes(view, ports, signal)),
+    ...encryptionReport(view),
+  };
   return rotation === undefined ? report : { ...report, rotation: progressOf(rotation, lacking(view)) };
 }
 

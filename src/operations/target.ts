@@ -1,6 +1,7 @@
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { IntentOf, Plan } from '../plan/types.ts';
+import type { EncryptionState } from '../ports/encryption.ts';
 import type { Machine } from '../ports/machine.ts';
 import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
@@ -22,6 +23,8 @@ export interface Target extends AsyncDisposable {
   readonly operator: (command: string) => Promise<Operator>;
   /** Whether etcd serves clients that keelson does not manage. This is true if cluster.yaml has no control plane. */
   readonly servesOthers?: boolean;
+  /** Returns the rotation of the encryption key that is in progress, if any; null when the cluster has no such key. */
+  readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
   /** Returns the intent that goes on with the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
   /** Returns the names of machines that have not answered yet. */

@@ -19,10 +19,10 @@ export type Intent =
   /** Reboots machines one by one. `which` selects them: machines whose distribution requests a reboot (`asked`), all machines, or the machines in `hosts` (`named`). */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly HostId[] }
   /**
-   * Rotates etcd's CA, or the keys of Kubernetes in `keys`. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. `stolen` says
+   * Rotates etcd's CA, the keys of Kubernetes in `keys`, or the `encryption` key. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. `stolen` says
    * that somebody else may have the present keys.
    */
-  | { kind: 'rotate'; undo?: true; keys?: readonly ClusterKeyName[]; stolen?: true }
+  | { kind: 'rotate'; undo?: true; keys?: readonly ClusterKeyName[]; encryption?: true; stolen?: true }
   /** Deletes the data that restores have moved aside. */
   | { kind: 'discard-old' }
   /** Puts back the data that an unfinished restore has moved aside. */

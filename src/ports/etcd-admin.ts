@@ -90,6 +90,13 @@ export interface EtcdValue {
   revision: string;
 }
 
+/** How an API server has stored an object. */
+export interface EtcdEnvelope {
+  key: string;
+  /** The beginning of an encrypted value, which names provider and key: `k8s:enc:secretbox:v1:NAME:`. Empty for a value in clear. */
+  envelope: string;
+}
+
 export interface EtcdHash {
   hash: number;
   /** The revision that was hashed. Empty before etcd 3.6. */
@@ -141,6 +148,12 @@ export interface EtcdAdmin {
     signal: AbortSignal,
     consistency: ReadConsistency,
   ) => Promise<Reply<EtcdValue>>;
+  /** Reads, through the quorum, up to `limit` keys that follow the key `after` and begin with `prefix`, which ends with a slash. Values stay in the adapter. */
+  readonly envelopes: (
+    endpoint: EtcdEndpoint,
+    page: { prefix: string; after: string; limit: number },
+    signal: AbortSignal,
+  ) => Promise<Reply<readonly EtcdEnvelope[]>>;
   /** Returns the revision of the write. */
   readonly put: (endpoint: EtcdEndpoint, key: string, value: string, signal: AbortSignal) => Promise<Reply<string>>;
   /** Writes a key that expires after the given number of seconds. */

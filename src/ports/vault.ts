@@ -1,6 +1,7 @@
 import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
+import type { Encryption, EncryptionState } from './encryption.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
 import type { KeyRotation, NextKeys } from './key-rotation.ts';
 import type { LentClient, Rotation, RotationState } from './rotation.ts';
@@ -198,6 +199,8 @@ export type VaultState =
       rotation?: Rotation;
       /** The rotation of Kubernetes' keys, while it is in progress. `clusterKeys` then contains all trusted public halves, the signing one first. */
       keyRotation?: KeyRotation;
+      /** How API servers encrypt objects; absent if they never have. */
+      encryption?: Encryption;
       /** The change that `reseal` would make. null when the files are already encrypted for exactly the wanted recipients. */
       reseal: Reseal | null;
     });
@@ -279,6 +282,10 @@ export interface Vault {
   readonly moveKeyRotation: (to: RotationState) => Promise<void>;
   /** The same as {@link endRotation}, for Kubernetes' keys. */
   readonly endKeyRotation: () => Promise<void>;
+  /** Returns every encryption key that the cluster has had, by name. */
+  readonly encryptionKeys: () => Promise<ReadonlyMap<string, Secret>>;
+  /** Records a state of the encryption, and adds keys. No key is ever removed. Rejects with `vault.conflict` when the vault has a later state. */
+  readonly storeEncryption: (state: EncryptionState, added: ReadonlyMap<string, Secret>) => Promise<void>;
   readonly saveInventory: (inventory: Inventory) => Promise<void>;
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;

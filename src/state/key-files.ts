@@ -9,6 +9,7 @@ import { publicHalvesIn } from '../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
 import { type RotationState, rotationPasses } from '../ports/rotation.ts';
 import { type ClusterKeyName, clusterKeyNames } from '../ports/vault.ts';
+import { namesOtherFile } from './encrypting-servers.ts';
 import { factOf } from './fact.ts';
 
 // What a control plane's files lack when Kubernetes' keys are being replaced, or were replaced earlier.
@@ -86,6 +87,7 @@ export function readersOfChangedKeys(view: View, on: HostId): readonly Component
 /** Whether a component has to restart after its keys or its kubeconfig have changed. The step that changes them prepares the restart, which then counts instead. */
 export function getsOtherKeys(view: View, on: HostId, component: Component): boolean {
   const hasOldKubeconfig = oldKubeconfigs(view, on).some((name) => component === `kube-${name}`);
+  if (component === 'kube-apiserver' && namesOtherFile(view, factOf(view, on, 'files'))) return true;
   return hasOldKubeconfig || readersOfChangedKeys(view, on).includes(component);
 }
 

@@ -6,6 +6,7 @@ import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { publicHalvesIn } from '../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
+import { encryptionFilesIn } from './encrypting-servers.ts';
 import { factOf } from './fact.ts';
 
 /** The files of a Kubernetes node that kubeadm and keelson have left on a machine. */
@@ -71,6 +72,7 @@ function pkiOf(view: View, files: FilesFact): string[] {
     if (halves.some((half) => sameKey(files.text.get(pair.public), half))) found.push(pair.public);
   }
   found.push(...[paths.signingCa, paths.trustedCas].filter((path) => files.text.has(path)));
+  found.push(...encryptionFilesIn(files));
   const there = new Set(files.entries.map((entry) => entry.path));
   for (const { certPath, keyPath, issuer } of controlPlaneCertificateFiles) {
     const cas = trusted.get(issuer) ?? [];

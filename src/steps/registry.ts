@@ -1,6 +1,10 @@
 import { backupKey } from './backup/backup-key.ts';
 import { backupMade } from './backup/backup-made.ts';
 import { backupSchedule } from './backup/backup-schedule.ts';
+import { encryptionFilePlaced, encryptionFilesRemoved } from './encryption/encryption-file.ts';
+import { encryptionKept } from './encryption/encryption-kept.ts';
+import { encryptionInUse, encryptionMoved, encryptionRotated } from './encryption/encryption-moved.ts';
+import { formerValuesCleared, objectsRewritten } from './encryption/objects-rewritten.ts';
 import { clusterIdentity, foundingBegins } from './etcd/cluster-identity.ts';
 import { etcdCertificates } from './etcd/etcd-certificates.ts';
 import { etcdFounded, etcdHandover } from './etcd/etcd-cluster.ts';
@@ -129,6 +133,14 @@ export const stepKinds: readonly Step[] = [
   controlPlaneEndpoint,
   etcdClientCertificate,
   secretKeys,
+  encryptionMoved,
+  encryptionKept,
+  encryptionFilePlaced,
+  encryptionInUse,
+  encryptionFilesRemoved,
+  objectsRewritten,
+  formerValuesCleared,
+  encryptionRotated,
   kubeadmInit,
   apiServersBack,
   kubeadmConfigExisting,

@@ -4,6 +4,7 @@ import { KeelsonError } from '../model/errors.ts';
 import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
+import type { EncryptionRecord } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, otherIn, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
@@ -22,6 +23,7 @@ import {
   damaged,
   decodeBackupAccess,
   decodeCaKey,
+  decodeEncryption,
   decodeIdentity,
   decodeInventory,
   decodeJoining,
@@ -55,6 +57,7 @@ export function vaultPaths(folder: string) {
       'service-account': keyFiles(folder, 'service-account', 'pub'),
     } satisfies Record<ClusterKeyName, KeyFiles>,
     backupAccess: join(folder, 'backup-access.age'),
+    encryption: join(folder, 'encryption.age'),
     recipients: join(folder, 'recipients.txt'),
     inventory: join(folder, 'inventory.json'),
     joining: join(folder, 'joining.json'),
@@ -88,6 +91,7 @@ export interface OpenVault extends InClear {
   rotation: RotationRecord | null;
   /** The same for Kubernetes' keys. The pairs in `clusterKeys` that are being replaced come from this record. */
   keyRotation: KeyRotationRecord | null;
+  encryption: EncryptionRecord | null;
 }
 
 export interface SealedVault extends InClear {
@@ -191,6 +195,7 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
     told,
     rotation,
     keyRotation,
+    encryption: await openEncryption(fs, paths.encryption, age, identity),
     ...clear,
     ...authority,
   };
@@ -246,6 +251,19 @@ async function openSealed(armored: string, age: AgeIdentity, where: string): Pro
 async function openBackupAccess(fs: FileSystem, path: string, age: AgeIdentity): Promise<ReadonlyMap<string, Secret>> {
   const text = await readOptional(fs, path);
   return text === null ? new Map() : decodeBackupAccess(await openSealed(text, age, path), path);
+}
+
+async function openEncryption(
+  fs: FileSystem,
+  path: string,
+  age: AgeIdentity,
+  identity: ClusterIdentity,
+): Promise<EncryptionRecord | null> {
+  const text = await readOptional(fs, path);
+  if (text === null) return null;
+  const { record, clusterUid } = decodeEncryption(await openSealed(text, age, path), path);
+  if (clusterUid !== identity.clusterUid) throw damaged(path, `it is of another cluster, ${clusterUid}`);
+  return record;
 }
 
 interface Halves {

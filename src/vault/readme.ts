@@ -22,6 +22,8 @@ kubernetes-ca.*, front-proxy-ca.*, service-account.*
                     private keys sealed. Every control plane has them, too: "keelson vault recover" takes them from there.
 key-rotation.age    Sealed, only while some of these keys are being replaced: both pairs of each, and how far this has come.
                     Lost: take it from a copy, or run "keelson vault recover", which keeps the keys that sign.
+encryption.age      Sealed, with spec.encryption: the keys with which API servers encrypt objects in etcd, and all retired ones.
+                    Lost: "keelson vault recover" takes the present keys from the control planes. Each backup has its own.
 backup-access.age   Sealed. Keys and credentials for the targets of backups, and passwords for registries and the proxy.
                     Lost: "keelson backup access" and "keelson login" ask for them again.
 recipients.txt      Whose identities can open the sealed files.

@@ -1,8 +1,11 @@
 import { z } from 'zod';
+import { encryptable } from '../model/encryptable.ts';
 import { KeelsonError } from '../model/errors.ts';
+import { parseJson } from '../model/fields.ts';
 import type { Digest, HostId } from '../model/ids.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
+import { ENCRYPTION_MARK, type EncryptionRecord, encryptionText } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import type { KeyRotationRecord } from '../ports/key-rotation.ts';
 import { type RotationRecord, rotationPasses } from '../ports/rotation.ts';
@@ -201,6 +204,41 @@ export function decodeKeyRotation(text: Secret, where: string): { clusterUid: st
   const sealed = (pair: z.infer<typeof keySchema>) => ({ public: pair.public, key: new Secret(pair.key) });
   const pairs = keys.map(({ name, former, next }) => [name, { former: sealed(former), next: sealed(next) }] as const);
   return { clusterUid, record: { ...state, keys: new Map(pairs) } };
+}
+
+const stateSchema = z.object({
+  serial: z.int().min(1),
+  reads: z.array(z.string()),
+  writes: z.string().nullable(),
+  wanted: z.string().nullable(),
+  resources: z.array(z.enum(encryptable)),
+  since: z.int(),
+  rotation: z.strictObject({ begunAt: time, stolen: z.literal(true).exactOptional() }).exactOptional(),
+});
+const encryptionSchema = z.strictObject({
+  clusterUid: z.uuid(),
+  state: stateSchema.strict(),
+  keys: z.record(z.string(), z.string()),
+});
+
+export function encodeEncryption({ state, keys }: EncryptionRecord, clusterUid: string): Secret {
+  const texts = Object.fromEntries([...keys].map(([name, key]) => [name, reveal(key)]));
+  return new Secret(encode('encryption', { clusterUid, state: stateSchema.parse(state), keys: texts }));
+}
+
+export function decodeEncryption(text: Secret, where: string): { clusterUid: string; record: EncryptionRecord } {
+  const { clusterUid, state, keys } = decode('encryption', encryptionSchema, reveal(text), where);
+  const sealed = new Map(Object.entries(keys).map(([name, key]) => [name, new Secret(key)]));
+  return { clusterUid, record: { state, keys: sealed } };
+}
+
+/** Reads a control plane's file back. Returns null unless it is exactly what `encryptionText` makes. */
+export function parseEncryptionText(text: string): EncryptionRecord | null {
+  const state = stateSchema.safeParse(parseJson(text.slice(ENCRYPTION_MARK.length, text.indexOf('\n')))).data;
+  const found = [...text.matchAll(/\{ name: (\S+), secret: "(\S{44})" \}/g)];
+  const keys = new Map(found.map(([, name = '', key = '']) => [name, new Secret(key)]));
+  if (state === undefined || state.reads.some((name) => !keys.has(name))) return null;
+  return reveal(encryptionText({ state, keys })) === text ? { state, keys } : null;
 }
 
 /**

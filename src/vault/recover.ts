@@ -2,6 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import { syncFolder } from '../files/sync-folder.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Secret } from '../model/secret.ts';
+import type { EncryptionRecord } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
@@ -31,6 +32,7 @@ import { wantedRecipients } from './recipients.ts';
 import {
   decodeBackupAccess,
   decodeCaKey,
+  decodeEncryption,
   decodeIdentity,
   decodeInventory,
   decodeJoining,
@@ -38,6 +40,7 @@ import {
   decodeTold,
   encodeBackupAccess,
   encodeCaKey,
+  encodeEncryption,
   encodeIdentity,
   encodeInventory,
   encodeJoining,
@@ -53,6 +56,7 @@ interface Records {
   joining: readonly InventoryHost[];
   told: ToldSettings | null;
   backupAccess: ReadonlyMap<string, Secret>;
+  encryption?: EncryptionRecord;
 }
 
 /** The parts that can still be read of a vault that is damaged or cannot be decrypted. */
@@ -103,6 +107,7 @@ export async function readRemains({
   const certificate = await readOptional(fs, paths.caCertificate);
   const key = (await sealed(paths.caKey, decodeCaKey))?.key;
   const rotation = (await sealed(paths.rotation, decodeRotation))?.record;
+  const encryption = (await sealed(paths.encryption, decodeEncryption))?.record;
   // Members may know a cross-signed CA only by its chain, which a new vault does not keep. So that CA counts as lost, and is replaced.
   const pairs =
     rotation === undefined ? [] : [rotation.former, ...(rotation.cross === undefined ? [rotation.next] : [])];
@@ -112,6 +117,7 @@ export async function readRemains({
     inventory: await clear(paths.inventory, decodeInventory),
     etcdCa: certificate !== null && key !== undefined && isPair(certificate, key) ? { certificate, key } : null,
     ...(rotated.length === 0 ? {} : { rotated }),
+    ...(encryption === undefined ? {} : { encryption }),
     joining: (await clear(paths.joining, decodeJoining)) ?? [],
     told: await clear(paths.told, decodeTold),
     backupAccess: (await sealed(paths.backupAccess, decodeBackupAccess)) ?? new Map(),
@@ -168,7 +174,18 @@ function checkPairs({ etcdCa, clusterKeys }: RecoveredVault): void {
 /** Returns the new files in the order in which they must be written. */
 async function contentsOf(
   { folder, cluster }: VaultOptions,
-  { identity, inventory, etcdCa, clusterKeys, joining, told, backupAccess, rotation, keyRotation }: RecoveredVault,
+  {
+    identity,
+    inventory,
+    etcdCa,
+    clusterKeys,
+    encryption,
+    joining,
+    told,
+    backupAccess,
+    rotation,
+    keyRotation,
+  }: RecoveredVault,
   recipients: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const paths = vaultPaths(folder);
@@ -193,6 +210,8 @@ async function contentsOf(
   if (keyRotation !== undefined)
     files.set(paths.keyRotation, await seal(encodeKeyRotation(keyRotation, identity.clusterUid), recipients));
   if (backupAccess.size > 0) files.set(paths.backupAccess, await seal(encodeBackupAccess(backupAccess), recipients));
+  if (encryption !== undefined)
+    files.set(paths.encryption, await seal(encodeEncryption(encryption, identity.clusterUid), recipients));
   files.set(paths.inventory, encodeInventory(inventory));
   if (joining.length > 0) files.set(paths.joining, encodeJoining(joining));
   if (told !== null) files.set(paths.told, encodeTold(told));

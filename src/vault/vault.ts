@@ -7,6 +7,7 @@ import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
+import { encryptionIn } from '../ports/encryption.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { begunRecord, cutShort, keyRotationIn, movedRecord, otherIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, chainIn, formerSigns, lentIn, rotationIn } from '../ports/rotation.ts';
@@ -23,6 +24,7 @@ import {
   type VaultState,
 } from '../ports/vault.ts';
 import { backupDatabase } from './backup.ts';
+import { storeEncryption } from './encryption.ts';
 import {
   ensureFolder,
   errorCode,
@@ -44,6 +46,7 @@ import { resealOf, wantedRecipients } from './recipients.ts';
 import {
   encodeBackupAccess,
   encodeCaKey,
+  encodeEncryption,
   encodeIdentity,
   encodeInventory,
   encodeJoining,
@@ -179,6 +182,8 @@ export function createVault(options: VaultOptions): Vault {
       }),
     moveKeyRotation: (to) => change((vault) => recordKeyRotation(context, vault, movedRecord(vault.keyRotation, to))),
     endKeyRotation: () => change((vault) => endKeyRotation(context, vault, vault.keyRotation)),
+    encryptionKeys: async () => mustBeOpen(await context.open(), options.folder).encryption?.keys ?? new Map(),
+    storeEncryption: (state, added) => change((vault) => storeEncryption(context, vault, state, added)),
     saveInventory: (inventory) =>
       change(async (vault) => {
         if (inventory.clusterUid !== vault.identity.clusterUid)
@@ -246,6 +251,7 @@ function stateOf(vault: VaultContent, configured: readonly string[]): VaultState
     reseal: change,
     ...(vault.rotation === null ? {} : { rotation: rotationIn(vault.rotation) }),
     ...(vault.keyRotation === null ? {} : { keyRotation: keyRotationIn(vault.keyRotation) }),
+    ...(vault.encryption === null ? {} : { encryption: encryptionIn(vault.encryption) }),
     ...(vault.told === null ? {} : { told: vault.told }),
     ...clear,
   };
@@ -360,6 +366,8 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
   for (const [name, pair] of vault.clusterKeys) {
     await replace(paths.clusterKeys[name].key, encodeCaKey(pair.key, vault.identity.clusterUid));
   }
+  if (vault.encryption !== null)
+    await replace(paths.encryption, encodeEncryption(vault.encryption, vault.identity.clusterUid));
   if (vault.backupAccess.size > 0) await replace(paths.backupAccess, encodeBackupAccess(vault.backupAccess));
   await replace(paths.cluster, encodeIdentity(vault.identity));
   // recipients.txt is written last. Until it is written, the vault counts as not yet encrypted for the new recipients.
@@ -392,6 +400,7 @@ async function retire(context: Context): Promise<string> {
       paths.joining,
       paths.inventory,
       paths.backupAccess,
+      paths.encryption,
       ...clusterKeys,
       paths.keyRotation,
       paths.rotation,

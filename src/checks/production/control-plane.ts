@@ -143,13 +143,15 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     part,
     demand: 'Secrets encrypted in etcd',
     judge: ({ config }) =>
-      secretKeysFile(config) === null
-        ? {
-            is: 'missing',
-            found: 'whoever reads a disk or an unprotected snapshot reads all Secrets',
-            next: 'give the API servers encryption-provider-config in controlPlane.apiServer.extraArgs',
-          }
-        : { is: 'met', found: 'by the keys in encryption-provider-config, which backups keep' },
+      config.spec.encryption?.resources.includes('secrets') === true
+        ? { is: 'met', found: 'by spec.encryption, with a key from the vault' }
+        : secretKeysFile(config) === null
+          ? {
+              is: 'missing',
+              found: 'whoever reads a disk or an unprotected snapshot reads all Secrets',
+              next: 'encryption: { resources: [secrets] }',
+            }
+          : { is: 'met', found: 'by the keys in encryption-provider-config, which backups keep' },
   },
   {
     id: 'control-plane.audit',

@@ -1,10 +1,12 @@
 import { commandOf, keyTitles } from '../../desired/key-rotation.ts';
+import type { View } from '../../facts/types.ts';
 import { hasEnded } from '../../model/authority.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { list } from '../../model/text.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
 import { chainIn, type Rotation } from '../../ports/rotation.ts';
+import { hasOwnKeys, isLastState, isProved, noteIn } from '../../state/encryption.ts';
 import type { StatusCheck } from './types.ts';
 
 const NUMBERS = { trust: 1, issue: 2, drop: 3 };
@@ -18,7 +20,7 @@ export const rotations: StatusCheck = ({ view, locks }) => {
   if (keyRotation !== undefined) return [ofKeys(keyRotation)];
   const { vault } = view.facts;
   return rotation === undefined
-    ? []
+    ? ofEncryption(view)
     : ofEtcdCa(rotation, view.desired.caCertificate, vault.is === 'known' ? new Date(vault.at) : null);
 };
 
@@ -36,6 +38,19 @@ export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: 
   const endsSoon = now !== null && hasEnded(rotation.other, new Date(now.getTime() + WARNS_MS));
   if (chainIn(rotation) === '' || !endsSoon) return [finding('status.rotation', 'info', message)];
   return [finding('status.rotation', 'warning', `${message}, and etcd stops then unless the rotation has ended`)];
+}
+
+function ofEncryption(view: View): Finding[] {
+  const { desired } = view;
+  const state = desired.encryption;
+  if (state === undefined || hasOwnKeys(desired)) return [];
+  if (state.rotation !== undefined) {
+    const message = `the rotation of the encryption key began on ${state.rotation.begunAt.slice(0, 10)}, and has not ended`;
+    return [finding('status.rotation', 'info', message, { action: 'Run keelson rotate encryption-key to go on.' })];
+  }
+  if (isLastState(desired, state) && (noteIn(view) === undefined || isProved(view, state))) return [];
+  const message = 'not all objects in etcd are known to be encrypted as cluster.yaml says';
+  return [finding('status.rotation', 'info', message, { action: 'Run keelson apply.' })];
 }
 
 function ofKeys(rotation: KeyRotation): Finding {

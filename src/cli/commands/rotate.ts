@@ -16,7 +16,7 @@ export const rotate: Handler = async (session, [named], options) => {
   if (names.length === 0)
     throw new KeelsonError('usage', 'no CA is named', {
       action:
-        'Write keelson rotate all, or name some of etcd-ca, kubernetes-ca, front-proxy-ca and service-account-key.',
+        'Write keelson rotate all, or name some of etcd-ca, kubernetes-ca, front-proxy-ca, service-account-key and encryption-key.',
     });
   if (names.includes('vault')) {
     const hasMore = names.length > 1 || options.undo === true || options.dryRun === true || options.stolen === true;

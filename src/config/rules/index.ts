@@ -11,6 +11,7 @@ import { duplicateArguments } from './duplicate-arguments.ts';
 import { duplicateNames } from './duplicate-names.ts';
 import { duplicateVolumes } from './duplicate-volumes.ts';
 import { electionTimeout } from './election-timeout.ts';
+import { encryptionArguments } from './encryption.ts';
 import { evenMembers } from './even-members.ts';
 import { leafValidity } from './leaf-validity.ts';
 import { loadBalancer, loadBalancerPort, virtualIp } from './load-balancer.ts';
@@ -68,6 +69,7 @@ export const rules: readonly ConfigRule[] = [
   nodeFields,
   nodeLabels,
   duplicateTaints,
+  encryptionArguments,
   loginNeeded,
   loginArguments,
   namespaceNames,

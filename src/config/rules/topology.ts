@@ -39,7 +39,15 @@ export const topology: ConfigRule = (draft) => {
 };
 
 /** Sections that apply only to control planes. */
-const ofControlPlanes = ['controlPlane', 'kubeProxy', 'kubeadm', 'network', 'access', 'namespaces'] as const;
+const ofControlPlanes = [
+  'controlPlane',
+  'kubeProxy',
+  'kubeadm',
+  'network',
+  'access',
+  'namespaces',
+  'encryption',
+] as const;
 
 /** Refuses settings that kubeadm determines itself for a stacked etcd. */
 export const stackedEtcd: ConfigRule = (draft) => {

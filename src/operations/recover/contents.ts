@@ -8,6 +8,7 @@ import { Secret } from '../../model/secret.ts';
 import { ask } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files.ts';
 import type { RecoveredVault, VaultRemains } from '../../vault/recover.ts';
+import { recoverEncryption } from './encryption.ts';
 import type { Recovery } from './judge.ts';
 
 /** Assembles the contents of the new vault. The private keys are read from the machines. */
@@ -35,6 +36,7 @@ export async function contentsOf(
         name === 'etcd-ca' || key === null ? [] : [[name, { public: half, key }]],
       ),
     ),
+    ...(await recoverEncryption(view, ports, remains.encryption, signal)),
     joining: remains.joining,
     told: remains.told,
     // Credentials from the machines take precedence, because they are in use. Credentials from the old vault may be outdated.

@@ -3,6 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { VaultRemains } from '../../vault/recover.ts';
+import { encryptionFilesOn } from './encryption.ts';
 import type { Recovery } from './judge.ts';
 import { commandFor, rotationFinding } from './key-rotation.ts';
 import { firstEnd, type LentClient } from './lost-ca.ts';
@@ -37,6 +38,9 @@ export function planOf(
 ): RecoveryPlan {
   const { identity, inventory, keys, rotation } = recovery;
   const held = remains.etcdCa === null ? null : remains.etcdCa === remains.own ? 'cluster.yaml' : 'vault';
+  const encryption = encryptionFilesOn(view)
+    .slice(0, 1)
+    .map((file) => ({ name: 'encryption-key', ...file }));
   return {
     cluster: view.desired.cluster.name,
     clusterUid: identity.clusterUid,
@@ -45,7 +49,11 @@ export function planOf(
     etcdClusterId: identity.etcd.clusterId ?? '',
     kubernetesVersion: inventory.kubernetesVersion,
     hosts: inventory.hosts.map(({ name }) => name),
-    keys: keys.map(({ name, path, on }) => ({ name, path, from: on ?? (name === 'etcd-ca' ? held : null) })),
+    keys: [...keys, ...encryption].map(({ name, path, on }) => ({
+      name,
+      path,
+      from: on ?? (name === 'etcd-ca' ? held : null),
+    })),
     findings: [...found, ...(rotation === null ? [] : [rotationFinding(rotation)]), ...passwords(view, remains)],
     ...(rotation === null ? {} : { resume: commandFor(rotation) }),
   };

@@ -4,6 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { restoredOn } from '../../state/restored-on.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
+import { oldEncryption } from './encryption.ts';
 import { oldAuthority } from './old-authority.ts';
 import { oldKeys } from './old-keys.ts';
 import type { PlanRefusal } from './types.ts';
@@ -16,7 +17,7 @@ export const oldVault: PlanRefusal = (view) => {
   const { cluster, machines } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
   if (!isFounded(phase) || present === null) return [];
-  const rotated = [...oldAuthority(view), ...oldKeys(view)].slice(0, 1);
+  const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view)].slice(0, 1);
   if (rotated.length > 0) return rotated;
   const recorded = machines.flatMap(({ id: host }) => {
     const fact = view.facts.hosts.get(host)?.record;

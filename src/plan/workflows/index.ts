@@ -2,6 +2,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Policy } from '../policy.ts';
 import { clusterChanges } from '../refusals/cluster-changes.ts';
+import { encryptionChanges, rotateEncryption } from '../refusals/encryption.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/foreign-nodes.ts';
 import { joiningData } from '../refusals/joining-data.ts';
 import { missedMembers } from '../refusals/missed-members.ts';
@@ -20,6 +21,7 @@ import { missedVoters } from '../refusals/unknown-members.ts';
 import { unreached } from '../refusals/unreached.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
+import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
 import { backUpCandidates } from './back-up.ts';
@@ -28,6 +30,7 @@ import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
 import { rotationStages } from './rotate.ts';
+import { encryptionStages } from './rotate-encryption.ts';
 import { keyRotationStages } from './rotate-keys.ts';
 import { survivorCandidates } from './survivors.ts';
 
@@ -44,7 +47,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   apply: {
     refusals: applyRefusals,
     stages: (view, { restartFounding }, { desire }) =>
-      restartFounding === true ? restartStages(view, desire) : [{ view, candidates: applyCandidates(view) }],
+      restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view)),
   },
   reset: {
     refusals: [twins, reset],
@@ -65,6 +68,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       // A restore is followed by `apply`, which checks these refusals too. They are checked here already, because by then the restore has stopped etcd.
       clusterChanges,
       settingChanges,
+      encryptionChanges,
     ],
     stages: (view, intent) => [{ view, candidates: restoreCandidates(view, intent) }],
     warnings: restoreWarnings,
@@ -82,17 +86,18 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     // A rotation runs the steps of `apply`, so the refusals of `apply` are checked too.
     refusals: [
       unreached,
-      (view, intent) => (intent.keys === undefined ? rotate : rotateKeys)(view, intent),
+      (view, intent) => rotationOf(intent).refusal(view, intent),
       ...applyRefusals.map(
         (refuses): PlanRefusal<IntentOf<'rotate'>> =>
-          (view, { keys }) => {
+          (view, { keys, encryption }) => {
             // The CA in cluster.yaml is hidden from these refusals. `apply` would refuse a new CA, but the rotation's purpose is to change to it.
-            const desired = keys === undefined ? { ...view.desired, configuredCa: null } : view.desired;
+            const desired =
+              keys === undefined && encryption !== true ? { ...view.desired, configuredCa: null } : view.desired;
             return refuses({ ...view, desired }, { kind: 'apply' });
           },
       ),
     ],
-    stages: (view, intent) => (intent.keys === undefined ? rotationStages : keyRotationStages)(view, intent),
+    stages: (view, intent) => rotationOf(intent).stages(view, intent),
   },
   'discard-old': {
     refusals: [twins, ownership, oldVault],
@@ -103,6 +108,17 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view) => [{ view, candidates: putBackCandidates(view) }],
   },
 };
+
+function applyStages(view: View): readonly Stage[] {
+  return [{ view, candidates: applyCandidates(view) }];
+}
+
+function rotationOf({ keys, encryption }: IntentOf<'rotate'>) {
+  if (encryption === true) return { refusal: rotateEncryption, stages: encryptionStages };
+  return keys === undefined
+    ? { refusal: rotate, stages: rotationStages }
+    : { refusal: rotateKeys, stages: keyRotationStages };
+}
 
 export function workflowOf(intent: Intent): Workflow<Intent> {
   return workflows[intent.kind] as Workflow<Intent>;

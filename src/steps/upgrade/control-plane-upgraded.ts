@@ -7,6 +7,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { exchangeControlPlane } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
+import { argumentsDigest } from '../../state/arguments-digest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
@@ -21,7 +22,7 @@ import {
 import { recordMemberConfig } from '../etcd/etcd-member.ts';
 import { etcdStarts } from '../etcd/etcd-starts.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
-import { argumentsDigest, started } from '../kubernetes/control-plane/control-plane-component.ts';
+import { started } from '../kubernetes/control-plane/control-plane-component.ts';
 import { cordon, isClosed, uncordon } from '../kubernetes/node/cordon.ts';
 import { evictPods } from '../kubernetes/node/evict-pods.ts';
 import { must } from '../lib/must.ts';

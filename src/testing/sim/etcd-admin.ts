@@ -6,6 +6,7 @@ import type {
   EtcdAdmin,
   EtcdAlarm,
   EtcdEndpoint,
+  EtcdEnvelope,
   EtcdFailure,
   EtcdMembers,
   MemberStatus,
@@ -35,6 +36,8 @@ export interface EtcdAdminWorld {
   sleep: (ms: number) => Promise<void>;
   /** Called when a snapshot is taken. */
   kept: (clusterId: string, sha256: string) => void;
+  /** Returns how API servers have stored the objects under a prefix. */
+  envelopes: (clusterId: string, prefix: string) => readonly EtcdEnvelope[];
   /** Called when a key is deleted from etcd. */
   removed: (clusterId: string, key: string) => void;
   /** Called when the process has checked a member's health. `serving` says whether the member is part of a quorum. */
@@ -239,6 +242,15 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
           revision: revisionOf(data),
         });
       }),
+    envelopes: (e, { prefix, after, limit }) =>
+      quorate('range', e, ({ clusterId }) =>
+        okay(
+          world
+            .envelopes(clusterId, prefix)
+            .filter(({ key }) => key > after)
+            .slice(0, limit),
+        ),
+      ),
     put: (e, key, value) => put(e, key, value),
     // The key's expiry is not simulated, because no simulated scenario waits for it.
     putFor: (e, key, value) => put(e, key, value),

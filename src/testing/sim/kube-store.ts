@@ -12,6 +12,7 @@ import type {
   KubeRemoval,
   KubeRemoved,
 } from '../../ports/kube-api.ts';
+import { type Envelopes, formsOf } from './encryption.ts';
 import { matches } from './kube-selector.ts';
 import { mergePatched } from './merge-patch.ts';
 import type { RecordedObject } from './recorded.ts';
@@ -45,6 +46,10 @@ const OF_THE_CLUSTER: ReadonlySet<string> = new Set([
 export class KubeStore {
   readonly #objects = new Map<string, Stored>();
   #revision = 1;
+  /** How the value of each encrypted object begins in etcd. */
+  readonly #encrypted = new Map<string, { kind: string; envelope: string }>();
+  /** The encryption of the API server that was last asked for this store. */
+  writesWith: Envelopes = new Map();
 
   constructor() {
     for (const name of ['default', 'kube-system', 'kube-public', 'kube-node-lease'])
@@ -55,6 +60,7 @@ export class KubeStore {
     const twin = new KubeStore();
     twin.#objects.clear();
     for (const [key, stored] of this.#objects) twin.#objects.set(key, stored);
+    for (const [key, stored] of this.#encrypted) twin.#encrypted.set(key, stored);
     twin.#revision = this.#revision;
     return twin;
   }
@@ -93,6 +99,18 @@ export class KubeStore {
 
   all(kind: string): KubeObject[] {
     return [...this.#objects.values()].map(({ object }) => object).filter((object) => object.kind === kind);
+  }
+
+  /** Returns how the objects of a kind are stored, by `namespace/name`. */
+  envelopes(kind: string): ReadonlyMap<string, string> {
+    const of = (object: KubeObject) => this.#encrypted.get(keyOf(refOf(object)))?.envelope ?? '';
+    return new Map(
+      this.all(kind).map((one) => [`${one.metadata.namespace ?? 'default'}/${one.metadata.name}`, of(one)]),
+    );
+  }
+
+  isReadableWith(envelopes: Envelopes): boolean {
+    return [...this.#encrypted.values()].every(({ kind, envelope }) => formsOf(envelopes, kind).includes(envelope));
   }
 
   /** Creates or replaces an object on behalf of the field manager `by`, such as a controller. */
@@ -190,7 +208,8 @@ export class KubeStore {
         message: 'the object has been modified; please apply your changes to the latest version',
       };
     const object = mergePatched(old.object, patch) as KubeObject;
-    if (same(object, old.object)) return { is: 'ok', object: old.object };
+    const isStale = (this.#encrypted.get(keyOf(ref))?.envelope ?? '') !== formsOf(this.writesWith, ref.kind)[0];
+    if (same(object, old.object) && !isStale) return { is: 'ok', object: old.object };
     const owners = new Map<string, ReadonlySet<string>>();
     for (const path of leaves(object)) {
       const changed = !same(at(object, path), at(old.object, path));
@@ -212,6 +231,7 @@ export class KubeStore {
   #drop(ref: KubeRef, withOwned: boolean): void {
     const gone = this.find(ref);
     this.#objects.delete(keyOf(ref));
+    this.#encrypted.delete(keyOf(ref));
     this.#revision += 1;
     if (gone === undefined || !withOwned) return;
     for (const { object } of this.#objects.values()) {
@@ -232,6 +252,9 @@ export class KubeStore {
       },
     };
     this.#objects.set(keyOf(refOf(kept)), { object: kept, owners });
+    const [envelope = ''] = formsOf(this.writesWith, kept.kind);
+    if (envelope === '') this.#encrypted.delete(keyOf(refOf(kept)));
+    else this.#encrypted.set(keyOf(refOf(kept)), { kind: kept.kind, envelope });
     return kept;
   }
 

@@ -3,9 +3,11 @@ import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { remembered } from '../../model/remembered.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
+import type { EtcdEnvelope } from '../../ports/etcd-admin.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { flagsOf } from './bootstrap.ts';
+import { type Envelopes, envelopesOn, KINDS, unreadable } from './encryption.ts';
 import type { SimEtcd } from './etcd.ts';
 import { KubeStore } from './kube-store.ts';
 import { bootstrapOf, KUBECONFIG, KUBELET_CERTIFICATE, kubeconfigText, kubeletOf } from './kubelet.ts';
@@ -76,6 +78,7 @@ export class SimKube {
       trusts: string;
       startedAt: number;
       tokens: TokenKeys;
+      envelopes: Envelopes;
     }
   >();
   /** The machines by address, as of the last call of `settle`. */
@@ -123,6 +126,14 @@ export class SimKube {
   forget(etcdClusterId: string, key: string): void {
     const name = /^\/registry\/minions\/(.+)$/.exec(key)?.[1];
     if (name !== undefined) this.#stores.get(etcdClusterId)?.remove({ apiVersion: 'v1', kind: 'Node', name });
+  }
+
+  /** Returns how the objects under an etcd prefix such as `/registry/secrets/` are stored, in the order of their keys. */
+  envelopes(etcdClusterId: string, prefix: string): readonly EtcdEnvelope[] {
+    const kind = KINDS[/^\/registry\/(.+)\/$/.exec(prefix)?.[1] ?? ''] ?? '';
+    return [...(this.#stores.get(etcdClusterId)?.envelopes(kind) ?? [])]
+      .map(([name, envelope]) => ({ key: `${prefix}${name}`, envelope }))
+      .toSorted((a, b) => (a.key < b.key ? -1 : 1));
   }
 
   /** Restores the Kubernetes objects that were saved for a snapshot into a new etcd cluster. */
@@ -209,6 +220,7 @@ export class SimKube {
     for (const store of living) this.#control(store);
     this.#compareVersions();
     for (const found of distrust(machines, this.tokenKeys())) this.distrusts.add(found);
+    for (const found of unreadable(this.#servers)) this.distrusts.add(found);
     for (const id of this.#replaced.keys()) if (this.#server(id).is !== 'down') this.#replaced.delete(id);
   }
 
@@ -287,6 +299,9 @@ export class SimKube {
     if (clusterId === null) return { is: 'without-etcd' };
     const store = this.#stores.get(clusterId) ?? new KubeStore();
     this.#stores.set(clusterId, store);
+    // An API server that cannot decrypt all objects cannot fill its caches, and is not ready.
+    if (!store.isReadableWith(running.envelopes)) return { is: 'without-etcd' };
+    store.writesWith = running.envelopes;
     return { is: 'ready', store };
   }
 
@@ -310,7 +325,10 @@ export class SimKube {
     const known = this.#servers.get(machine.id);
     const { podsIn = '', startedAt } = kubelet;
     const moved = known?.podsIn !== podsIn && this.#options.wallMs() >= startedAt * 1000 + PODS_MOVE_MS;
-    if (known?.boots !== machine.boots || known.manifest !== manifest || moved)
+    if (known?.boots === machine.boots && known.manifest === manifest && !moved) return;
+    const envelopes = envelopesOn(machine, manifest);
+    if (envelopes === null) this.#servers.delete(machine.id);
+    else
       this.#servers.set(machine.id, {
         boots: machine.boots,
         since: this.#options.wallMs(),
@@ -320,6 +338,7 @@ export class SimKube {
         trusts: machine.files.get(ETCD_CA)?.content ?? '',
         startedAt: this.#options.wallMs(),
         tokens: tokenKeysOn(machine),
+        envelopes,
       });
   }
 

@@ -122,6 +122,7 @@ export function simPorts(sim: SimWorld, own: Gate): Ports {
       writes: (host, what) => sim.watch.wroteElsewhere(run, `etcd on ${host} received ${what}`),
       sleep: own.sleep,
       kept: (clusterId, sha256) => sim.kube.keep(clusterId, sha256),
+      envelopes: (clusterId, prefix) => sim.kube.envelopes(clusterId, prefix),
       removed: (clusterId, key) => sim.kube.forget(clusterId, key),
       saw: (host, serving) => {
         if (serving) sawServing.set(host, monotonicMs());

@@ -1,6 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
+import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
 import type { SigningPair } from '../../ports/issuer.ts';
 import {
   begunRecord,
@@ -47,6 +48,7 @@ export interface VaultStore {
   joining: readonly InventoryHost[];
   told: ToldSettings | null;
   backupAccess?: ReadonlyMap<string, Secret>;
+  encryption?: EncryptionRecord;
   /** Set when the recipients in cluster.yaml differ from those for which the vault is encrypted. */
   reseal?: Reseal;
 }
@@ -227,6 +229,12 @@ export function simVault(
           throw new KeelsonError('vault.conflict', 'both keys are trusted');
         current().keyRotation = null;
       }),
+    encryptionKeys: () => call('read encryption keys', () => current().encryption?.keys ?? new Map()),
+    storeEncryption: (state, added) =>
+      call('store encryption', () => {
+        identity();
+        current().encryption = changedRecord(current().encryption, state, added);
+      }),
     saveInventory: (inventory) =>
       call('inventory', () => {
         const { seed: _seed, etcd, ...known } = identity();
@@ -255,6 +263,7 @@ export function simVault(
         delete current().backupAccess;
         delete current().rotation;
         delete current().keyRotation;
+        delete current().encryption;
         Object.assign(current(), emptyVault());
         return '';
       }),
@@ -278,6 +287,7 @@ function stateOf(store: VaultStore): VaultState {
     ...(store.ca === null ? {} : { caCertificate: store.ca.certificate }),
     ...(store.rotation ? { rotation: rotationIn(store.rotation) } : {}),
     ...(store.keyRotation ? { keyRotation: keyRotationIn(store.keyRotation) } : {}),
+    ...(store.encryption === undefined ? {} : { encryption: encryptionIn(store.encryption) }),
     ...(store.inventory === null ? {} : { inventory: store.inventory }),
     ...(store.joining.length === 0 ? {} : { joining: store.joining }),
     ...(store.told === null ? {} : { told: store.told }),

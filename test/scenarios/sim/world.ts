@@ -3,6 +3,7 @@ import { ClusterConfig } from '../../../src/config/schema.ts';
 import { desire } from '../../../src/desired/desire.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
 import type { Desired, Software } from '../../../src/desired/types.ts';
+import type { Encryptable } from '../../../src/model/encryptable.ts';
 import type { Subject } from '../../../src/operations/run.ts';
 import { createIssuer } from '../../../src/pki/issuer.ts';
 import { type Policy, standardPolicy } from '../../../src/plan/policy.ts';
@@ -40,6 +41,8 @@ export interface Shape {
   };
   /** Names of etcd's machines that cluster.yaml does not list. */
   withoutMembers?: readonly string[];
+  /** `spec.encryption.resources`. */
+  encryption?: readonly Encryptable[];
   /** The changes to the cluster.yaml that such a cluster is made with. */
   changed?: readonly ConfigChange[];
 }
@@ -263,6 +266,7 @@ export function configOf(shape: Shape): ClusterConfig {
     hosts: hostsOf(shape),
   };
   for (const name of shape.changed ?? []) configChanges[name](spec);
+  if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };
   return ClusterConfig.parse({
     apiVersion: 'keelson.dev/v1alpha1',
@@ -300,6 +304,7 @@ export function subjectOf(shape: Shape): Subject {
     shape.sandbox,
     ...(shape.through ?? []),
     ...(shape.changed ?? []),
+    ...(shape.encryption ?? []),
   ].join();
   const known = subjects.get(key);
   if (known !== undefined) return known;

@@ -38,7 +38,7 @@ const NEXT_FOR_KEYS: Readonly<Record<RotationPass, string>> = {
 };
 
 export function rotationLines(
-  { etcdCa, kubernetes, rotation, keyRotation }: RotationReport,
+  { etcdCa, kubernetes, rotation, keyRotation, encryption }: RotationReport,
   kind: 'cluster' | 'etcd',
 ): string[] {
   const signing = [
@@ -50,6 +50,7 @@ export function rotationLines(
           caLine('The front proxy’s CA', kubernetes.frontProxyCa),
           `The service accounts’ key has the id ${kubernetes.serviceAccountKey.id}.`,
         ]),
+    ...(encryption === undefined ? [] : encryptionLines(encryption)),
   ];
   if (keyRotation !== undefined) {
     const { names, pass, undoing, begunAt, leftBehind, next } = keyRotation;
@@ -62,6 +63,7 @@ export function rotationLines(
       `To go on, run ${next}.`,
     ];
   }
+  if (rotation === undefined && encryption?.rotation !== undefined) return signing;
   if (rotation === undefined) return [...signing, 'No rotation is in progress.'];
   return [
     ...signing,
@@ -70,6 +72,25 @@ export function rotationLines(
     rotation.undoing
       ? 'To go on, run keelson rotate etcd-ca --undo.'
       : (kind === 'etcd' ? NEXT_FOR_PODS : NEXT)[rotation.pass],
+  ];
+}
+
+const ENCRYPTION_PASSES = {
+  read: 'pass 1 of 3: all API servers read with the new key',
+  write: 'pass 2 of 3: the new key encrypts, and all objects are written again',
+  drop: 'pass 3 of 3: the former key leaves the control planes',
+};
+
+function encryptionLines({ key, resources, missing, rotation }: NonNullable<RotationReport['encryption']>): string[] {
+  const state = key === null ? 'No encryption key is in use.' : `The encryption key for ${list(resources)} is ${key}.`;
+  const lacks = missing.length === 0 ? [] : ['This pass still lacks:', ...missing.map((one) => `  ${one}`)];
+  if (rotation === undefined) return [state, ...lacks, ...(lacks.length === 0 ? [] : ['To go on, run keelson apply.'])];
+  return [
+    state,
+    `A rotation of the encryption key began on ${rotation.begunAt.slice(0, 10)}.`,
+    `It is at ${ENCRYPTION_PASSES[rotation.pass]}.`,
+    ...(lacks.length === 0 ? ['This pass is complete.'] : lacks),
+    'To go on, run keelson rotate encryption-key.',
   ];
 }
 

@@ -78,12 +78,19 @@ export function isReplaced({ view, made }: Site, first: Node): boolean {
 /** Lists the steps for the first control plane, and for the load balancer that it needs. */
 function beginCluster(site: Site, first: Node, before: readonly string[]): readonly string[] {
   const { view, add, place, begin, keys } = site;
-  if (isReplaced(site, first) && !lacksControlPlanes(view)) return before;
+  if (isReplaced(site, first) && !lacksControlPlanes(view))
+    return [...before, ...site.encryption.begin([keys, ...before])];
   const own = place(first.host);
   // Leaving control planes keep the virtual IP until the new ones can take over.
   const balanced = hasLeavingPeer(view) ? [] : placeBalancer(view, first.host, begin, keys, add);
   const founded = foundMembers(site, own);
-  const keyed = keepSecretKeys(site, first.host, [...own, ...founded, ...before]);
+  const served = [...own, ...founded, ...before];
+  const encrypted = site.encryption.begin(served);
+  const keyed = [
+    ...keepSecretKeys(site, first.host, served),
+    ...encrypted,
+    ...site.encryption.give(first.host, encrypted),
+  ];
   return [
     add(kubeadmInit, first.host, [...own, ...founded, ...keyed, ...balanced, ...before], 'the cluster begins here'),
   ];

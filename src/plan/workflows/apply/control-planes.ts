@@ -76,7 +76,8 @@ export function joinOneByOne(
   for (const host of hosts) {
     const before = manual ? place(host) : ready(host);
     const keyed = !replaced && host === keeperOfKeys(view) ? [] : giveSecretKeys(site, host, [...joined, ...before]);
-    joined = [add(controlPlaneJoin, host, [...joined, ...before, ...keyed], 'the cluster outlives a machine', waits)];
+    const given = [...keyed, ...site.encryption.give(host, [...joined, ...before])];
+    joined = [add(controlPlaneJoin, host, [...joined, ...before, ...given], 'the cluster outlives a machine', waits)];
     // A control plane releases the virtual IP for a moment when its kube-vip manifest changes. So these steps run one at a time, and another control plane can
     // take over.
     carried.push(...carryEndpoint(view, [host], [...joined, ...carried.slice(-1)], add));

@@ -14,6 +14,7 @@ import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 import { scheduleBackups } from './backups.ts';
 import { makeCluster } from './cluster.ts';
+import { completePass } from './encryption.ts';
 import { defragment, letWrite } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
 import { leaveMachines } from './leaving.ts';
@@ -41,10 +42,11 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   const unseen = nodes.length > 0 && isMade(view) && clusterOf(view) === null;
   // No step may wait for this one, because a saved plan that lacks it runs without it.
   if (nodes.length > 0 && !unseen) add(dnsSized, OPERATOR, last, 'DNS grows with the cluster, and outlives drains');
-  add(inventory, OPERATOR, [...last, ...backed, ...kept], 'later changes are measured against it', {
+  const recorded = add(inventory, OPERATOR, [...last, ...backed, ...kept], 'later changes are measured against it', {
     ...forgotten(view, unseen),
     ...(unseen ? { settings: 'keep' } : {}),
   });
+  completePass(view, [recorded], add);
   return found;
 }
 

@@ -2,6 +2,7 @@ import { allMoved } from '../../refusals/all-moved.ts';
 import { authority } from '../../refusals/authority.ts';
 import { changes } from '../../refusals/changes.ts';
 import { clusterChanges } from '../../refusals/cluster-changes.ts';
+import { encryptionChanges } from '../../refusals/encryption.ts';
 import { endpointOfOne } from '../../refusals/endpoint-of-one.ts';
 import { etcdVersion } from '../../refusals/etcd-version.ts';
 import { foreignNodes } from '../../refusals/foreign-nodes.ts';
@@ -55,4 +56,5 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   upgradeMembers,
   upgradeInRotation,
   settingChanges,
+  encryptionChanges,
 ];

@@ -7,6 +7,7 @@ import { joinsWithVersion } from '../../../steps/upgrade/joins-with-version.ts';
 import { presentImages } from '../../../steps/upgrade/present-images.ts';
 import type { Add } from '../../candidate.ts';
 import { joinOneByOne } from './control-planes.ts';
+import { encryptionKeys } from './encryption.ts';
 import { keepBalancer } from './load-balancer.ts';
 import { claims, prepareNode } from './machines.ts';
 import { type JoinSite, placing } from './site.ts';
@@ -42,6 +43,7 @@ export function joinReplacements(
     stacked: view.desired.config.spec.etcd.topology === 'stacked',
     ready,
     place: placing(view, keys, ready, add),
+    encryption: encryptionKeys(view, ready, add),
   };
   const begin = [...after, ...[...prepared.values()].flat()];
   const balanced = keepBalancer(view, begin, add);

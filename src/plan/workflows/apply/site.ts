@@ -11,6 +11,7 @@ import { standingControlPlanes } from '../../../state/upgrade.ts';
 import { clusterKeys, controlPlaneKeys } from '../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { etcdClientCertificate } from '../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
 import type { Add } from '../../candidate.ts';
+import { type EncryptionKeys, encryptionKeys } from './encryption.ts';
 import { forgetDead } from './leaving.ts';
 import { claims, mendCertificates, type PreparedNode, prepareNode } from './machines.ts';
 import { lostBeside, replaceLost } from './stacked-etcd.ts';
@@ -25,6 +26,7 @@ export interface JoinSite {
   readonly ready: (on: HostId) => readonly string[];
   /** Returns the keys of the steps that place certificates and keys that kubeadm would otherwise create itself. */
   readonly place: (on: HostId) => readonly string[];
+  readonly encryption: EncryptionKeys;
 }
 
 /** Everything that the stages of a Kubernetes cluster's plan share. The functions of this interface return the keys of the steps for which a stage must wait. */
@@ -77,7 +79,23 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
   // A control plane whose member has lost its data is skipped until the member can be replaced, because its API server needs that member.
   const able = stacked && !canReplace ? standing.filter(({ host }) => lossOf(view, host) !== 'data') : standing;
   const upkeep = controlPlaneUpkeep(view, able, place, add);
-  return { view, add, stacked, made, keys, mended, cleared, rejoining, standing, upkeep, begin, ready, place };
+  const encryption = encryptionKeys(view, ready, add);
+  return {
+    view,
+    add,
+    stacked,
+    made,
+    keys,
+    mended,
+    cleared,
+    rejoining,
+    standing,
+    upkeep,
+    begin,
+    ready,
+    place,
+    encryption,
+  };
 }
 
 /** Returns the function `place` of a {@link JoinSite}. It adds each step once. */

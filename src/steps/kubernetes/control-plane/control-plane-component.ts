@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
 import { causeIn, complaintOf } from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
@@ -10,13 +9,12 @@ import type { ComponentsFact, View } from '../../../facts/types.ts';
 import { rememberedOf } from '../../../facts/version-cache.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { remembered } from '../../../model/remembered.ts';
 import { ask, ifTold } from '../../../ports/answer.ts';
 import { removePaths } from '../../../ports/commands/files.ts';
 import { exchangeComponent } from '../../../ports/commands/replace-static-pod.ts';
 import { isFounded } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
-import { manifestCommand } from '../../../render/manifest.ts';
+import { argumentsDigest } from '../../../state/arguments-digest.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/key-files.ts';
@@ -145,17 +143,6 @@ function effectOf(component: Component, { desired }: View, runs: boolean): strin
       : 'The other API servers go on meanwhile.';
   return alone ? `For some seconds no ${component} is at work. Pods go on.` : undefined;
 }
-
-/** Returns the SHA-256 digest of a manifest's command. Each argument ends with a NUL byte, as in /proc/PID/cmdline. */
-export const argumentsDigest = remembered((manifest: string): string =>
-  createHash('sha256')
-    .update(
-      manifestCommand(manifest)
-        .map((argument) => `${argument}\0`)
-        .join(''),
-    )
-    .digest('hex'),
-);
 
 function kubeadmRefuses(on: HostId, output: string) {
   return {

@@ -1,0 +1,33 @@
+import { digestOf } from '../model/canonical-json.ts';
+import { type EncryptionState, placedPart } from '../ports/encryption.ts';
+import type { NameValue } from '../render/kubeadm-config.ts';
+import { paths } from './paths.ts';
+
+/** The etcd key under which etcd's data says with which keys it is encrypted, and has a sealed copy of them. So each backup has the keys to its own objects. */
+export const ENCRYPTION_KEY = 'keelson/encryption';
+export const ENCRYPTION_FLAG = 'encryption-provider-config';
+
+const FILE = new RegExp(`^${paths.pkiDirectory}/encryption-(\\d+)-[0-9a-f]{8}\\.yaml$`);
+
+/**
+ * Returns the path of the EncryptionConfiguration on control planes; null when API servers need none. Each state has a file of its own. So the arguments of an
+ * API server prove which keys it has read, and no key disappears from a file that a server still uses.
+ */
+export function encryptionFile(state: EncryptionState | undefined): string | null {
+  if (state === undefined || state.reads.length === 0) return null;
+  return `${paths.pkiDirectory}/encryption-${state.serial}-${digestOf(placedPart(state)).slice(-8)}.yaml`;
+}
+
+/** Returns the serial in a path that {@link encryptionFile} has made; null for any other path. */
+export function serialOf(path: string): number | null {
+  const serial = FILE.exec(path)?.[1];
+  return serial === undefined ? null : Number(serial);
+}
+
+export function withEncryption<T extends { extraArgs: readonly NameValue[] }>(
+  server: T,
+  state: EncryptionState | undefined,
+): T {
+  const value = encryptionFile(state);
+  return value === null ? server : { ...server, extraArgs: [...server.extraArgs, { name: ENCRYPTION_FLAG, value }] };
+}

@@ -1,0 +1,23 @@
+import { isMap, parseJson } from '../model/fields.ts';
+
+/** What etcd's data says about its own encryption. A restore brings back the note of the backup's time. */
+export interface EncryptionNote {
+  /** The serial and the wanted key of the vault's state that wrote the note. */
+  serial: number;
+  wanted: string | null;
+  /** The keys with which objects may be encrypted, by name. Each is sealed like the vault. */
+  keys: Readonly<Record<string, string>>;
+  /** Changes with the vault's state and with its recipients. */
+  digest: string;
+  /** Names the way of writing that every object was last seen to have. */
+  proved: string | null;
+  /** The members whose database may still hold objects as they were before that proof. */
+  uncleared: readonly string[];
+}
+
+/** Returns null when the text is no note. */
+export function parseNote(text: string | null): EncryptionNote | null {
+  const note = parseJson(text ?? '');
+  const isNote = isMap(note) && typeof note.serial === 'number' && isMap(note.keys) && Array.isArray(note.uncleared);
+  return isNote ? (note as unknown as EncryptionNote) : null;
+}

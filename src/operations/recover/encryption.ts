@@ -1,0 +1,57 @@
+import { encryptionFile, serialOf } from '../../desired/encryption.ts';
+import type { Ports } from '../../engine/types.ts';
+import { parseTexts } from '../../facts/files.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { readSecretFiles } from '../../ports/commands/files.ts';
+import type { EncryptionRecord } from '../../ports/encryption.ts';
+import { encryptionFilesIn } from '../../state/encrypting-servers.ts';
+import { parseEncryptionText } from '../../vault/records.ts';
+
+/** Returns the control planes' files with encryption keys, the latest first. */
+export function encryptionFilesOn({ desired, facts }: View): readonly { on: HostId; path: string }[] {
+  const found = [...desired.controlPlanes.keys()].flatMap((on) => {
+    const files = facts.hosts.get(on)?.files;
+    return files?.is === 'known' ? encryptionFilesIn(files.value).map((path) => ({ on, path })) : [];
+  });
+  return found.toSorted((a, b) => (serialOf(b.path) ?? 0) - (serialOf(a.path) ?? 0));
+}
+
+/**
+ * Reads the encryption keys from the control planes. The latest state counts, because a pass begins only when the one before is complete. Retired keys come from
+ * what is left of the old vault; without it, each backup has its own.
+ */
+export async function recoverEncryption(
+  view: View,
+  { machines }: Ports,
+  remains: EncryptionRecord | undefined,
+  signal: AbortSignal,
+): Promise<{ encryption?: EncryptionRecord }> {
+  const files = encryptionFilesOn(view);
+  const [latest] = files;
+  const records: EncryptionRecord[] = [];
+  for (const { on, path } of files) {
+    const machine = machines.get(on);
+    const stdout = machine === undefined ? '' : (await ask(machine.read, readSecretFiles([path]), signal)).stdout;
+    const record = parseEncryptionText(parseTexts(stdout).get(path) ?? '');
+    if (record !== null && encryptionFile(record.state) === path) records.push(record);
+  }
+  if (latest === undefined) return remains === undefined ? {} : { encryption: remains };
+  const [first] = records;
+  if (first === undefined || first.state.serial !== serialOf(latest.path))
+    throw new KeelsonError('recover.key-missing', `${latest.path} is damaged on every control plane that has it`, {
+      host: latest.on,
+    });
+  const keys = new Map([...(remains === undefined ? [] : [remains]), ...records].flatMap((one) => [...one.keys]));
+  const other = records.flatMap((one) =>
+    [...one.keys].filter(([name, key]) => key.sha256() !== keys.get(name)?.sha256()),
+  )[0];
+  if (other !== undefined)
+    throw new KeelsonError(
+      'recover.keys-differ',
+      `the control planes have different encryption keys named ${other[0]}`,
+    );
+  return { encryption: { state: first.state, keys } };
+}

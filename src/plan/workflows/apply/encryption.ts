@@ -1,0 +1,101 @@
+import type { View } from '../../../facts/types.ts';
+import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import type { EncryptionState } from '../../../ports/encryption.ts';
+import { isMade } from '../../../state/cluster-complete.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import {
+  hasOwnKeys,
+  isLastState,
+  nextPass,
+  noteIn,
+  recordedEncryption,
+  writesAsWanted,
+} from '../../../state/encryption.ts';
+import { leaderOf } from '../../../state/quorum.ts';
+import { startsFirst } from '../../../state/stopped-members.ts';
+import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { encryptionFilePlaced, encryptionFilesRemoved } from '../../../steps/encryption/encryption-file.ts';
+import { encryptionKept } from '../../../steps/encryption/encryption-kept.ts';
+import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../steps/encryption/encryption-moved.ts';
+import { formerValuesCleared, objectsRewritten } from '../../../steps/encryption/objects-rewritten.ts';
+import type { Add } from '../../candidate.ts';
+
+/** Returns the view as it will be when the next pass of the encryption has begun; the same view when none can begin. `rotation` asks for a new key. */
+export function atNextPass(view: View, rotation?: EncryptionState['rotation']): View {
+  const next = view.desired.controlPlanes.size === 0 ? null : nextPass(view, rotation);
+  return next === null ? view : { ...view, desired: { ...view.desired, encryption: { ...next.state, sha256: '' } } };
+}
+
+/** The steps that come before an API server starts with the vault's state. Each step is added once. The functions return the keys to wait for. */
+export interface EncryptionKeys {
+  /** Begins the pass, and gives the keys to etcd and to all existing control planes. etcd must run after `after`. */
+  readonly begin: (after: readonly string[]) => readonly string[];
+  readonly give: (on: HostId, after: readonly string[]) => readonly string[];
+}
+
+/** `ready` returns the keys of the steps after which kubeadm's files may be written to a machine. */
+export function encryptionKeys(view: View, ready: (on: HostId) => readonly string[], add: Add): EncryptionKeys {
+  const state = stateOf(view);
+  if (state === undefined) return { begin: () => [], give: () => [] };
+  const given = new Map<HostId, string>();
+  const give: EncryptionKeys['give'] = (on, after) => {
+    const key = given.get(on) ?? add(encryptionFilePlaced, on, [...after, ...ready(on)], 'its API server needs them');
+    given.set(on, key);
+    return [key];
+  };
+  const begin: EncryptionKeys['begin'] = (after) => {
+    const moved = movePass(view, state, after, add);
+    // Without etcd no pass begins, and no repair must wait for etcd.
+    const kept =
+      noteIn(view) === undefined
+        ? moved
+        : [add(encryptionKept, OPERATOR, moved, 'whoever loses them loses the objects')];
+    return [...kept, ...standingControlPlanes(view).flatMap(({ host }) => give(host, kept))];
+  };
+  return { begin, give };
+}
+
+function movePass(view: View, state: EncryptionState, after: readonly string[], add: Add): readonly string[] {
+  const recorded = recordedEncryption(view);
+  if (recorded === undefined || recorded.serial !== state.serial) {
+    const begun = state.rotation === recorded?.rotation ? undefined : state.rotation;
+    const before = { facts: view.facts, desired: { ...view.desired, ...(recorded && { encryption: recorded }) } };
+    const params = {
+      to: nextPass(before, begun)?.pass ?? 'read',
+      serial: String(state.serial),
+      rotation: begun === undefined ? 'none' : begun.stolen === true ? 'stolen' : 'begins',
+      hosts: hostsOf(view),
+    } as const;
+    return [add(encryptionMoved, OPERATOR, after, 'no API server may write what another one cannot read', params)];
+  }
+  return after;
+}
+
+/** Lists the steps that complete a pass. They come after the inventory, which forgets the control planes that have left with other keys. */
+export function completePass(view: View, after: readonly string[], add: Add): void {
+  const { desired } = view;
+  const state = stateOf(view);
+  const isUnseen = noteIn(view) === undefined || startsFirst(view) || (isMade(view) && clusterOf(view) === null);
+  if (state === undefined || isUnseen) return;
+  const used = add(encryptionInUse, OPERATOR, after, 'what follows relies on it', { hosts: hostsOf(view) });
+  const removed = [...desired.controlPlanes.keys()].map((on) =>
+    add(encryptionFilesRemoved, on, [used], 'no API server reads them any more'),
+  );
+  if (!writesAsWanted(desired, state)) return;
+  const hasHistory = state.writes !== null && (isMade(view) || desired.cluster.seed !== null);
+  const why = 'API servers encrypt an object only when they write it';
+  let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
+  const leader = leaderOf(view);
+  const members = hasHistory ? desired.members.map(({ host }) => host) : [];
+  for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
+    last = add(formerValuesCleared, on, [last], 'each backup would have them');
+  if (isLastState(desired, state)) add(encryptionRotated, OPERATOR, [last, ...removed], 'the former key is gone');
+}
+
+function stateOf({ desired }: View): EncryptionState | undefined {
+  return hasOwnKeys(desired) || desired.controlPlanes.size === 0 ? undefined : desired.encryption;
+}
+
+function hostsOf({ desired }: View): string {
+  return [...desired.controlPlanes.keys()].join(',');
+}

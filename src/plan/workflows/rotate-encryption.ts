@@ -1,0 +1,14 @@
+import type { View } from '../../facts/types.ts';
+import type { Stage } from '../stage.ts';
+import type { IntentOf } from '../types.ts';
+import { atNextPass } from './apply/encryption.ts';
+import { applyCandidates } from './apply/index.ts';
+
+/** Lists the steps for one pass of a rotation of the encryption key. Only the new key is special: `apply` takes the same passes. */
+export function encryptionStages(present: View, { stolen }: IntentOf<'rotate'>): readonly Stage[] {
+  const running = present.desired.encryption?.rotation;
+  // A thief may have the new key of a rotation in progress, too.
+  const begins = running === undefined || (stolen === true && running.stolen !== true);
+  const view = atNextPass(present, begins ? { begunAt: 'now', ...(stolen === true ? { stolen } : {}) } : undefined);
+  return [{ view, candidates: applyCandidates(view) }];
+}

@@ -1,0 +1,81 @@
+import { type Encryptable, encryptable } from '../model/encryptable.ts';
+import { KeelsonError } from '../model/errors.ts';
+import { Secret } from '../model/secret.ts';
+
+/** How API servers must encrypt objects in etcd. Keys appear only by their names. */
+export interface EncryptionState {
+  /** Rises with each change of what API servers get. */
+  serial: number;
+  /** The keys with which API servers can decrypt. */
+  reads: readonly string[];
+  /** The key with which API servers encrypt; null while they encrypt nothing. */
+  writes: string | null;
+  /** The key that must encrypt in the end. It differs from `writes` until all API servers can read with it. */
+  wanted: string | null;
+  resources: readonly Encryptable[];
+  /** The serial since which objects are written as they are now. A proof from before it does not count. */
+  since: number;
+  /** Present from the first pass of `keelson rotate encryption-key` to the end of its last one. */
+  rotation?: { begunAt: string; stolen?: true };
+}
+
+/** What the vault shows of its record. `sha256` is that of the file that control planes get. */
+export type Encryption = EncryptionState & { sha256: string };
+
+export interface EncryptionRecord {
+  state: EncryptionState;
+  /** Every key that the cluster has ever had, in base64. Backups from before a rotation need the retired ones. */
+  keys: ReadonlyMap<string, Secret>;
+}
+
+/** Returns the vault's record after a change. It never loses a key. Throws when the state is older than the present one, or names an unknown key. */
+export function changedRecord(
+  present: EncryptionRecord | null | undefined,
+  state: EncryptionState,
+  added: ReadonlyMap<string, Secret>,
+): EncryptionRecord {
+  const keys = new Map([...added, ...(present?.keys ?? [])]);
+  if (state.serial < (present?.state.serial ?? 0))
+    throw new KeelsonError('vault.conflict', 'The vault has a later state of the encryption.');
+  const unknown = state.reads.find((name) => !keys.has(name));
+  if (unknown !== undefined) throw new KeelsonError('vault.conflict', `The vault has no encryption key ${unknown}.`);
+  return { state, keys };
+}
+
+/** Returns the part of a state that is in the control planes' file, with its fields in a fixed order. */
+export function placedPart({ serial, reads, writes, wanted, resources, since }: EncryptionState): EncryptionState {
+  return { serial, reads, writes, wanted, resources, since };
+}
+
+/** The first line of the control planes' file goes on with the state, so that a lost vault can be made again from it. */
+export const ENCRYPTION_MARK = '# Written by keelson. ';
+
+/**
+ * Returns the EncryptionConfiguration. The first provider and its first key write, and all of them read. Every resource can be read with every key, and in
+ * clear. So the list of resources can change in one pass, and a backup from before the encryption can be restored.
+ */
+export function encryptionText({ state, keys }: EncryptionRecord): Secret {
+  const names = state.reads.toSorted((a, b) => Number(b === state.writes) - Number(a === state.writes));
+  const secretbox = [
+    '      - secretbox:\n          keys:\n',
+    ...names.flatMap((name) => [`            - { name: ${name}, secret: "`, keys.get(name) ?? '', '" }\n']),
+  ];
+  const identity = '      - identity: {}\n';
+  return Secret.join([
+    `${ENCRYPTION_MARK}${JSON.stringify(placedPart(state))}\n`,
+    'apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n',
+    ...encryptable.flatMap((resource) => [
+      `  - resources: [${resource}]\n    providers:\n`,
+      ...(state.resources.includes(resource) ? [...secretbox, identity] : [identity, ...secretbox]),
+    ]),
+  ]);
+}
+
+export function encryptionIn(record: EncryptionRecord): Encryption {
+  return { ...record.state, sha256: encryptionText(record).sha256() };
+}
+
+/** Returns how the value of such an object must begin in etcd. It is empty for an object in clear. */
+export function envelopeOf({ writes, resources }: EncryptionState, resource: Encryptable): string {
+  return resources.includes(resource) ? `k8s:enc:secretbox:v1:${writes}:` : '';
+}

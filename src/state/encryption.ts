@@ -1,0 +1,140 @@
+import { ENCRYPTION_FLAG } from '../desired/encryption.ts';
+import type { Desired } from '../desired/types.ts';
+import type { EncryptionNote } from '../facts/encryption.ts';
+import type { View } from '../facts/types.ts';
+import { digestOf } from '../model/canonical-json.ts';
+import { type Encryptable, encryptable } from '../model/encryptable.ts';
+import { type Encryption, type EncryptionState, placedPart } from '../ports/encryption.ts';
+import { isFounded } from '../ports/vault.ts';
+import { namedFiles, possibleServers, serversBehind } from './encrypting-servers.ts';
+import { versionChangeOf } from './upgrade.ts';
+
+// Every change of the encryption takes the passes of https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/, as far as it needs them:
+// `read`: API servers get more keys. `write`: they write in another way, and all objects are written again. `drop`: they lose the keys that nothing needs.
+
+export const encryptionPasses = ['read', 'write', 'drop'] as const;
+export type EncryptionPass = (typeof encryptionPasses)[number];
+
+export interface NextPass {
+  pass: EncryptionPass;
+  state: EncryptionState;
+  /** The name of the key that this pass creates. */
+  creates?: string;
+}
+
+const NONE: EncryptionState = { serial: 0, reads: [], writes: null, wanted: null, resources: [], since: 0 };
+
+export function wantedResources({ config }: Desired): readonly Encryptable[] {
+  return encryptable.filter((name) => config.spec.encryption?.resources.includes(name));
+}
+
+/** Whether cluster.yaml gives API servers an EncryptionConfiguration of the user's own. */
+export function hasOwnKeys({ config }: Desired): boolean {
+  return config.spec.controlPlane?.apiServer.extraArgs.some(({ name }) => name === ENCRYPTION_FLAG) === true;
+}
+
+/** Returns the vault's state. It differs from the desired one in a plan that begins another pass. */
+export function recordedEncryption({ facts: { vault } }: View): Encryption | undefined {
+  return vault.is === 'known' && vault.value.is === 'open' ? vault.value.encryption : undefined;
+}
+
+/** Returns the note in etcd's data; null when there is none, and undefined when etcd does not tell. */
+export function noteIn({ desired, facts: { etcd } }: View): EncryptionNote | null | undefined {
+  const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
+  const answered = endpoints.find(({ linearizableRead }) => linearizableRead.is === 'ok');
+  if (answered !== undefined) return answered.encryption ?? null;
+  return isFounded(desired.cluster.phase) ? undefined : null;
+}
+
+export function noteDigest({ facts: { vault } }: View, state: EncryptionState): string {
+  const recipients = vault.is === 'known' && vault.value.is === 'open' ? (vault.value.recipients ?? []) : [];
+  return digestOf([placedPart(state), recipients.toSorted((a, b) => (a < b ? -1 : 1))]);
+}
+
+/** Names a state's way of writing objects. */
+export function proofOf({ since, writes }: EncryptionState): string {
+  return `${since} ${writes ?? 'in clear'}`;
+}
+
+/** Whether every object in etcd was seen to be written as the state says. */
+export function isProved(view: View, state: EncryptionState): boolean {
+  return noteIn(view)?.proved === proofOf(state);
+}
+
+export function writesAsWanted(desired: Desired, { writes, wanted, resources }: EncryptionState): boolean {
+  const asked = wantedResources(desired);
+  return resources.join() === asked.join() && (asked.length === 0 || writes === wanted);
+}
+
+/** Whether no pass has to follow this state. */
+export function isLastState(desired: Desired, state: EncryptionState): boolean {
+  return writesAsWanted(desired, state) && state.reads.every((name) => name === state.writes);
+}
+
+/**
+ * Returns the state with the keys that etcd's data needs; the same object when nothing is missing. Keys are missing after the restore of a backup from before a
+ * rotation. The note is ahead of the vault when an old copy of the vault has restored a backup on new machines.
+ */
+export function withKeysOf(note: EncryptionNote | null, state: EncryptionState): EncryptionState {
+  if (note === null || (note.proved === proofOf(state) && note.serial <= state.serial)) return state;
+  const missing = Object.keys(note.keys).filter((name) => !state.reads.includes(name));
+  const isAhead = note.serial > state.serial;
+  if (missing.length === 0 && !isAhead) return state;
+  const serial = Math.max(state.serial, note.serial) + 1;
+  const later = isAhead ? { wanted: note.wanted ?? state.wanted, since: serial } : {};
+  return { ...state, serial, reads: [...state.reads, ...missing], ...later };
+}
+
+/**
+ * Returns the pass that can begin now; null when none is needed, or the present one is not complete. `rotation` asks for a new key. `unique` becomes part of a
+ * new key's name, so that two copies of the vault never give different keys the same name.
+ */
+export function nextPass(view: View, rotation?: EncryptionState['rotation'], unique = 'new'): NextPass | null {
+  const { desired } = view;
+  const [now, note, resources] = [recordedEncryption(view) ?? NONE, noteIn(view), wantedResources(desired)];
+  const isUnused = now === NONE && resources.length === 0 && Object.keys(note?.keys ?? {}).length === 0;
+  if (isUnused || note === undefined || hasOwnKeys(desired) || versionChangeOf(view) !== null) return null;
+  const servers = possibleServers(view);
+  const serial = Math.max(now.serial, note?.serial ?? 0) + 1;
+  let state = withKeysOf(note, now);
+  // Another copy of the vault has switched the encryption off. The first API server that restarts must not write what the others cannot read.
+  if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
+    state = { ...state, writes: null, wanted: null, resources: [] };
+  const needsKey = resources.length > 0 && (state.wanted === null || rotation !== undefined);
+  const made = needsKey ? { creates: `key-${serial}-${unique}` } : {};
+  if (made.creates !== undefined) {
+    const reads = [...state.reads, made.creates];
+    state = { ...state, serial, reads, wanted: made.creates, ...(rotation === undefined ? {} : { rotation }) };
+  }
+  const isComplete = state === now && serversBehind(view).length === 0 && note?.digest === noteDigest(view, now);
+  if (!writesAsWanted(desired, state) && (isComplete || servers.length === 0)) {
+    const writes = resources.length === 0 ? null : state.wanted;
+    return { pass: 'write', state: { ...state, serial, writes, wanted: writes, resources, since: serial }, ...made };
+  }
+  // More keys to read with harm nobody, so this pass waits for nothing.
+  if (state !== now) return { pass: 'read', state, ...made };
+  if (!isComplete || !writesAsWanted(desired, now) || isLastState(desired, now) || !isProved(view, now)) return null;
+  return {
+    pass: 'drop',
+    state: { ...now, serial, reads: now.writes === null ? [] : [now.writes], wanted: now.writes },
+  };
+}
+
+function haveNoKeys({ desired, facts }: View): boolean {
+  return [...desired.controlPlanes.keys()].every((on) => {
+    const files = facts.hosts.get(on)?.files;
+    return files?.is === 'known' && namedFiles(files.value).every((path) => path === null);
+  });
+}
+
+/** Returns the pass to which a state belongs. */
+export function passOf(desired: Desired, state: EncryptionState): EncryptionPass {
+  if (!writesAsWanted(desired, state)) return 'read';
+  return isLastState(desired, state) ? 'drop' : 'write';
+}
+
+/** Describes what the present pass still lacks. */
+export function encryptionLacks(view: View, state: EncryptionState): readonly string[] {
+  const isWaiting = writesAsWanted(view.desired, state) && !isProved(view, state);
+  return [...serversBehind(view), ...(isWaiting ? ['not all objects in etcd are known to be written again'] : [])];
+}

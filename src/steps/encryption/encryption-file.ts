@@ -1,0 +1,61 @@
+import { KEY_MODE } from '../../desired/certificates.ts';
+import { encryptionFile } from '../../desired/encryption.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { removePaths } from '../../ports/commands/files.ts';
+import { encryptionText } from '../../ports/encryption.ts';
+import { encryptionFilesIn, hasEncryptionFile } from '../../state/encrypting-servers.ts';
+import { factOf } from '../../state/fact.ts';
+import { attributeChanges, needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { defineStep } from '../lib/types.ts';
+import { later } from './later.ts';
+
+/** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server goes on with the former file until it restarts. */
+export const encryptionFilePlaced = defineStep({
+  kind: 'encryption-file-placed',
+  traits: { later },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `give ${on} the encryption keys`,
+  reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
+  judge: (_params, view, on) => {
+    const [path, files] = [encryptionFile(view.desired.encryption), factOf(view, on, 'files')];
+    if (path === null) return { is: 'satisfied' };
+    if (hasEncryptionFile(view, files)) return needed(attributeChanges(files, path, KEY_MODE));
+    return needed([{ summary: `write an EncryptionConfiguration to ${paths.pkiDirectory} (${KEY_MODE})` }]);
+  },
+  apply: async (_params, world, view, on) => {
+    const state = view.desired.encryption;
+    const path = encryptionFile(state);
+    if (state === undefined || path === null) return;
+    const content = encryptionText({ state, keys: await world.vault.encryptionKeys() });
+    await placeFiles(world, view, on, [{ path, content, mode: KEY_MODE }]);
+  },
+});
+
+/** Removes the files of earlier passes, and with them the retired keys. */
+export const encryptionFilesRemoved = defineStep({
+  kind: 'encryption-files-removed',
+  traits: { later },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `remove former encryption keys from ${on}`,
+  reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
+  judge: (_params, view, on) => needed(formerFiles(view, on).map((path) => ({ summary: `remove ${path}` }))),
+  apply: async (_params, world, view, on) => {
+    await must(world, removePaths(formerFiles(view, on)));
+  },
+});
+
+function formerFiles(view: View, on: HostId): readonly string[] {
+  const present = encryptionFile(view.desired.encryption);
+  return encryptionFilesIn(factOf(view, on, 'files')).filter((path) => path !== present);
+}

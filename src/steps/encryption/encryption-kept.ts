@@ -1,0 +1,42 @@
+import { noteDigest, noteIn, proofOf, withKeysOf } from '../../state/encryption.ts';
+import { needed } from '../lib/compare.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { later } from './later.ts';
+import { keysFrom, readNote, writeNote } from './note.ts';
+
+/** Writes the keys into etcd, sealed like the vault, before any API server gets them. So each backup has the keys to its own objects. */
+export const encryptionKept = defineStep({
+  kind: 'encryption-kept',
+  traits: { later },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 10_000,
+  parse: noParams,
+  title: () => 'let backups have the encryption keys',
+  reads: () => ['etcd', 'vault'],
+  judge: (_params, view) => {
+    const state = view.desired.encryption;
+    const isKept = state === undefined || noteIn(view)?.digest === noteDigest(view, state);
+    return needed(isKept ? [] : [{ summary: 'save them, sealed, beside the data of etcd' }]);
+  },
+  apply: async (_params, world, view) => {
+    const present = view.desired.encryption;
+    if (present === undefined) throw new Error('the vault has no encryption');
+    const note = await readNote(world, view);
+    // When this run has made etcd from a backup, its plan could not know which keys the data needs.
+    const state = withKeysOf(note, present);
+    if (state !== present) await world.vault.storeEncryption(state, await keysFrom(world, note, state));
+    const keys: Record<string, string> = {};
+    for (const [name, key] of await world.vault.encryptionKeys())
+      if (state.reads.includes(name)) keys[name] = await world.vault.seal(key);
+    await writeNote(world, view, {
+      serial: state.serial,
+      wanted: state.wanted,
+      keys,
+      digest: noteDigest(view, state),
+      proved: note?.proved === proofOf(state) ? note.proved : null,
+      uncleared: note?.uncleared ?? [],
+    });
+  },
+});

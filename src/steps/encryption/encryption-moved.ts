@@ -1,0 +1,114 @@
+import type { FactRef, View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { Secret } from '../../model/secret.ts';
+import { list } from '../../model/text.ts';
+import type { EncryptionState } from '../../ports/encryption.ts';
+import { serversBehind } from '../../state/encrypting-servers.ts';
+import { type EncryptionPass, encryptionPasses, nextPass, noteIn, recordedEncryption } from '../../state/encryption.ts';
+import { needed } from '../lib/compare.ts';
+import { hostsParam, noParams, textParams, wordParam } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { later } from './later.ts';
+import { keysFrom } from './note.ts';
+
+const KEY_BYTES = 32;
+const rotations = ['none', 'begins', 'stolen'] as const;
+type Rotation = (typeof rotations)[number];
+type Params = { to: EncryptionPass; serial: number; rotation: Rotation; hosts: readonly HostId[] };
+type Stored = { to: EncryptionPass; serial: string; rotation: Rotation; hosts: string };
+
+const titles: Readonly<Record<EncryptionPass, string>> = {
+  read: 'encryption: let all API servers read with another key',
+  write: 'encryption: change how API servers write to etcd',
+  drop: 'encryption: take the keys that nothing needs from the API servers',
+};
+
+function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
+  return hosts.flatMap((on) => (['files', 'node'] as const).map((fact) => ({ on, fact })));
+}
+
+/** Records in the vault that a pass begins. Whether it may begin is decided again from the facts of that moment. */
+export const encryptionMoved = defineStep<Params, Stored>({
+  kind: 'encryption-moved',
+  traits: { later },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: (params) => ({
+    to: wordParam(params, 'to', encryptionPasses),
+    serial: Number(textParams('serial')(params).serial),
+    rotation: wordParam(params, 'rotation', rotations),
+    hosts: hostsParam(params),
+  }),
+  title: ({ to }) => titles[to],
+  reads: ({ hosts }) => ['vault', 'etcd', ...ofServers(hosts)],
+  judge: ({ serial }, view) => {
+    if ((recordedEncryption(view)?.serial ?? 0) >= serial) return { is: 'satisfied' };
+    const summaries = differences(view);
+    return needed(
+      (summaries.length > 0 ? summaries : ['record the pass in the vault']).map((summary) => ({ summary })),
+    );
+  },
+  apply: async ({ to, serial, rotation }, world, view) => {
+    const begun = {
+      begunAt: world.clock.now().toISOString(),
+      ...(rotation === 'stolen' ? { stolen: true as const } : {}),
+    };
+    const next = nextPass(view, rotation === 'none' ? undefined : begun, world.random.hex(4));
+    if (next?.pass !== to || next.state.serial !== serial)
+      throw new KeelsonError('plan.stale', 'the control planes or etcd have changed: this pass cannot begin now');
+    const added = await keysFrom(world, noteIn(view), next.state);
+    if (next.creates !== undefined)
+      added.set(next.creates, new Secret(Buffer.from(world.random.hex(KEY_BYTES), 'hex').toString('base64')));
+    await world.vault.storeEncryption(next.state, added);
+  },
+});
+
+/** Describes how the planned state differs from the vault's. */
+function differences(view: View): readonly string[] {
+  const [from, to] = [recordedEncryption(view), view.desired.encryption];
+  if (to === undefined) return [];
+  const only = <T>(one: readonly T[] = [], other: readonly T[] = []) => one.filter((item) => !other.includes(item));
+  const inEtcd = Object.keys(noteIn(view)?.keys ?? {});
+  const [clear, encrypted] = [only(from?.resources, to.resources), to.since === from?.since ? [] : to.resources];
+  return [
+    ...only(to.reads, from?.reads).map((name) =>
+      inEtcd.includes(name) ? `bring back ${name}, which etcd’s data needs` : 'create a key, sealed in the vault',
+    ),
+    ...(encrypted.length === 0 ? [] : [`encrypt ${list(encrypted)} with the newest key`]),
+    ...(clear.length === 0 ? [] : [`no longer encrypt ${list(clear)}: whoever reads etcd’s disk can read them`]),
+    ...only(from?.reads, to.reads).map((name) => `retire ${name}; the vault keeps it for older backups`),
+  ];
+}
+
+/** Proves that every API server runs with the vault's state. Objects are written again, and files removed, only after this step. */
+export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>({
+  kind: 'encryption-in-use',
+  traits: { onlyWaits: true, later },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 30_000,
+  parse: hostsParam,
+  title: () => 'see that all API servers have the same encryption keys',
+  reads: (hosts) => ['vault', ...ofServers(hosts)],
+  judge: (_hosts, view) => needed(serversBehind(view).map((summary) => ({ summary }))),
+  apply: async () => {},
+});
+
+export const encryptionRotated = defineStep({
+  kind: 'encryption-rotated',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: noParams,
+  title: () => 'end the rotation of the encryption key',
+  reads: () => ['vault'],
+  judge: (_params, { desired }) =>
+    needed(desired.encryption?.rotation === undefined ? [] : [{ summary: 'record the end in the vault' }]),
+  apply: async (_params, { vault }, { desired }) => {
+    if (desired.encryption === undefined) return;
+    const { rotation: _rotation, ...state }: EncryptionState = desired.encryption;
+    await vault.storeEncryption(state, new Map());
+  },
+});

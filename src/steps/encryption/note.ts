@@ -1,0 +1,58 @@
+import { ENCRYPTION_KEY } from '../../desired/encryption.ts';
+import type { Member } from '../../desired/types.ts';
+import { type EncryptionNote, parseNote } from '../../facts/encryption.ts';
+import { clientEndpoint } from '../../facts/etcd.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Secret } from '../../model/secret.ts';
+import type { EncryptionState } from '../../ports/encryption.ts';
+import type { World } from '../../ports/world.ts';
+import { memberDoes } from '../etcd/member-does.ts';
+
+/** Returns a member that was last seen to be part of a quorum, or else the first one. */
+export function servingMember({ desired, facts: { etcd } }: View): Member {
+  const members = [...desired.members, ...desired.leaving.flatMap(({ member }) => member ?? [])];
+  const serves = ({ host }: Member) =>
+    etcd.is === 'known' && etcd.value.endpoints.get(host)?.linearizableRead.is === 'ok';
+  const member = members.find(serves) ?? members[0];
+  if (member === undefined) throw new Error('etcd has no members');
+  return member;
+}
+
+export async function readNote(world: World, view: View): Promise<EncryptionNote | null> {
+  const member = servingMember(view);
+  const endpoint = clientEndpoint(view.desired, member);
+  const reply = await world.etcd.get(endpoint, ENCRYPTION_KEY, world.signal, { linearizable: true });
+  return parseNote(memberDoes(member, reply).value);
+}
+
+/** Returns the revision of the write. */
+export async function writeNote(world: World, view: View, note: EncryptionNote): Promise<string> {
+  const member = servingMember(view);
+  const endpoint = clientEndpoint(view.desired, member);
+  return memberDoes(member, await world.etcd.put(endpoint, ENCRYPTION_KEY, JSON.stringify(note), world.signal));
+}
+
+/** Changes the note that an earlier step has written. Returns the revision of the write. */
+export async function changeNote(
+  world: World,
+  view: View,
+  change: (note: EncryptionNote) => Partial<EncryptionNote>,
+): Promise<string> {
+  const note = await readNote(world, view);
+  if (note === null) throw new KeelsonError('plan.stale', `${ENCRYPTION_KEY} has gone from etcd`);
+  return writeNote(world, view, { ...note, ...change(note) });
+}
+
+/** Opens the note's keys that the state needs and the vault does not have. */
+export async function keysFrom(
+  { vault }: World,
+  note: EncryptionNote | null | undefined,
+  { reads }: EncryptionState,
+): Promise<Map<string, Secret>> {
+  const known = await vault.encryptionKeys();
+  const opened = new Map<string, Secret>();
+  for (const [name, sealed] of Object.entries(note?.keys ?? {}))
+    if (reads.includes(name) && !known.has(name)) opened.set(name, await vault.unseal(sealed));
+  return opened;
+}

@@ -1,0 +1,184 @@
+import { clientEndpoint } from '../../facts/etcd.ts';
+import type { View } from '../../facts/types.ts';
+import { type Encryptable, encryptable } from '../../model/encryptable.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { type EncryptionState, envelopeOf } from '../../ports/encryption.ts';
+import type { World } from '../../ports/world.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { isProved, noteIn, proofOf } from '../../state/encryption.ts';
+import { letAnotherLead } from '../etcd/leadership.ts';
+import { memberDoes } from '../etcd/member-does.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { needed } from '../lib/compare.ts';
+import { noParams, wordParam } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { later } from './later.ts';
+import { changeNote, servingMember } from './note.ts';
+
+const KINDS: Readonly<Record<Encryptable, string>> = { secrets: 'Secret', configmaps: 'ConfigMap' };
+const PAGE = 200;
+/** An object has at most 1.5 MiB, so a page of this size always fits into one answer. */
+const SMALLEST_PAGE = 4;
+const AT_ONCE = 8;
+/** How often an object that was refused, or met a conflict, is tried. */
+const ROUNDS = 5;
+const PAUSE_MS = 2_000;
+const TELL_EVERY = 1_000;
+
+type Params = { history: 'clear' | 'keep' };
+
+/**
+ * Lets an API server write each object again that etcd holds in another form than the vault's state says. The step is done when a whole reading of etcd finds no
+ * such object. Only that proof allows to retire a key.
+ */
+export const objectsRewritten = defineStep<Params, Params>({
+  kind: 'objects-rewritten',
+  traits: { changesCluster: true, later },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 10_000,
+  parse: (params) => ({ history: wordParam(params, 'history', ['clear', 'keep']) }),
+  title: () => 'write Secrets and ConfigMaps again where their encryption differs',
+  reads: () => ['etcd', 'kube', 'vault'],
+  judge: (_params, view) => {
+    const state = view.desired.encryption;
+    const isDone = state === undefined || isProved(view, state);
+    return needed(isDone ? [] : [{ summary: 'their content stays; afterwards each is checked in etcd' }]);
+  },
+  apply: async ({ history }, world, view) => {
+    const [state, cluster] = [view.desired.encryption, clusterOf(view)];
+    if (state === undefined) throw new Error('the vault has no encryption');
+    if (cluster === null) return noApiServer(world, view);
+    for (const resource of encryptable) await rewriteAll({ world, view, state, resource, through: cluster.through });
+    const uncleared = history === 'clear' ? view.desired.members.map(({ host }) => host) : [];
+    await changeNote(world, view, () => ({ proved: proofOf(state), uncleared }));
+  },
+});
+
+interface Work {
+  world: World;
+  view: View;
+  state: EncryptionState;
+  resource: Encryptable;
+  through: HostId;
+}
+
+async function rewriteAll(work: Work): Promise<void> {
+  const { world, state, resource } = work;
+  const form = envelopeOf(state, resource) === '' ? 'in clear' : `encrypted with ${state.writes}`;
+  let [problem, written] = ['', 0];
+  for (let round = 0; ; round += 1) {
+    if (problem !== '') await world.clock.sleep(PAUSE_MS, world.idle);
+    const left: string[] = [];
+    let seen = 0;
+    for await (const page of pagesOf(work)) {
+      seen += page.length;
+      const stale = page.filter(({ envelope }) => envelope !== envelopeOf(state, resource)).map(({ name }) => name);
+      left.push(...stale);
+      for (let from = 0; from < stale.length && round < ROUNDS; from += AT_ONCE) {
+        // The first Ctrl-C ends the step here. The next run finds in etcd what is left.
+        if (world.idle.aborted) await world.clock.sleep(PAUSE_MS, world.idle);
+        for (const refusal of await Promise.all(stale.slice(from, from + AT_ONCE).map((name) => rewrite(work, name)))) {
+          if (refusal !== null) problem = refusal;
+          else if (++written % TELL_EVERY === 0) world.note(`${written} ${resource} are written again`);
+        }
+      }
+    }
+    if (left.length === 0)
+      return world.note(`etcd has ${seen} ${resource}, all ${form}; ${written} were written again`);
+    if (round < ROUNDS) continue;
+    const why = problem === '' ? `${left[0]} stays as it was` : problem;
+    throw new KeelsonError('encryption.not-rewritten', `${left.length} of ${seen} ${resource} are not ${form}: ${why}`);
+  }
+}
+
+/** Reads from etcd how each object is stored. `name` is `namespace/name`. */
+async function* pagesOf({
+  world,
+  view,
+  resource,
+}: Work): AsyncGenerator<readonly { name: string; envelope: string }[]> {
+  const member = servingMember(view);
+  const prefix = `${prefixOf(view)}/${resource}/`;
+  let [after, limit] = [prefix, PAGE];
+  for (;;) {
+    const reply = await world.etcd.envelopes(
+      clientEndpoint(view.desired, member),
+      { prefix, after, limit },
+      world.signal,
+    );
+    // Large objects make an answer too long or too slow.
+    if (reply.is === 'failed' && limit > SMALLEST_PAGE) {
+      limit = Math.max(SMALLEST_PAGE, Math.floor(limit / 4));
+      continue;
+    }
+    const page = memberDoes(member, reply);
+    const last = page.at(-1);
+    if (last === undefined) {
+      // Every cluster has ConfigMaps. Without any, keelson looks in the wrong place, and finding nothing there would prove nothing.
+      if (resource === 'configmaps' && after === prefix) throw nothingAt(prefix);
+      return;
+    }
+    yield page.map(({ key, envelope }) => ({ name: key.slice(prefix.length), envelope }));
+    after = last.key;
+  }
+}
+
+function prefixOf({ desired }: View): string {
+  const given = desired.config.spec.controlPlane?.apiServer.extraArgs.findLast(({ name }) => name === 'etcd-prefix');
+  return `/${given?.value ?? 'registry'}`.replaceAll(/\/+/g, '/').replace(/\/$/, '');
+}
+
+function nothingAt(prefix: string): KeelsonError {
+  return new KeelsonError(
+    'encryption.not-rewritten',
+    `etcd has nothing under ${prefix}, so keelson can prove nothing`,
+    {
+      action:
+        'If a patch gives the API servers another etcd-prefix, name it in controlPlane.apiServer.extraArgs instead.',
+    },
+  );
+}
+
+/**
+ * Sends an empty patch. An API server then stores the object again if its first key did not decrypt it, and nobody's change can get lost. Returns why that has
+ * failed, or null.
+ */
+async function rewrite({ world, resource, through }: Work, path: string): Promise<string | null> {
+  const [namespace = '', name = ''] = path.split('/');
+  const ref = { apiVersion: 'v1', kind: KINDS[resource], namespace, name };
+  const answer = await world.kube.mergePatch({ on: through, signal: world.signal }, ref, {});
+  if (answer.is === 'ok') return null;
+  return `${ref.kind} ${path}: ${answer.is === 'absent' ? 'the API does not find it or its namespace' : answer.message}`;
+}
+
+/** Removes the former values of all objects from a member's database. They would otherwise stay readable in its history and its free pages, and so in backups. */
+export const formerValuesCleared = defineStep({
+  kind: 'former-values-cleared',
+  traits: { later },
+  risk: 'disruptive',
+  attempts: 2,
+  settleMs: 10_000,
+  parse: noParams,
+  title: (_params, on) => `clear the former values of objects from etcd’s database on ${on}`,
+  reads: () => ['etcd', 'vault'],
+  judge: (_params, view, on) => {
+    const state = view.desired.encryption;
+    if (state === undefined || (isProved(view, state) && noteIn(view)?.uncleared.includes(on) !== true))
+      return { is: 'satisfied' };
+    const changes = [{ summary: 'compact and defragment it' }];
+    return { is: 'needed', changes, effect: 'this member answers nobody meanwhile' };
+  },
+  apply: async (_params, world, view, on) => {
+    const member = view.desired.members.find(({ host }) => host === on);
+    if (member === undefined) throw new Error(`${on} has no member of etcd`);
+    const endpoint = clientEndpoint(view.desired, member);
+    // The write makes a revision that nobody has compacted yet.
+    const revision = await changeNote(world, view, () => ({}));
+    memberDoes(member, await world.etcd.compact(endpoint, revision, world.signal));
+    await letAnotherLead(world, view, on);
+    memberDoes(member, await world.etcd.defragment(endpoint, world.signal));
+    await changeNote(world, view, ({ uncleared }) => ({ uncleared: uncleared.filter((host) => host !== on) }));
+  },
+});
