@@ -17,8 +17,11 @@ export function shrink(failed: Lived, mutation: Mutation = {}): Promise<Lived> {
 
 /** Returns the shortest life of an etcd on Kubernetes that was found to break the same invariant in the same way. */
 export function shrinkSet(failed: SetLived): Promise<SetLived> {
-  const unkilled = (event: SetEvent | undefined): SetEvent[] =>
-    event !== undefined && 'killedAt' in event ? [{ is: event.is }] : [];
+  const unkilled = (event: SetEvent | undefined): SetEvent[] => {
+    if (event === undefined || !('killedAt' in event)) return [];
+    const { killedAt: _, ...whole } = event;
+    return [whole];
+  };
   return shortest(failed, (events) => liveSetAgain(failed, events), unkilled);
 }
 
