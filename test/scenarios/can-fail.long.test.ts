@@ -48,7 +48,7 @@ const gate = 'a feature gate with which v1.35 does not start';
 
 const planted: readonly Planted[] = [
   {
-    fault: 'the clock of the operator’s computer stands still',
+    fault: 'the timers do nothing, and the operator’s clock stands still',
     invariant: 'status-tells',
     born: etcd,
     events: () => [{ is: 'edit', edit: { changes: 'backups by the machines' } }, apply(), { is: 'age', days: 3 }],

@@ -38,8 +38,9 @@ export const lateMutations = {
   'machines join without a record': {
     ports: (ports) => ({ ...ports, vault: { ...ports.vault, saveJoining: () => Promise.resolve() } }),
   },
-  'the clock of the operator’s computer stands still': {
+  'the timers do nothing, and the operator’s clock stands still': {
     ports: (ports) => ({ ...ports, clock: { ...ports.clock, now: () => new Date(START) } }),
+    script: () => 'exit 0',
   },
   'workers get a new version before control planes': {
     policy: {
