@@ -8,7 +8,9 @@ import { chainsTo } from '../../src/model/x509.ts';
 import { rotate as command } from '../../src/operations/rotate.ts';
 import { readRotation } from '../../src/operations/rotation-status.ts';
 import { makePlan } from '../../src/operations/run.ts';
+import { keyRotationStages } from '../../src/plan/workflows/rotate-keys.ts';
 import { type ClusterKeyName, clusterKeyNames } from '../../src/ports/vault.ts';
+import { controlPlaneComponent } from '../../src/steps/kubernetes/control-plane/control-plane-component.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { cutForms } from '../../src/testing/sim/gate.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
@@ -168,6 +170,23 @@ describe('a rotation of Kubernetes’ keys', () => {
     };
     expect(describeApplied(await sim.clock.drive(apply(sim.process({ onCall }), grown)))).toBe('done');
     expect([...served]).toEqual([2]);
+  });
+
+  it('plans the restart of a controller manager that is down for a moment', async () => {
+    const sim = await runningCluster(stacked, 1);
+    const { ports, exit } = sim.process();
+    const { view } = await sim.clock.drive(
+      makePlan(subjectOf(stacked), ports, { kind: 'apply' }, new AbortController().signal),
+    );
+    exit();
+    const on = hostId('cp-0');
+    const seen = view.facts.hosts.get(on);
+    if (seen?.node.is !== 'known' || seen.node.value === null) throw new Error('cp-0 is no node');
+    const node = { ...seen.node, value: { ...seen.node.value, componentArguments: new Map() } };
+    const facts = { ...view.facts, hosts: new Map([...view.facts.hosts, [on, { ...seen, node }]]) };
+    const [, pass] = keyRotationStages({ ...view, facts }, { kind: 'rotate', keys: ['kubernetes-ca'] });
+    const step = controlPlaneComponent.bind({ component: 'kube-controller-manager' }, on);
+    expect(pass && step.judge(pass.view).is).toBe('needed');
   });
 
   it('restarts kube-vip whenever it gets another admin.conf', async () => {

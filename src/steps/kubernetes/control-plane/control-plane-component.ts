@@ -65,7 +65,8 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
     const left = isThere(files, nextManifest(component));
     const hasOtherKeys = getsOtherKeys(view, on, component);
-    const lags = running.length > 0 && (hasOtherKeys || (component === 'kube-apiserver' && serverLags(view, on)));
+    // A component that is down for a moment may start with the former keys before they are replaced.
+    const lags = hasOtherKeys || (running.length > 0 && component === 'kube-apiserver' && serverLags(view, on));
     if (changes.length === 0 && !other && !left && !lags) return { is: 'satisfied' };
     const edited = changes.some((change) => change.diff !== undefined);
     // An interrupted restart has left a prepared manifest.
