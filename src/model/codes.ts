@@ -1875,7 +1875,7 @@ export const errorCodes = {
   },
   'recover.rotation': {
     exit: 0,
-    when: 'The vault was lost while keys of Kubernetes were being replaced. Certificates and tokens of both keys are in use, so the new vault trusts both. The rotation cannot change its direction any more.',
+    when: 'The vault was lost during a rotation. For keys of Kubernetes the new vault trusts both, because certificates and tokens of both are in use; that rotation cannot change its direction any more. Members of etcd trust both of their CAs until a new rotation restarts them.',
     action: 'Run the keelson rotate command that the message names, and complete the rotation.',
   },
   'recover.password': {

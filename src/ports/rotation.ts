@@ -23,6 +23,8 @@ export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 
   other: string;
   /** Set when the former CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
+  /** PEM of the borrowed client certificate. Once it has expired, no connection can tell who trusts the former CA. */
+  lent?: string;
 }
 
 /** A rotation as the vault stores it, with the keys of both CAs. */
@@ -97,7 +99,7 @@ export function rotationIn(record: RotationRecord): Rotation {
     begunAt,
     other,
     ...(cross === undefined ? {} : { cross }),
-    ...(lent === undefined ? {} : { keyLost: true as const }),
+    ...(lent === undefined ? {} : { keyLost: true as const, lent: lent.certificate }),
     ...(outright === undefined ? {} : { keyLost: true as const, outright }),
   };
 }

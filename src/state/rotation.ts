@@ -4,8 +4,8 @@ import type { View } from '../facts/types.ts';
 import { hasEnded, mayCertifyCas } from '../model/authority.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
-import { chainIn } from '../ports/rotation.ts';
-import { isCutOff } from './cut-off-member.ts';
+import { chainIn, type Rotation } from '../ports/rotation.ts';
+import { awaitsLastRestart } from './cut-off-member.ts';
 import { factOf, newerThan } from './fact.ts';
 
 /** How long the former CA has to last. Members that trust only that CA refuse each other when it expires, and a rotation may pause. */
@@ -28,17 +28,21 @@ export function canVouch({ desired, facts: { vault } }: View): boolean {
 export function memberLags(view: View, on: HostId): boolean {
   const { facts } = view;
   const { rotation } = view.desired;
-  if (isCutOff(view, on)) return true;
+  if (awaitsLastRestart(view, on)) return true;
   const endpoint = facts.etcd.is === 'known' ? facts.etcd.value.endpoints.get(on) : undefined;
   // A member that does not answer is restarted anyway, because it is unhealthy.
   if (rotation === undefined || endpoint === undefined || endpoint.status.is === 'failed') return false;
-  // If the other CA has expired, members always refuse its certificates, and it no longer matters whether they trust it.
-  if (facts.etcd.is === 'known' && hasEnded(rotation.other, new Date(facts.etcd.at))) return false;
+  if (facts.etcd.is === 'known' && refusesOther(rotation, new Date(facts.etcd.at))) return false;
   const trustsBoth = rotation.pass !== 'drop';
   const { acceptsOther } = endpoint;
   // The member was not tested, because the rotation starts with this plan. It accepts the new CA only if the former one vouches for it.
   if (acceptsOther === undefined) return trustsBoth && rotation.cross === undefined;
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
+}
+
+/** Whether members refuse keelson's certificate of the other CA even if they trust that CA, because the CA or the borrowed certificate has expired. */
+export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolean {
+  return hasEnded(other, now) || (lent !== undefined && pass !== 'trust' && hasEnded(lent, now));
 }
 
 /** Whether the API server must restart to trust etcd's current CAs, because it reads them only at start. */

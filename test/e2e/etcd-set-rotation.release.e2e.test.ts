@@ -39,7 +39,11 @@ describe('an etcd on Kubernetes with the CA in the vault', () => {
       const answer = await acceptsClient(endpoint, { dial, credentials: async () => credentials }, signal);
       return answer.is === 'ok' ? answer.value : answer.message;
     });
-    return Promise.all(asked).finally(proxy.close);
+    try {
+      return await Promise.all(asked);
+    } finally {
+      await proxy.close();
+    }
   }
 
   async function pass(): Promise<void> {

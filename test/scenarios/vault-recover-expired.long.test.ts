@@ -115,3 +115,35 @@ it('an external etcd whose vault is lost while it has certificates of two CAs ge
   expect(describeApplied(await onePass(sim, shape))).toBe('done');
   await expectBack(sim, shape, members);
 });
+
+it.each(['issue', 'drop'])(
+  'a borrowed certificate expires in the pass %s, and all members still drop the lost CA',
+  async (pass) => {
+    const shape = shapeOf('3', 'preinstalled');
+    const sim = await runningCluster(shape, 1);
+    const members = membership(sim);
+    await age(sim, 350);
+    sim.vault = emptyVault();
+    await recover(sim, shape);
+    for (let n = 0; n < 2; n += 1) expect(describeApplied(await onePass(sim, shape))).toBe('done');
+    if (pass === 'drop')
+      await onePass(sim, shape, { onCall: () => sim.vault.rotation?.pass === 'drop' && sim.killOperators() });
+    await sim.rest();
+    await age(sim, 30);
+    expect(sim.vault.rotation?.pass).toBe(pass);
+    expect(describeApplied(await rotate(sim, shape))).toBe('done');
+    await expectBack(sim, shape, members);
+  },
+);
+
+it('a recovery between two passes of a stacked etcd names the commands after which nobody trusts the former CA', async () => {
+  const shape = shapeOf('stacked-1+1', 'preinstalled');
+  const sim = await runningCluster(shape, 1);
+  const members = membership(sim);
+  for (let n = 0; n < 2; n += 1) await onePass(sim, shape, { stolen: true });
+  sim.vault = emptyVault();
+  expect(await recover(sim, shape)).toMatchObject({ findings: [{ code: 'recover.rotation' }] });
+  expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
+  expect(describeApplied(await rotate(sim, shape, { stolen: true }))).toBe('done');
+  await expectBack(sim, shape, members);
+});

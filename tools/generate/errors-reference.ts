@@ -37,6 +37,7 @@ const areas: Readonly<Record<string, string>> = {
   upgrade: 'Upgrades of Kubernetes',
   reboot: 'Reboots of machines',
   rotate: 'Rotation of a CA',
+  encryption: 'Encryption',
   recover: 'Recovery of a vault',
 };
 

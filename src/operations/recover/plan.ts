@@ -1,7 +1,9 @@
+import { etcdCa } from '../../desired/certificates.ts';
 import { loginsOf, passwordName } from '../../desired/registries.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { certificatesIn } from '../../model/trusted.ts';
 import type { VaultRemains } from '../../vault/recover.ts';
 import { encryptionFilesOn } from './encryption.ts';
 import type { Recovery } from './judge.ts';
@@ -54,14 +56,19 @@ export function planOf(
       path,
       from: on ?? (name === 'etcd-ca' ? held : null),
     })),
-    findings: [...found, ...(rotation === null ? [] : [rotationFinding(rotation)]), ...passwords(view, remains)],
+    findings: [
+      ...found,
+      ...(rotation === null ? [] : [rotationFinding(rotation)]),
+      ...(isCaLost(recovery, remains) ? [] : secondCa(view)),
+      ...passwords(view, remains),
+    ],
     ...(rotation === null ? {} : { resume: commandFor(rotation) }),
   };
 }
 
 /** Whether the private key of etcd's CA is lost: neither the old vault nor any machine has it. */
-export function isCaLost({ keys }: Recovery, { etcdCa }: VaultRemains): boolean {
-  return etcdCa === null && !keys.some(({ name, on }) => name === 'etcd-ca' && on !== null);
+export function isCaLost({ keys }: Recovery, remains: VaultRemains): boolean {
+  return remains.etcdCa === null && !keys.some(({ name, on }) => name === 'etcd-ca' && on !== null);
 }
 
 const LOST = 'no machine has the key of etcd’s CA';
@@ -87,6 +94,17 @@ export function ownCaLost(view: View): Finding {
   const action =
     'Put the key where spec.pki.ca says, or remove spec.pki.ca so that keelson makes a new CA. Then run keelson vault recover again.';
   return finding('vault.ca-key-missing', 'warning', message, { action });
+}
+
+/** Warns of a rotation of etcd's CA that the new vault cannot finish. Members read their CAs only when they start, and `apply` does not restart them. */
+function secondCa({ desired, facts }: View): readonly Finding[] {
+  const hasTwo = desired.members.some(({ host }) => {
+    const files = facts.hosts.get(host)?.files;
+    return files?.is === 'known' && certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').length > 1;
+  });
+  const message = 'etcd’s CA was being replaced: members go on trusting both CAs until they restart';
+  const action = 'After this, run keelson apply, and then keelson rotate etcd-ca, with --stolen if a key was stolen.';
+  return hasTwo ? [finding('recover.rotation', 'warning', message, { action })] : [];
 }
 
 function passwords({ desired }: View, { backupAccess }: VaultRemains): readonly Finding[] {

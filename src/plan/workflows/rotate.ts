@@ -73,7 +73,9 @@ export function authorityAt(
 /** Returns the view as it will be after the vault has moved to the rotation state `to`. */
 function viewAt({ desired, facts }: View, to: RotationState, cross: string | undefined): View {
   const { caCertificate, rotation } = authorityAt(desired, to, desired.configuredCa);
-  const moved = { caCertificate, rotation: { ...rotation, ...(cross === undefined ? {} : { cross }) } };
+  const lent = desired.rotation?.lent;
+  const kept = { ...(cross === undefined ? {} : { cross }), ...(lent === undefined ? {} : { lent }) };
+  const moved = { caCertificate, rotation: { ...rotation, ...kept } };
   const { vault } = facts;
   const wanted = { ...desired, ...moved };
   if (vault.is === 'unknown' || vault.value.is !== 'open') return { desired: wanted, facts };

@@ -8,7 +8,7 @@ import { removePaths } from '../../ports/commands/files.ts';
 import { endStaticPod } from '../../ports/commands/reset.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { hostOf, knowsFormerCa, leafProblems, mendsOnly } from '../../state/certificates.ts';
-import { isCutOff } from '../../state/cut-off-member.ts';
+import { awaitsLastRestart, isCutOff } from '../../state/cut-off-member.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { attributeChanges, fileChanges, needed } from '../lib/compare.ts';
@@ -65,7 +65,7 @@ export const etcdCertificates = defineStep({
     if (knowsFormerCa(view, on)) await must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
     const manifest = files.text.get(paths.manifest);
     // The prepared manifest tells every later run that the member has not restarted with the new CA yet.
-    if (isCutOff(view, on) && manifest !== undefined)
+    if (awaitsLastRestart(view, on) && manifest !== undefined)
       await placeFiles(world, view, on, [{ path: paths.preparedManifest, content: manifest, mode: '600' }]);
     const put: FileSpec[] = [{ path: etcdCa.certPath, content: ca.certificate, mode: CERTIFICATE_MODE }];
     if (host.holdsCaKey) put.push({ path: etcdCa.keyPath, content: ca.key, mode: KEY_MODE });

@@ -1,11 +1,10 @@
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
-import { hasEnded } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { chainsTo } from '../../model/x509.ts';
 import { chainIn } from '../../ports/rotation.ts';
 import type { World } from '../../ports/world.ts';
-import { lacking } from '../../state/rotation.ts';
+import { lacking, refusesOther } from '../../state/rotation.ts';
 
 /**
  * Rejects unless every process uses the CAs that the current pass of the CA rotation requires. The check opens new connections to the client port and the peer
@@ -33,7 +32,7 @@ function asked({ etcd, signal, clock }: World, { desired }: View): Promise<strin
       const [accepts, shown] = [await etcd.acceptsOther(endpoint, signal), await show(endpoint, signal)];
       if (accepts.is === 'failed') return [`${place} does not answer: ${accepts.message}`];
       if (shown.is === 'failed') return [`${place} shows no certificate: ${shown.message}`];
-      const wanted = rotation.pass !== 'drop' && !hasEnded(rotation.other, clock.now());
+      const wanted = rotation.pass !== 'drop' && !refusesOther(rotation, clock.now());
       return [
         ...(accepts.value === wanted
           ? []

@@ -279,7 +279,9 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
         const { rotation } = world.vault();
         if (!rotation) return failed('other', 'there is no other CA');
         const { other } = authoritiesIn(rotation);
-        return okay(!hasEnded(other.certificate, world.now()) && acceptsFrom(e.host, other));
+        const lent = lentIn(rotation);
+        const shown = lent?.signs === false ? lent.client : other;
+        return okay(!hasEnded(shown.certificate, world.now()) && acceptsFrom(e.host, other));
       }),
     servedPeerCertificate: (e) => served('peer certificate', e, `${PKI}/peer.crt`),
   };
