@@ -704,7 +704,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'client',
         summary: 'Issue a certificate for a client of etcd, and print the environment for etcdctl',
         details:
-          'From etcd’s CA in the vault, without asking a machine. Such a client may do everything in etcd, and nobody can take that back before the certificate ends. The API servers need none: they have their own.',
+          'From etcd’s CA in the vault, without asking a machine. Such a client may do everything in etcd, until the certificate ends or keelson rotate etcd-ca replaces the CA. The API servers need none: they have their own.',
         arguments: [{ name: '<NAME>', description: 'the client’s name, for example that of the program' }],
         options: [
           {

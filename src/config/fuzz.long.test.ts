@@ -95,6 +95,7 @@ function withValue(path: Path, value: unknown): string {
     spec.controlPlane = { endpoint: 'api.example.com:8443', loadBalancer };
   }
   if (path.includes('access')) spec.access = { login: { issuer: 'https://login.example.com', client: 'kubernetes' } };
+  if (path.includes('audit')) spec.audit = { space: '5Gi' };
   if (path.includes('proxy')) spec.proxy = { url: 'http://proxy.example.com:3128' };
   if (path.includes('manifests')) spec.network = { cni: { kind: 'manifest' } };
   if (path.includes('maintenance')) spec.etcd = { ...spec.etcd, maintenance: { schedule: '0 3 * * sun' } };
@@ -209,7 +210,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|signingKey|patches|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca)$/;
+  /\.(?:identityFile|bundle|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;

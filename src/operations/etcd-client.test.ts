@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ClusterConfig } from '../config/schema.ts';
+import { Secret } from '../model/secret.ts';
 import { chainsTo, parseCertificate } from '../model/x509.ts';
 import { createIssuer } from '../pki/issuer.ts';
-import { type EtcdClientRequest, makeEtcdClient } from './etcd-client.ts';
+import { type EtcdClientRequest, type EtcdClientSources, makeEtcdClient } from './etcd-client.ts';
 import { systemClock } from './open/local.ts';
 
 const issuer = createIssuer({ clock: systemClock });
@@ -33,9 +34,15 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-const make = (request: Partial<EtcdClientRequest> = {}) =>
+const plain: EtcdClientSources['vault'] = {
+  etcdCa: async () => ca,
+  otherEtcdCa: async () => null,
+  lentClient: async () => null,
+};
+
+const make = (request: Partial<EtcdClientRequest> = {}, vault = plain) =>
   makeEtcdClient(
-    { config, vault: { etcdCa: async () => ca }, issuer, clock: systemClock },
+    { config, vault, issuer, clock: systemClock },
     { name: 'metrics', out: join(folder, 'etcd'), ...request },
   );
 
@@ -50,6 +57,21 @@ it('writes what a client of etcd needs, and names the members', async () => {
   expect(await readFile(join(folder, 'etcd/.gitignore'), 'utf8')).toBe('*\n');
   const again = await make({ validity: '24h' });
   expect(Date.parse(again.expiresAt)).toBeLessThan(Date.parse(made.expiresAt));
+});
+
+it('lets the next CA issue while the present one has lost its key, and hands out both CAs', async () => {
+  const next = await issuer.createCa({ commonName: 'next', algorithm: 'ecdsa-p256', validitySeconds: 90 * 86_400 });
+  const trusted = `${ca.certificate}${next.certificate}`;
+  const made = await make(
+    {},
+    {
+      etcdCa: async () => ({ certificate: trusted, key: new Secret('') }),
+      otherEtcdCa: async () => next,
+      lentClient: async () => ({ client: ca, trusted, signs: true }),
+    },
+  );
+  expect(chainsTo(await readFile(made.certificate, 'utf8'), next.certificate)).toBe(true);
+  expect(await readFile(made.ca, 'utf8')).toBe(trusted);
 });
 
 it('refuses a name that is a path, and a certificate that outlives the CA', async () => {

@@ -34,7 +34,7 @@ export interface EtcdClientReport extends ClientFiles {
 
 export interface EtcdClientSources {
   config: ClusterConfig;
-  vault: Pick<Vault, 'etcdCa'>;
+  vault: Pick<Vault, 'etcdCa' | 'otherEtcdCa' | 'lentClient'>;
   issuer: Pick<Issuer, 'issue'>;
   clock: Clock;
 }
@@ -59,7 +59,9 @@ export async function makeEtcdClient(
       action: 'Use up to 64 letters and digits, with . _ - only between them.',
     });
   const { pki, etcd } = config.spec;
-  const ca = await vault.etcdCa();
+  const trusted = await vault.etcdCa();
+  // While a CA without a key still signs, the next CA issues. Members accept it after the first pass of the rotation.
+  const ca = ((await vault.lentClient())?.signs === true ? await vault.otherEtcdCa() : null) ?? trusted;
   const authority = { name: 'etcd’s CA', certificate: ca.certificate };
   const pair = await issuer.issue(
     {
@@ -74,7 +76,7 @@ export async function makeEtcdClient(
   );
   const cluster = config.metadata.name;
   const folder = resolve(out ?? `${cluster}-etcd`);
-  const files = await writeClientFiles(folder, name, pair, ca.certificate).catch((error: unknown) => {
+  const files = await writeClientFiles(folder, name, pair, trusted.certificate).catch((error: unknown) => {
     throw new KeelsonError('usage', cannotWrite(folder, error), {
       where: folder,
       action: 'Choose a folder with --out where you may write.',

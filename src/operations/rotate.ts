@@ -38,8 +38,11 @@ export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
 type Rotate = IntentOf<'rotate'>;
 
 const never = new AbortController().signal;
-const WAITS_FOR_OTHERS =
-  'The rotation waits, because keelson does not know etcd’s other clients. Give them what the plan has named, then run the same command again.';
+const WAITS_FOR_OTHERS = 'The rotation waits, because keelson does not know etcd’s other clients.';
+const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
+  cluster: 'Give them the files of keelson certificates client, and restart them. Then run the same command again.',
+  etcd: 'Give them what the plan has named, then run the same command again.',
+};
 
 /**
  * Replaces CAs and keys in several passes. Each pass has its own plan, which must be confirmed. Returns the report of the last run, or null if a pass was not
@@ -95,7 +98,7 @@ async function runPasses(
         const next = plan.later === undefined ? 'status' : 'apply';
         const run = { command: 'rotate', run: planned.run(plan), next, more, before: held };
         const report = await runAndReport(target, run, signals, request);
-        if (!isOver && pauses) note(WAITS_FOR_OTHERS);
+        if (!isOver && pauses) note(`${WAITS_FOR_OTHERS} ${FOR_OTHERS[target.kind]}`);
         if (!more) return { report, isOver };
         before = report;
       } catch (error) {

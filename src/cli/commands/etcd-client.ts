@@ -22,6 +22,6 @@ export const etcdClient: Handler = async (session, [name], { validity, out }) =>
     }).map(([variable, value]) => `export ${variable}=${quote(value)}`),
   );
   session.tell(`Certificate and key are in ${dirname(key)}.`);
-  session.tell(`${report.name} may do everything in etcd until ${expiresAt}; nobody can take that back before.`);
+  session.tell(`${report.name} may do everything in etcd until ${expiresAt}, or until etcd’s CA is replaced.`);
   return 0;
 };

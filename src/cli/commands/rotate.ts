@@ -72,8 +72,9 @@ function showStatus(session: Session): Promise<number> {
 
 async function rotateVault(session: Session, hasMore: boolean): Promise<number> {
   if (hasMore)
-    throw new KeelsonError('usage', 'the vault is sealed again by a command of its own', {
-      action: 'Write keelson rotate vault, without anything else.',
+    throw new KeelsonError('usage', 'keelson rotate vault takes no other name, and no flag of a rotation', {
+      action:
+        'Run keelson rotate vault alone. It encrypts the vault’s files again without a question, and changes no machine.',
     });
   const { sealVaultAgain } = await import('../../operations/seal-again.ts');
   const report = await sealVaultAgain(await openOptions(session));

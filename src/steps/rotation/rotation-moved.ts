@@ -9,7 +9,7 @@ import { mustBeProved } from './proof.ts';
 
 const TRUST =
   'other clients of etcd, also API servers that keelson does not manage, need the new ca.crt and a restart before the next pass';
-const TRUSTED = 'other clients of etcd lose it now unless they trust both CAs';
+const TRUSTED = 'other clients of etcd can no longer connect unless they trust both CAs';
 const OTHERS =
   'other clients of etcd need certificates of the new CA before the next pass: keelson certificates client';
 
