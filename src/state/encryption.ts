@@ -93,10 +93,12 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
   const { desired } = view;
   const [now, note, resources] = [recordedEncryption(view) ?? NONE, noteIn(view), wantedResources(desired)];
   const isUnused = now === NONE && resources.length === 0 && Object.keys(note?.keys ?? {}).length === 0;
-  if (isUnused || note === undefined || hasOwnKeys(desired) || versionChangeOf(view) !== null) return null;
+  if (isUnused || note === undefined || hasOwnKeys(desired)) return null;
   const servers = possibleServers(view);
   const serial = Math.max(now.serial, note?.serial ?? 0) + 1;
   let state = withKeysOf(note, now);
+  // All passes wait for an upgrade, except the one without which no API server can read a restored backup.
+  if (versionChangeOf(view) !== null) return state.reads.length > now.reads.length ? { pass: 'read', state } : null;
   // Another copy of the vault has switched the encryption off. The first API server that restarts must not write what the others cannot read.
   if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
     state = { ...state, writes: null, wanted: null, resources: [] };

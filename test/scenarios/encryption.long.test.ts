@@ -211,6 +211,17 @@ describe('spec.encryption', () => {
     await expectSettled(sim, to);
   });
 
+  it('gives a backup its key when it is restored while an upgrade waits', async () => {
+    const from: Shape = { ...alone, source: 'bundle', version: 'v1.35.4' };
+    const to = { ...from, version: 'v1.36.3' };
+    const sim = await withSecrets(from);
+    const backups = await backedUp(sim, from);
+    await rotated(sim, from);
+    await restored(sim, to, backups);
+    expect(otherVersions(sim)).toEqual([]);
+    await expectSettled(sim, to);
+  });
+
   it('retires no key while a webhook refuses to have one Secret written again', async () => {
     const sim = await withSecrets(alone);
     expect(await pass(sim, alone)).toBe('done');

@@ -34,6 +34,7 @@ import { workerUpgraded } from '../../../steps/upgrade/worker-upgraded.ts';
 import { workersAtOnce } from '../../budget.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 import { giveFiles } from './component-files.ts';
+import { encryptionKeys } from './encryption.ts';
 import { upgradeMembers } from './external-etcd.ts';
 import { forgetDead } from './leaving.ts';
 import { joinReplacements } from './replacements.ts';
@@ -58,10 +59,12 @@ export function upgradeCandidates(view: View, change: VersionChange): readonly C
     .filter(({ host, role }) => role === 'worker' && isKnown(view, host) && !hasToJoinAgain(view, host))
     .map(({ host }) => host);
   const imported = importInTurn(view, [...servers, ...workers], cleared, add);
+  // After a restore, etcd's data may need encryption keys that the control planes no longer have.
+  const encryption = encryptionKeys(view, () => [], add);
+  const keyed = encryption.begin(cleared);
+  const filesOf = (on: HostId) => giveFiles(view, on, [...(imported.get(on) ?? cleared), ...keyed], add);
   const prepared = new Map([
-    ...servers.map(
-      (on) => [on, prepare(on, hops, giveFiles(view, on, imported.get(on) ?? cleared, add), add)] as const,
-    ),
+    ...servers.map((on) => [on, prepare(on, hops, filesOf(on), add)] as const),
     ...workers.map((on) => [on, prepare(on, [hop], imported.get(on) ?? cleared, add)] as const),
   ]);
 
