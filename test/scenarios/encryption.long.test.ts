@@ -222,6 +222,14 @@ describe('spec.encryption', () => {
     await expectSettled(sim, to);
   });
 
+  it('is switched on with two members of etcd, of which neither may pause', async () => {
+    const before = shapeOf('stacked-2', 'preinstalled');
+    const two = encrypting(before, 'secrets');
+    const sim = await withSecrets(before);
+    expect(await keep(sim, two)).toBe('done');
+    await expectSettled(sim, two);
+  });
+
   it('retires no key while a webhook refuses to have one Secret written again', async () => {
     const sim = await withSecrets(alone);
     expect(await pass(sim, alone)).toBe('done');

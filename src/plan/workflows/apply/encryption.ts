@@ -86,7 +86,8 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   const why = 'API servers encrypt an object only when they write it';
   let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
   const leader = leaderOf(view);
-  const members = hasHistory ? desired.members.map(({ host }) => host) : [];
+  // Neither of two members may pause. The note remembers them until a third one has joined.
+  const members = hasHistory && desired.members.length !== 2 ? desired.members.map(({ host }) => host) : [];
   for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
     last = add(formerValuesCleared, on, [last], 'each backup would have them');
   if (isLastState(desired, state)) add(encryptionRotated, OPERATOR, [last, ...removed], 'the former key is gone');
