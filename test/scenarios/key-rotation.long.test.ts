@@ -163,13 +163,13 @@ describe('a rotation of Kubernetes’ keys', () => {
     await passes(sim, stacked, 2);
     const grown = edited(stacked, { adds: 'cp' }) ?? stacked;
     become(sim, grown);
-    const served = new Set<number>();
+    const served = new Set<boolean>();
     const onCall = () => {
       const text = textOn(sim, 'cp-3', `${PKI}/apiserver.crt`);
-      if (text !== undefined) served.add(certificatesIn(text).length);
+      if (text !== undefined) served.add(text.includes(sim.vault.keyRotation?.cross ?? 'a cross certificate'));
     };
     expect(describeApplied(await sim.clock.drive(apply(sim.process({ onCall }), grown)))).toBe('done');
-    expect([...served]).toEqual([2]);
+    expect([...served]).toEqual([true]);
   });
 
   it('plans the restart of a controller manager that is down for a moment', async () => {

@@ -11,6 +11,7 @@ import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { applyCandidates } from './apply/index.ts';
+import { keysOf } from './rotate.ts';
 
 /** A placeholder for a new key, until the run has created it. */
 const NOT_MADE = '# the new key, which this run makes\n';
@@ -41,8 +42,7 @@ function passStage(view: View, after: readonly string[]): Stage {
 function ending({ desired }: View, before: readonly Candidate[]): readonly Candidate[] {
   const { found, add } = candidateList();
   const hosts = desired.nodes.map(({ host }) => host).join(',');
-  const needs = before.map(({ key }) => key);
-  add(keysEnded, OPERATOR, needs, 'nobody trusts them any more', { hosts });
+  add(keysEnded, OPERATOR, keysOf(before), 'nobody trusts them any more', { hosts });
   return found;
 }
 

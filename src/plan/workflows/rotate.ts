@@ -3,6 +3,7 @@ import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, type Rotation, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
 import { canVouch, lacking } from '../../state/rotation.ts';
+import { traitsOf } from '../../steps/registry.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
 import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
 import { rotationMoved } from '../../steps/rotation/rotation-moved.ts';
@@ -50,8 +51,9 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-function keysOf(candidates: readonly Candidate[]): readonly string[] {
-  return candidates.map(({ key }) => key);
+/** Returns the keys of the steps that a pass needs. A rotation does not depend on steps that may wait. */
+export function keysOf(candidates: readonly Candidate[]): readonly string[] {
+  return candidates.filter((one) => traitsOf(one).mayWait !== true).map(({ key }) => key);
 }
 
 /** Returns the trusted CAs and the rotation as the vault will have them in the state `to`. `next` is the CA with which a rotation begins. */
