@@ -52,7 +52,10 @@ async function expectSettled(sim: SimCluster): Promise<void> {
 
 describe('a vault that is lost in the second pass of a rotation of Kubernetes’ keys', () => {
   const isIssuing = (sim: SimCluster) => sim.vault.keyRotation?.pass === 'issue';
-  const hasKeys = (sim: SimCluster) => textOn(sim, 'cp-0', paths.kubernetesCa).startsWith(signer(sim, 'kubernetes-ca'));
+  const hasKeys = (sim: SimCluster) =>
+    ['cp-0', 'cp-1', 'cp-2'].every((host) =>
+      textOn(sim, host, paths.kubernetesCa).startsWith(signer(sim, 'kubernetes-ca')),
+    );
   const moments = [
     { when: 'a control plane still has the former keys', isThere: hasKeys, behind: ['cp-2'], vouches: true },
     { when: 'all have the new keys, and none serves with them', isThere: hasKeys, behind: [], vouches: false },
