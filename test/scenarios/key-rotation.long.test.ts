@@ -289,6 +289,22 @@ describe('a rotation of Kubernetes’ keys', () => {
     await expectSettled(sim, grown);
   });
 
+  it('comes to its end although it is killed after each step', async () => {
+    const sim = await runningCluster(stacked, 1);
+    const former = half(sim, 'kubernetes-ca');
+    const finished = () => [...sim.journals.values()].flat().filter(({ type }) => type === 'step.finished').length;
+    let runs = 0;
+    for (; runs === 0 || sim.vault.keyRotation; runs += 1) {
+      expect(runs).toBeLessThan(150);
+      const before = finished();
+      await onePass(sim, stacked, { ...all, onCall: () => finished() > before && sim.killOperators() });
+      await sim.rest();
+    }
+    expect(runs).toBeGreaterThan(40);
+    expect(half(sim, 'kubernetes-ca')).not.toContain(former);
+    await expectSettled(sim, stacked);
+  });
+
   it.each([0, 1, 2])('goes on by the same command when it is cut off after %i passes, or is undone', async (count) => {
     for (const at of [90, 170, 260, 380, 520]) {
       const sim = await runningCluster(stacked, at);
