@@ -6,7 +6,7 @@ import { baseEntries } from './bundle/base-entries.ts';
 import { writeImageArchive } from './bundle/image-archive.ts';
 import { ownArchitecture } from './bundle/index.ts';
 import { systemEntries } from './bundle/system-entries.ts';
-import { importImage } from './etcd-image.ts';
+import { importImage } from './extra-images.ts';
 import type { Machine } from './machine.ts';
 
 /** The image that `spec.backup` of an etcd on Kubernetes needs. */

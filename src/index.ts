@@ -106,6 +106,11 @@ export {
 export type { RecoveryPlan } from './operations/recover/plan.ts';
 export { type RecoverRequest, type RecoveryReport, recoverVault } from './operations/recover/recover.ts';
 export { type RenderClusterOptions, type RenderedFile, type RenderReport, renderCluster } from './operations/render.ts';
+export {
+  type MonitoringReport,
+  type RenderMonitoringOptions,
+  renderMonitoring,
+} from './operations/render-monitoring.ts';
 export { forgetMachines, keepMachines, recordReplacements, replaceable } from './operations/replacement.ts';
 export type {
   CertificateReport,

@@ -422,9 +422,11 @@ export const commands: readonly CommandSpec[] = [
           'of an EtcdCluster that is there: no member can start without data, and none can found a second cluster',
       },
       { flags: '--rbac', description: 'of an EtcdCluster: also the Role with the rights that keelson needs for it' },
+      { flags: '--monitoring', description: 'write only the scrape configuration, alert rules and Grafana dashboards' },
     ],
     examples: [
       { says: 'Look at everything that would be on the machines', line: 'keelson render ./out && find ./out -type f' },
+      { says: 'The files for Prometheus and Grafana', line: 'keelson render --monitoring ./monitoring' },
       { says: 'The manifests of an etcd on Kubernetes', line: 'keelson render -f etcd.yaml ./manifests' },
     ],
     load: async () => (await import('./commands/render.ts')).render,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { Access, Namespace } from './fields/access.ts';
+import { Addons } from './fields/addons.ts';
 import { Backup } from './fields/backup.ts';
 import { Audit } from './fields/component-files.ts';
 import { ControlPlane } from './fields/control-plane.ts';
@@ -34,6 +35,7 @@ import {
   sshAddress,
   wholeNumber,
 } from './fields/grammar.ts';
+import { Monitoring } from './fields/monitoring.ts';
 import { Network } from './fields/network.ts';
 import { MachineProxy, Registries } from './fields/registries.ts';
 import { Taint } from './fields/taint.ts';
@@ -155,7 +157,8 @@ const Etcd = z
         client: port.default(defaults.ports.client).meta({ description: 'Port for clients.', examples: [2379] }),
         peer: port.default(defaults.ports.peer).meta({ description: 'Port for the other members.', examples: [2380] }),
         metrics: port.default(defaults.ports.metrics).meta({
-          description: 'Port for metrics and probes, on the loopback address alone.',
+          description:
+            'Port for metrics and probes, on the loopback address; with `spec.monitoring` also on the machine’s.',
           examples: [2381],
         }),
       })
@@ -286,6 +289,14 @@ const Pki = z
       .meta({
         description:
           'Whether the machines renew certificates by themselves, while no operator’s computer is on. Without it only `apply` does.',
+        examples: [true],
+      }),
+    signKubelets: z
+      .boolean()
+      .optional()
+      .meta({
+        description:
+          'Whether the Kubernetes CA signs the kubelets’ serving certificates, so that their clients can verify them. When absent, it does with `spec.monitoring` or the add-on `metrics-server`.',
         examples: [true],
       }),
     caValidity: validity.default(defaults.caValidity).meta({
@@ -476,6 +487,8 @@ const Spec = z
     vault: Vault.prefault({}),
     audit: Audit.optional(),
     encryption: Encryption.optional(),
+    monitoring: Monitoring.optional(),
+    addons: Addons.optional(),
     backup: Backup.optional(),
     access: Access.optional(),
     namespaces: z

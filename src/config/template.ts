@@ -94,7 +94,16 @@ function hasOwnBalancers(hosts: ClusterAnswers['hosts']): boolean {
 }
 
 /** Sections that an etcd without Kubernetes does not use. */
-const OF_CONTROL_PLANES = ['controlPlane', 'kubeProxy', 'kubeadm', 'network', 'access', 'namespaces'];
+const OF_CONTROL_PLANES = [
+  'controlPlane',
+  'kubeProxy',
+  'kubeadm',
+  'network',
+  'access',
+  'namespaces',
+  'monitoring',
+  'addons',
+];
 
 /**
  * Returns the schema of `spec` without the fields that do not apply to the chosen software source or to the machines' roles. `hosts` is removed too, because it

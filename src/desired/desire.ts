@@ -6,6 +6,7 @@ import type { VaultState } from '../ports/vault.ts';
 import { type KubeadmCluster, kubeadmPhaseConfig } from '../render/kubeadm-cluster.ts';
 import { etcdKubeadmConfig, type NameValue } from '../render/kubeadm-config.ts';
 import { withPatches } from '../render/patches.ts';
+import { addonsOf } from './addons.ts';
 import { authorityOf } from './authority.ts';
 import { type CertificateSpec, certificatesFor } from './certificates.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, kubeadmNodeOf, withExistingEtcd } from './kubeadm-cluster.ts';
@@ -87,6 +88,7 @@ export function desire(
   }
   const applied = vault.is === 'absent' ? undefined : vault.inventory?.dataDir;
   const network = networkOf(config, software, files);
+  const rights = rightsOf(config, network);
   return {
     config,
     cluster: {
@@ -109,7 +111,8 @@ export function desire(
     endpoint: endpointOf(config),
     loadBalancer: loadBalancerOf(config, identity?.clusterUid ?? null, drains),
     network,
-    rights: rightsOf(config, network),
+    rights,
+    addons: addonsOf(config, files, [...network, ...rights]),
     files,
     clusterKeys: vault.is === 'open' ? vault.clusterKeys : new Map(),
     members,

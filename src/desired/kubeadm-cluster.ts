@@ -168,7 +168,11 @@ export function kubeadmNodeOf(
     labels: Object.fromEntries(node.labels),
     // `node-ip` is set because the kubelet may otherwise choose a different address from the one in cluster.yaml.
     kubeletExtraArgs: [{ name: 'node-ip', value: node.address }],
-    ignorePreflightErrors: spec.kubeadm.ignorePreflightErrors,
+    // A control plane that joins again still has the sockets of `spec.monitoring`, which kubeadm would take for other programs on these ports.
+    ignorePreflightErrors: [
+      ...spec.kubeadm.ignorePreflightErrors,
+      ...(spec.monitoring !== undefined && node.role === 'control-plane' ? ['Port-10257', 'Port-10259'] : []),
+    ],
     ...(patches[node.host] === undefined ? {} : { patchesDirectory: paths.patchDirectory }),
   };
 }

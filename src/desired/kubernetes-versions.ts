@@ -152,6 +152,13 @@ export function goneKubeletFlags(version: string): readonly string[] {
  */
 export const SERVER_ENDS_MS = 5_000;
 
+/** The last day of upstream's support, for each minor version that has one. */
+export const supportEnds: ReadonlyMap<number, string> = new Map(
+  Object.entries(minors).flatMap(([minor, { supportedUntil: day }]) =>
+    day === undefined ? [] : [[Number(minor), day]],
+  ),
+);
+
 /** Returns the day on which the Kubernetes project ends its support for this version; null when it is not known. */
 export function supportedUntil(version: string): string | null {
   return minors[minorOf(version)]?.supportedUntil ?? null;

@@ -6,6 +6,8 @@ import { clusterKeyFiles, controlPlaneCertificateFiles } from './cluster-keys.ts
 import { type FilesConfig, fileSetsOf } from './component-files.ts';
 import { componentManifests, components, nextManifest } from './components.ts';
 import { encryptionFile } from './encryption.ts';
+import { KUBELET_SERVING, type ServingConfig, signsKubelets } from './kubelet-serving.ts';
+import { metricsUnits } from './metrics.ts';
 import type { Node } from './nodes.ts';
 import { ownTimers } from './own-timers.ts';
 import { paths } from './paths.ts';
@@ -150,6 +152,18 @@ function secretKeysPaths({
   return { text: [], plain: [], keys: [], folders: path === null ? [] : [path, posix.dirname(path)] };
 }
 
+/** The files of `spec.monitoring`. Without it only the sockets are inspected, to find those that are left. */
+function metricsPaths({ spec }: ServingConfig): ManagedPaths {
+  const sockets = metricsUnits.map(({ socketPath }) => socketPath);
+  if (spec.monitoring === undefined) return { text: [], plain: [], keys: [], folders: sockets };
+  const plain = [...sockets, ...metricsUnits.map(({ servicePath }) => servicePath), paths.metricsScript];
+  return { text: [], plain, keys: [], folders: [] };
+}
+
+function servingPaths(config: ServingConfig): ManagedPaths {
+  return { text: signsKubelets(config) ? [KUBELET_SERVING.certPath] : [], plain: [], keys: [], folders: [] };
+}
+
 interface Listed {
   nodes: readonly Pick<Node, 'host'>[];
   machines: readonly Pick<DesiredMachine, 'id' | 'role'>[];
@@ -177,18 +191,22 @@ export function managedPaths(
     Parameters<typeof dutiesOf>[0] & {
       config: BackupConfig &
         FilesConfig &
+        ServingConfig &
         Parameters<typeof secretKeysFile>[0] &
         Parameters<typeof registriesOf>[0]['config'];
     },
   on: HostId,
 ): ManagedPaths {
-  const node = mayBeNode(desired, on) ? [ofNodes, patchPaths(desired, on), secretKeysPaths(desired)] : [];
+  const node = mayBeNode(desired, on)
+    ? [ofNodes, patchPaths(desired, on), secretKeysPaths(desired), servingPaths(desired.config)]
+    : [];
   const parts = [
     common,
     ...node,
     ...(mayBalance(desired, on) ? [ofBalancers] : []),
     ...backupPaths(desired),
     ...upkeepPaths(desired, on),
+    metricsPaths(desired.config),
     registryPaths(desired),
     componentFilePaths(desired, on),
   ];

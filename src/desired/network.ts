@@ -20,8 +20,11 @@ const FLANNEL_PLUGIN_IMAGE = 'ghcr.io/flannel-io/flannel-cni-plugin:v1.6.2-flann
 
 /** Returns the objects of the pod network: keelson's flannel, or the user's manifests in the order of the files. */
 export function networkOf(config: ClusterConfig, software: Software, files: OperatorFiles): readonly KubeManifest[] {
-  if (nodesOf(config).length === 0) return [];
-  const all = manifestsOf(config, software, files);
+  return nodesOf(config).length === 0 ? [] : allStamped(manifestsOf(config, software, files));
+}
+
+/** Returns manifests that are applied together, each with its digest. */
+export function allStamped(all: readonly KubeManifest[]): readonly KubeManifest[] {
   const jobs = all.filter(({ object }) => vanishes(object));
   const witness = jobs.length === 0 ? undefined : all.findLast(({ object }) => maySay(object));
   if (witness === undefined) return all.map((manifest) => stamped(manifest));

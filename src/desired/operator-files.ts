@@ -21,6 +21,8 @@ export interface OperatorFiles {
   certificates?: Readonly<Record<string, string>>;
   /** The files of `controlPlane.files` and `audit.policy`. */
   forComponents?: readonly ComponentFile[];
+  /** The objects in the files of `spec.addons`. The keys are their paths in cluster.yaml. */
+  addons?: Readonly<Record<string, readonly KubeManifest[]>>;
   /** The text of cluster.yaml, for backups. */
   configuration?: string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */

@@ -85,6 +85,8 @@ export const paths = {
   backupDone: '/var/lib/keelson/backup/last.json',
   /** The record of the last failure since the last successful backup. */
   backupFailed: '/var/lib/keelson/backup/failed.json',
+  metricsFolder: '/etc/keelson/metrics',
+  metricsScript: '/etc/keelson/metrics/answer',
   upkeepFolder: '/etc/keelson/upkeep',
   upkeepState: '/var/lib/keelson/upkeep',
   upkeepJob: '/etc/keelson/upkeep/job',

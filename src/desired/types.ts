@@ -7,6 +7,7 @@ import type { Encryption } from '../ports/encryption.ts';
 import type { KeyRotation } from '../ports/key-rotation.ts';
 import type { Rotation } from '../ports/rotation.ts';
 import type { ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
+import type { Addon } from './addons.ts';
 import type { Bundle } from './bundle.ts';
 import type { CertificateSpec } from './certificates.ts';
 import type { Endpoint, LoadBalancer } from './load-balancer.ts';
@@ -123,6 +124,7 @@ export interface Desired {
   network: readonly KubeManifest[];
   /** The namespaces, role bindings and quotas that keelson applies. */
   rights: readonly KubeManifest[];
+  addons: readonly Addon[];
   files: OperatorFiles;
   /** Public halves of the keys that control planes share. Keys that the vault does not have yet are missing. During a rotation a text may have two halves, the signing one first. */
   clusterKeys: ReadonlyMap<ClusterKeyName, string>;

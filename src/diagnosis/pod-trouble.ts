@@ -79,9 +79,10 @@ export async function podTroubles(
   return found;
 }
 
-/** Returns the namespaces of kubeadm's pods and of the pod network. */
-function namespacesOf({ network }: Desired): ReadonlySet<string> {
-  return new Set(['kube-system', ...network.flatMap(({ object }) => object.metadata.namespace ?? [])]);
+/** Returns the namespaces of kubeadm's pods, of the pod network and of add-ons. */
+function namespacesOf({ network, addons }: Desired): ReadonlySet<string> {
+  const manifests = [...network, ...addons.flatMap((addon) => addon.manifests)];
+  return new Set(['kube-system', ...manifests.flatMap(({ object }) => object.metadata.namespace ?? [])]);
 }
 
 async function troubleOf(

@@ -6,12 +6,12 @@ import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
-import { bindingNames, RIGHTS } from '../render/rights.ts';
+import { bindingNames, READERS, RIGHTS } from '../render/rights.ts';
+import { AT_A_TIME } from './kube-applied.ts';
 import { keyOf } from './kube-refs.ts';
 import type { KubeRightFact } from './types.ts';
 
 const RBAC = 'rbac.authorization.k8s.io/v1';
-const AT_A_TIME = 8;
 
 /** Bindings are queried by name, not by label. Otherwise a user could keep their rights by removing the label from a binding. */
 const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
@@ -22,6 +22,10 @@ const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
   ...['ClusterRoleBinding', 'RoleBinding'].flatMap((kind) =>
     bindingNames.map((name) => ({ kind: { apiVersion: RBAC, kind }, select: { fields: `metadata.name=${name}` } })),
   ),
+  ...['ClusterRoleBinding', 'ClusterRole'].map((kind) => ({
+    kind: { apiVersion: RBAC, kind },
+    select: { fields: `metadata.name=${READERS}` },
+  })),
 ];
 
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
@@ -60,7 +64,9 @@ function isAsSent(sent: KubeObject, found: KubeObject): boolean {
   if (sent.kind === 'Namespace')
     return Object.entries(sent.metadata.labels ?? {}).every(([name, value]) => found.metadata.labels?.[name] === value);
   if (sent.kind === 'ResourceQuota') return canonicalJson(limitsOf(sent)) === canonicalJson(limitsOf(found));
-  return (['roleRef', 'subjects'] as const).every((name) => canonicalJson(sent[name]) === canonicalJson(found[name]));
+  return (['roleRef', 'subjects', 'rules'] as const).every(
+    (name) => canonicalJson(sent[name]) === canonicalJson(found[name]),
+  );
 }
 
 /** Returns the limits of a quota as numbers. Strings cannot be compared, because the API server rewrites `0.5` as `500m`. */

@@ -68,7 +68,7 @@ export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: strin
   return listed.objects.filter(isOld).map(refOf);
 }
 
-/** Reads the copies. `own` has the objects of kubeadm and of the pod network. Returns null when the API server does not tell everything. */
+/** Reads the copies. `own` has the objects of kubeadm, of the pod network and of add-ons. Returns null when the API server does not tell everything. */
 export async function readTrust(
   desired: Desired,
   kube: KubeApi,

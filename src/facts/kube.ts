@@ -1,5 +1,4 @@
 import pLimit from 'p-limit';
-import { APPLIED } from '../desired/network.ts';
 import type { Desired } from '../desired/types.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
@@ -7,9 +6,10 @@ import type { KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
+import { readAddons } from './kube-addons.ts';
+import { AT_A_TIME, digestsOf, readApplied } from './kube-applied.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
 import { podsOn } from './kube-pods.ts';
-import { keyOf, refOf } from './kube-refs.ts';
 import { readRights } from './kube-rights.ts';
 import { CLUSTER_INFO, joinAuthorities, LAST_ROTATION, readTrust } from './kube-trust.ts';
 import { workloadFact } from './kube-workloads.ts';
@@ -101,15 +101,16 @@ async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promi
 /** Reads the state of the cluster through one API server. Returns null when that server no longer answers, although it was ready before. */
 async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Promise<KubeClusterFact | null> {
   try {
-    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists] = await Promise.all([
+    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists, addons] = await Promise.all([
       listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
       listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
       Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
       kube.get(call, PROXY_MAP),
       Promise.all(LEADERS.map(async (name) => ({ name, got: await kube.get(call, leaseRef(name)) }))),
-      readNetwork(desired, kube, call),
+      readApplied(desired.network, kube, call),
       readRights(desired, kube, call),
       readDnsLists(kube, call),
+      readAddons(desired, kube, call),
     ]);
     if (nodes.is !== 'ok' || tokens.is !== 'ok' || rights === null) return null;
     if (made.some(({ got }) => got.is === 'refused')) return null;
@@ -123,7 +124,8 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       madeBy('ConfigMap', 'kubelet-config'),
     ];
     const own = [...there, ...network.map(({ found }) => found)];
-    const trust = desired.keyRotation === undefined ? undefined : await readTrust(desired, kube, call, own);
+    const clients = [...own, ...(addons?.clients ?? [])];
+    const trust = desired.keyRotation === undefined ? undefined : await readTrust(desired, kube, call, clients);
     if (trust === null) return null;
     const info = madeBy('ConfigMap', 'cluster-info');
     const [joining, lastRotation] = [joinAuthorities(info), info?.metadata.annotations?.[LAST_ROTATION]];
@@ -145,9 +147,10 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       kubeadmConfig: kubeadmConfig === null ? null : dataOf(kubeadmConfig, 'ClusterConfiguration'),
       kubeletConfig: kubeletConfig === null ? null : dataOf(kubeletConfig, 'kubelet'),
       kubeProxy: proxy.is === 'ok' ? kubeProxyFact(proxy.object, madeBy('DaemonSet', 'kube-proxy')) : null,
-      applied: new Map(network.map(({ sent, found }) => [keyOf(sent), digestOf(sent, found)])),
+      applied: digestsOf(network),
+      ...(addons === null ? {} : { addons: addons.fact }),
       rights,
-      workloads: own.flatMap(workloadFact),
+      workloads: [...own.flatMap(workloadFact), ...(addons?.workloads ?? [])],
       dns: dnsFact(madeBy('Deployment', 'coredns'), dnsLists),
     };
   } catch {
@@ -174,36 +177,6 @@ async function podsOfLeaving(
   );
   const known = pods.flatMap(([name, found]) => (found === null ? [] : [[name, found] as const]));
   return known.length === leaving.length ? new Map(known) : null;
-}
-
-/** The limit of concurrent requests. Each request needs a separate connection, and a user's pod network may have a hundred objects. */
-const AT_A_TIME = 8;
-
-interface Applied {
-  sent: KubeObject;
-  found: KubeObject;
-}
-
-/** Reads the existing objects of the pod network, in the order in which they were applied. */
-async function readNetwork({ network }: Desired, kube: KubeApi, call: KubeCall): Promise<readonly Applied[]> {
-  const found = await pLimit(AT_A_TIME).map(network, async ({ object: sent }): Promise<Applied[]> => {
-    const got = await kube.get(call, refOf(sent));
-    return got.is === 'ok' ? [{ sent, found: got.object }] : [];
-  });
-  return found.flat();
-}
-
-function digestOf(sent: KubeObject, found: KubeObject): string {
-  return isAsSent(sent, found) ? (found.metadata.annotations?.[APPLIED] ?? '') : '';
-}
-
-/**
- * Whether a ConfigMap still has the data that keelson sent. ConfigMaps are checked because people edit the pod network's settings in them. Objects of other
- * kinds always count as unchanged, because the API server adds fields to them.
- */
-function isAsSent(sent: KubeObject, found: KubeObject): boolean {
-  if (sent.apiVersion !== 'v1' || sent.kind !== 'ConfigMap') return true;
-  return Object.keys(sent.data ?? {}).every((key) => dataOf(sent, key) === dataOf(found, key));
 }
 
 function leaseRef(name: string): KubeRef {

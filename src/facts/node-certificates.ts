@@ -1,3 +1,4 @@
+import { KUBELET_SERVING, signsKubelets } from '../desired/kubelet-serving.ts';
 import { nodeCertificateFiles } from '../desired/node-certificates.ts';
 import type { Node } from '../desired/nodes.ts';
 import { asKeelsonError } from '../model/errors.ts';
@@ -56,7 +57,8 @@ async function read(
   };
   const [files, served] = await Promise.all([
     fact(async () => {
-      const { stdout } = await ask(host, certificatesIn(nodeCertificateFiles(node.role)), signal);
+      const serving = signsKubelets(view.desired.config) ? [KUBELET_SERVING.certPath] : [];
+      const { stdout } = await ask(host, certificatesIn([...nodeCertificateFiles(node.role), ...serving]), signal);
       return parseTexts(stdout);
     }),
     showsOne(view, node) ? fact(() => shown(sources.kube, node, signal)) : null,

@@ -1,4 +1,5 @@
 import { mayBalance } from '../desired/managed.ts';
+import { metricsOn } from '../desired/metrics.ts';
 import { ownTimer } from '../desired/own-timers.ts';
 import { BACKUP_TIMER } from '../desired/units.ts';
 import { dutiesOf } from '../desired/upkeep.ts';
@@ -17,6 +18,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
       ...(mayBalance(desired, on) ? balancerUnits : []),
       ...(desired.config.spec.backup === undefined ? [] : [BACKUP_TIMER]),
       ...dutiesOf(desired, on).map((name) => ownTimer(name).timer),
+      ...metricsOn(desired, on).map(({ socket }) => socket),
     ]),
   ],
   parse: (results) => {

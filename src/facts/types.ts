@@ -8,6 +8,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import type { EtcdHash, EtcdMember, MemberStatus, Reply } from '../ports/etcd-admin.ts';
 import type { VaultState } from '../ports/vault.ts';
 import type { EncryptionNote } from './encryption.ts';
+import type { KubeAddonsFact } from './kube-addons.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
 
@@ -376,7 +377,7 @@ export interface KubeProxyFact {
   image?: string;
 }
 
-/** A DaemonSet or Deployment that kubeadm or the pod network has created. Without it the pods' network does not work. */
+/** A DaemonSet or Deployment of kubeadm, of the pod network, or of an add-on. */
 export interface KubeWorkloadFact {
   kind: string;
   namespace: string;
@@ -385,6 +386,8 @@ export interface KubeWorkloadFact {
   wanted: number;
   /** The number of ready pods. */
   ready: number;
+  /** Set for an add-on, without which the cluster still works. */
+  addon?: true;
 }
 
 export interface KubeRightFact {
@@ -424,7 +427,9 @@ export interface KubeClusterFact {
   applied: ReadonlyMap<string, string>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */
   rights: ReadonlyMap<string, KubeRightFact>;
-  /** The DaemonSets and Deployments of kubeadm and the pod network. A workload is left out until its controller has seen it. */
+  /** Absent when the cluster has no add-ons, and cluster.yaml lists none. */
+  addons?: KubeAddonsFact;
+  /** The DaemonSets and Deployments of kubeadm, the pod network and the add-ons. A workload is left out until its controller has seen it. */
   workloads: readonly KubeWorkloadFact[];
   /** The state of CoreDNS; null when the cluster does not use kubeadm's CoreDNS. */
   dns: KubeDnsFact | null;

@@ -75,6 +75,16 @@ export const errorCodes = {
     when: 'A setting for access or namespaces is wrong in one of three ways. (1) A group: or login: name is used, but spec.access.login configures no OIDC provider. (2) OIDC is configured twice: in spec.access.login, and in a flag of the API server. (3) spec.namespaces lists a system namespace, such as kube-system.',
     action: 'Correct the entry as the message says.',
   },
+  'config.addon': {
+    exit: 1,
+    when: 'An entry of spec.addons is listed twice, or cannot work with the other settings.',
+    action: 'Correct cluster.yaml as the message says.',
+  },
+  'config.monitoring': {
+    exit: 1,
+    when: 'spec.monitoring is missing where a command needs it, or does not fit the other settings.',
+    action: 'Correct cluster.yaml as the message says.',
+  },
   'config.encryption': {
     exit: 1,
     when: 'Encryption is configured twice: in spec.encryption, and in a flag of the API server.',
@@ -1314,7 +1324,7 @@ export const errorCodes = {
   },
   'status.workload': {
     exit: 3,
-    when: 'A basic part of the cluster is missing or not fully ready: kube-proxy, CoreDNS, the pod network, or the ClusterRoleBinding for administrators.',
+    when: 'A basic part of the cluster is missing or not fully ready: kube-proxy, CoreDNS, the pod network, or the ClusterRoleBinding for administrators. For an add-on, this is only a warning.',
     action:
       'Run kubectl -n kube-system get pods -o wide, and then kubectl -n kube-system describe pod POD for each pod that is not ready.',
   },

@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isAddonName } from '../config/fields/addons.ts';
 import { CERTIFICATE_MODE, etcdCa } from '../desired/certificates.ts';
 import { desire } from '../desired/desire.ts';
 import { paths } from '../desired/paths.ts';
@@ -22,6 +23,7 @@ import { nodeKubeletFiles } from '../steps/kubernetes/kubelet/node-kubelet.ts';
 import { systemFiles } from '../steps/machine/node-system.ts';
 import { sourceFiles } from '../steps/machine/packages.ts';
 import { runtimeFiles } from '../steps/machine/software.ts';
+import { metricsFiles } from '../steps/monitoring/metrics-ports.ts';
 import { vaultReadme } from '../vault/readme.ts';
 import { renderedBalancer } from './render-balancer.ts';
 import { renderedNode } from './render-node.ts';
@@ -79,7 +81,7 @@ export async function renderFiles(options: RenderOptions, signal: AbortSignal): 
       files.push({ host: id, path, mode, file, ...(note === undefined ? {} : { note }) });
     }
   }
-  for (const { path, mode, content, note } of [...vaultFiles(desired), ...networkFile(desired)]) {
+  for (const { path, mode, content, note } of [...vaultFiles(desired), ...objectFiles(desired)]) {
     const file = content === null ? null : join('operator', path);
     if (file !== null && content !== null) await write(join(directory, file), content);
     files.push({ host: OPERATOR, path, mode, file, ...(note === undefined ? {} : { note }) });
@@ -136,6 +138,7 @@ async function filesOf(
     ...(node === undefined ? [] : [...systemFiles(view), ...nodeKubeletFiles(view, on)]),
     ...(node === undefined && host !== undefined ? kubeletFiles(view, on) : []),
     ...renderedBalancer(view, on),
+    ...metricsFiles(desired, on),
   ];
   const shared = new Set<string>([etcdCa.certPath, etcdCa.keyPath]);
   const kubelet =
@@ -176,11 +179,17 @@ function vaultFiles({ cluster, caCertificate }: Desired): Rendered[] {
   ];
 }
 
-/** Renders the Kubernetes objects of the pod network into one file. */
-function networkFile({ network }: Desired): Rendered[] {
-  if (network.length === 0) return [];
-  const content = network.map(({ object }) => yamlText(object)).join('---\n');
-  return [{ path: 'pod-network.yaml', mode: '600', content, note: 'no file anywhere: objects of the cluster' }];
+/** Renders the Kubernetes objects of the pod network and of each named add-on. The user's own add-ons are left out, because they may hold secrets. */
+function objectFiles({ network, addons }: Desired): Rendered[] {
+  const all = [{ entry: 'pod-network', manifests: network }, ...addons.filter(({ entry }) => isAddonName(entry))];
+  return all
+    .filter(({ manifests }) => manifests.length > 0)
+    .map(({ entry, manifests }) => ({
+      path: `${entry}.yaml`,
+      mode: '600',
+      content: manifests.map(({ object }) => yamlText(object)).join('---\n'),
+      note: 'no file anywhere: objects of the cluster',
+    }));
 }
 
 function tokenNote({ cluster }: Desired): { note?: string } {

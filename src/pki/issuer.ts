@@ -41,18 +41,26 @@ export function createIssuer(options: IssuerOptions): Issuer {
     return ca;
   }
 
-  async function issue(spec: LeafSpec, pair: SigningPair): Promise<CertificatePair> {
+  /** Checks the request and the CA, and returns the function that signs a public key. */
+  function signer(spec: LeafSpec, pair: SigningPair): (spki: Uint8Array) => string {
     checkLeaf(spec);
     const now = options.clock.now();
     const { notBefore, notAfter } = validity(now, spec.validitySeconds, spec.backdateSeconds ?? BACKDATE_SECONDS);
     const ca = openCa(pair);
     ca.mustBeValid(now);
     const times = { notBefore, notAfter: notAfter < ca.notAfter ? notAfter : ca.notAfter };
-    const key = await newKey(spec.algorithm);
     const subject = subjectName({ commonName: spec.commonName, organizations: spec.organizations ?? [] });
     const extensions = leafExtensions({ ...spec, authorityKeyId: ca.subjectKeyId });
-    const fields = { serial: serial(random), issuer: ca.subject, subject, ...times, spki: key.spki, extensions };
-    return { certificate: `${signed(fields, ca.privateKey)}${pair.chain ?? ''}`, key: key.privateKey };
+    return (spki) => {
+      const fields = { serial: serial(random), issuer: ca.subject, subject, ...times, spki, extensions };
+      return `${signed(fields, ca.privateKey)}${pair.chain ?? ''}`;
+    };
+  }
+
+  async function issue(spec: LeafSpec, pair: SigningPair): Promise<CertificatePair> {
+    const signKey = signer(spec, pair);
+    const key = await newKey(spec.algorithm);
+    return { certificate: signKey(key.spki), key: key.privateKey };
   }
 
   return {
@@ -69,7 +77,7 @@ export function createIssuer(options: IssuerOptions): Issuer {
     crossSign: async (next, former) => {
       const [own, ca] = [parseCertificate(next), openCa(former)];
       const { commonName } = own.subject;
-      const spki = new X509Certificate(next).publicKey.export({ type: 'spki', format: 'der' });
+      const spki = spkiOf(next);
       const times = { notBefore: new Date(own.notBefore), notAfter: new Date(own.notAfter) };
       const extensions = caExtensions(spki, commonName, ca.subjectKeyId);
       const subject = subjectName({ commonName, organizations: [] });
@@ -85,11 +93,16 @@ export function createIssuer(options: IssuerOptions): Issuer {
       return Buffer.from(encryptForUpload(plaintext, key, random(12))).toString('base64');
     },
     issue,
+    certify: async (spec, holder, ca) => signer(spec, ca)(spkiOf(holder)),
     loadCa: (files, leaves = []) =>
       loadCa(files, options.clock.now(), (ca) =>
         Promise.all(leaves.map((leaf) => issue({ ...leaf, algorithm: 'ecdsa-p256', validitySeconds: 60 }, ca))),
       ),
   };
+}
+
+function spkiOf(certificate: string): Uint8Array {
+  return new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
 }
 
 /** The subject of a client certificate. Kubernetes reads it as a user and its groups. etcd uses the name in its log. */

@@ -53,6 +53,8 @@ export interface Issuer {
   readonly encryptForUpload: (text: Secret | string, certificateKey: Secret) => string;
   /** Rejects with `pki.ca-unusable` when the CA is expired, is no CA, or its key does not belong to it. */
   readonly issue: (spec: LeafSpec, ca: SigningPair) => Promise<CertificatePair>;
+  /** Issues a certificate for the key of the certificate `holder` (PEM), so that the private key can stay where it is. Rejects like `issue`. */
+  readonly certify: (spec: LeafSpec, holder: string, ca: SigningPair) => Promise<string>;
   /**
    * Reads and checks the user's own CA: signs one leaf of each required kind as a test, and discards these leaves. Rejects with `pki.ca-unusable` and names all
    * problems.

@@ -22,6 +22,8 @@ export interface HaproxyConfig {
   check: '/readyz' | '/healthz';
   /** How haproxy runs. In a pod it does not start as root by default. It also has no admin socket, because keelson restarts the pod instead. */
   runsAs: 'service' | 'static-pod';
+  /** The loopback port for Prometheus' metrics; absent for none. */
+  metricsPort?: number;
 }
 
 /** The socket on which root can tell haproxy to disable a server, and to end the connections to that server. */
@@ -85,7 +87,19 @@ backend ${HAPROXY_BACKEND}
   http-check send meth GET uri ${config.check}
   http-check expect status 200
   default-server check inter 1s fall 2 rise 2 verify none on-marked-down shutdown-sessions
-${inNameOrder(config.servers).map(serverLine).join('')}`;
+${inNameOrder(config.servers).map(serverLine).join('')}${metrics(config)}`;
+}
+
+function metrics({ metricsPort }: HaproxyConfig): string {
+  if (metricsPort === undefined) return '';
+  return `
+frontend metrics
+  bind 127.0.0.1:${metricsPort}
+  mode http
+  maxconn 16
+  no log
+  http-request use-service prometheus-exporter
+`;
 }
 
 const SERVICE = `  user haproxy

@@ -26,10 +26,42 @@ const bindingName = (list: (typeof roles)[number]['list']): string => `keelson:$
 /** The names of all role bindings that keelson creates. keelson treats any binding with one of these names as its own. */
 export const bindingNames = roles.map(({ list }) => bindingName(list));
 
-/** Returns the objects for `spec.access` and `spec.namespaces`, in the order in which they can be applied. */
-export function rightsObjects({ access, namespaces = [] }: Pick<Spec, 'access' | 'namespaces'>): readonly KubeObject[] {
+/** The name of the ClusterRole and of its binding for `spec.monitoring.readers`. */
+export const READERS = 'keelson:monitoring';
+
+/** Returns the objects for `spec.access`, `spec.namespaces` and `spec.monitoring`, in the order in which they can be applied. */
+export function rightsObjects(spec: Pick<Spec, 'access' | 'namespaces' | 'monitoring'>): readonly KubeObject[] {
+  const { access, namespaces = [], monitoring } = spec;
   const everywhere = access === undefined ? [] : bindings(access);
-  return [...namespaces.map(namespaceOf), ...everywhere, ...namespaces.flatMap(inside)];
+  return [
+    ...namespaces.map(namespaceOf),
+    ...everywhere,
+    ...namespaces.flatMap(inside),
+    ...readers(monitoring?.readers),
+  ];
+}
+
+/** Returns the role that reads metrics and nothing else, and its binding. */
+function readers(accounts: readonly string[] = []): readonly KubeObject[] {
+  if (accounts.length === 0) return [];
+  const rules = [
+    { nonResourceURLs: ['/metrics', '/metrics/*'], verbs: ['get'] },
+    { apiGroups: [''], resources: ['nodes/metrics'], verbs: ['get'] },
+  ];
+  const subjects = accounts.map((account) => {
+    const [namespace, name] = account.split('/');
+    return { kind: 'ServiceAccount', name, namespace };
+  });
+  const common = { apiVersion: `${RBAC}/v1`, metadata: metadata(READERS) };
+  return [
+    { ...common, kind: 'ClusterRole', rules },
+    {
+      ...common,
+      kind: 'ClusterRoleBinding',
+      roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: READERS },
+      subjects,
+    },
+  ];
 }
 
 function inside(namespace: Namespace): readonly KubeObject[] {

@@ -1,4 +1,5 @@
 import { certificateFiles, etcdCa } from '../desired/certificates.ts';
+import { type MetricsUnits, metricsUnits } from '../desired/metrics.ts';
 import { type OwnTimer, ownTimers } from '../desired/own-timers.ts';
 import { paths } from '../desired/paths.ts';
 import type { Program } from '../desired/units.ts';
@@ -26,6 +27,8 @@ export interface Remains {
   balancer: readonly { program: Program; unit: string; stop: boolean; disable: boolean; files: readonly string[] }[];
   /** keelson's systemd timers, for example for backups. */
   timers: readonly OwnTimer[];
+  /** The sockets of `spec.monitoring`. */
+  sockets: readonly MetricsUnits[];
   /** Whether keelson's apt source exists. If so, keelson has put packages on hold, and a reset releases them. */
   packages: boolean;
   /**
@@ -66,7 +69,9 @@ export function remainsOf(view: View, on: HostId): Remains {
   const configured =
     made(paths.kubeletDropIn) || isThere(files, paths.kubeletConfig) || made(paths.kubeletUnit) || node !== null;
   const pki = [...(node?.pki ?? []), ...ofEtcd];
+  const sockets = metricsUnits.filter(({ socketPath }) => isThere(files, socketPath));
   const single = [
+    ...sockets.flatMap(({ servicePath, socketPath }) => [servicePath, socketPath]),
     ...[
       ...ownTimers.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath]),
       paths.kubeletDropIn,
@@ -104,6 +109,7 @@ export function remainsOf(view: View, on: HostId): Remains {
     containerd: made(paths.containerdUnit) ? service(CONTAINERD, true) : null,
     balancer: balancerRemains(files, service),
     timers: ownTimers.filter(({ timerPath }) => made(timerPath)),
+    sockets,
     packages: made(paths.aptSource),
     pki,
     files: single,

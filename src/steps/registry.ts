@@ -39,6 +39,7 @@ import { workerJoin } from './kubernetes/kubeadm/kubeadm-join.ts';
 import { kubeadmPatches } from './kubernetes/kubeadm/kubeadm-patches.ts';
 import { kubeletCertificate } from './kubernetes/kubelet/kubelet-certificate.ts';
 import { kubeletConfig } from './kubernetes/kubelet/kubelet-config.ts';
+import { kubeletServing } from './kubernetes/kubelet/kubelet-serving.ts';
 import { nodeKubeconfig } from './kubernetes/kubelet/node-kubeconfig.ts';
 import { nodeKubelet } from './kubernetes/kubelet/node-kubelet.ts';
 import { nodeKubeletConfig } from './kubernetes/kubelet/node-kubelet-config.ts';
@@ -67,6 +68,8 @@ import { podNetworkFile } from './machine/pod-network-file.ts';
 import { machineProxy } from './machine/proxy.ts';
 import { resetHost } from './machine/reset-host.ts';
 import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from './machine/software.ts';
+import { metricsPorts } from './monitoring/metrics-ports.ts';
+import { addonsApplied } from './objects/addons-applied.ts';
 import { podNetwork } from './objects/pod-network.ts';
 import { rightsGiven } from './objects/rights-given.ts';
 import { machineRebooted } from './reboot/machine-rebooted.ts';
@@ -149,6 +152,9 @@ export const stepKinds: readonly Step[] = [
   kubeProxyConfig,
   podNetwork,
   rightsGiven,
+  addonsApplied,
+  metricsPorts,
+  kubeletServing,
   nodeRegistered,
   controlPlaneJoin,
   controlPlaneKubeconfigs,

@@ -1,8 +1,8 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { addEtcdImage } from '../../lab/etcd-image.ts';
 import { largeStorageClass } from '../../lab/etcd-set-nodes.ts';
+import { addEtcdImage } from '../../lab/extra-images.ts';
 import { underLoad } from './etcd-set-load.ts';
 import { createSet, createSetNodes, type TestSet, wipe } from './etcd-sets.ts';
 import type { ClusterYaml, TestCluster } from './harness.ts';

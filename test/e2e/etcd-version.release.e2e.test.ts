@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
-import { addEtcdImage } from '../../lab/etcd-image.ts';
+import { addEtcdImage } from '../../lab/extra-images.ts';
 import type { EtcdGateway } from './etcd-gateway.ts';
 import { seconds, tell } from './ha-cluster.ts';
 import { createTestCluster, type TestCluster } from './harness.ts';

@@ -54,9 +54,13 @@ export interface Silence {
   readonly until: Date;
 }
 
-/** Returns the longest time without an answer that any pod has seen, by what it asked for. */
-export async function longestSilences(machine: Machine): Promise<Readonly<Record<'dns' | 'service', Silence>>> {
-  const names = (await kubectl(machine, 'get', 'pods', '-l', 'app=watcher', '-o', 'name')).trim().split('\n');
+/** Returns the longest time without an answer that any pod has seen, by what it asked for. The pod on the node `dead` is not asked. */
+export async function longestSilences(
+  machine: Machine,
+  dead = '',
+): Promise<Readonly<Record<'dns' | 'service', Silence>>> {
+  const which = ['-l', 'app=watcher', `--field-selector=spec.nodeName!=${dead}`];
+  const names = (await kubectl(machine, 'get', 'pods', ...which, '-o', 'name')).trim().split('\n');
   const logs = await Promise.all(names.map((name) => kubectl(machine, 'logs', name)));
   const startedAt = Date.now() - uptime() * 1000;
   const longest = (what: string): Silence =>

@@ -130,9 +130,9 @@ describe('the plan for', () => {
     compare('Node of a control plane deleted', await planText(sim, ofCluster));
   });
 
-  // The plan for backups would show the whole program that makes them, and no machine here has etcd alone.
+  // The plans for backups and monitoring would show whole scripts, and no machine here has etcd alone.
   const changes = configChangeNames.filter(
-    (name) => !/^(backups by the machines|the address|a feature gate|a value|five workers)/.test(name),
+    (name) => !/^(backups by the machines|monitoring|the address|a feature gate|a value|five workers)/.test(name),
   );
   it.each(changes)('cluster.yaml with another setting: %s', async (name) => {
     const sim = await runningCluster(ofCluster, 1);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { importImage } from '../../lab/etcd-image.ts';
 import { prepareForEtcdSets } from '../../lab/etcd-set-nodes.ts';
+import { importImage } from '../../lab/extra-images.ts';
 import type { Lab } from '../../lab/index.ts';
 import type { Demo } from './demos.ts';
 import { keelson } from './keelson.ts';

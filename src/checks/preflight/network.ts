@@ -1,5 +1,7 @@
+import { metricsPorts } from '../../config/fields/monitoring.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
+import { metricsUnits } from '../../desired/metrics.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { Member } from '../../desired/types.ts';
 import { OVERLAY_PORT } from '../../facts/preflight/overlay.ts';
@@ -9,6 +11,7 @@ import type { Listener, PeersFact } from '../../facts/preflight/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { parseIp } from '../../model/ip.ts';
+import { isThere } from '../../state/fact.ts';
 import { list, said } from '../text.ts';
 import { type Check, isOurs, ofEachHost, type Say, type Subject, subjects } from './types.ts';
 
@@ -70,7 +73,9 @@ function nodePorts({ view }: Subject, node: Node): NeededPort[] {
 function balancerPorts({ view, id }: Subject): NeededPort[] {
   const { loadBalancer } = view.desired;
   if (loadBalancer?.kind !== 'haproxy-keepalived' || !loadBalancer.hosts.some(({ host }) => host === id)) return [];
-  return [{ address: '*', port: loadBalancer.port, program: 'haproxy', what: 'the load balancer' }];
+  const own = { address: '*', port: loadBalancer.port, program: 'haproxy', what: 'the load balancer' };
+  if (view.desired.config.spec.monitoring === undefined) return [own];
+  return [own, { address: '127.0.0.1', port: metricsPorts.haproxy, program: 'haproxy', what: 'haproxy’s metrics' }];
 }
 
 /** Whether the listener prevents another program from listening on the needed address and port. */
@@ -81,13 +86,21 @@ export function overlaps(listener: Listener, needed: { address: string; port: nu
   return [needed.address, '*', six ? '::' : '0.0.0.0'].includes(listener.address);
 }
 
+function hasSockets({ facts: { files } }: Subject): boolean {
+  return files !== undefined && metricsUnits.some(({ socketPath }) => isThere(files, socketPath));
+}
+
 export const ports = ofEachHost('check.port', (subject, say) => {
   const { id, view, facts, preflight } = subject;
   if (preflight.listeners === undefined) return [];
   // A running etcd belongs to keelson if it uses the configured data directory and the machine has an etcd manifest.
   const etcdIsOurs = belongsToEtcd(view, id) && facts.etcdProcess?.is === 'running';
+  // The sockets of `spec.monitoring` belong to systemd, and leave the loopback address to the components.
+  const isSocket = ({ process, address }: Listener): boolean =>
+    process?.startsWith('systemd') === true && address === subject.machine.address && hasSockets(subject);
+  const listeners = preflight.listeners.filter((listener) => !isSocket(listener));
   return neededPorts(subject).map((needed) => {
-    const taken = preflight.listeners?.find((l) => overlaps(l, needed));
+    const taken = listeners.find((l) => overlaps(l, needed));
     if (taken === undefined) return null;
     const ours = needed.program === 'etcd' ? etcdIsOurs : needed.program === 'kubelet' || isOurs(subject);
     if (taken.process === needed.program && ours) return null;

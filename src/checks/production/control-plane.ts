@@ -165,6 +165,19 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
       return { is: 'missing', found: 'API servers write no audit log', next: 'audit: { space: 5Gi }' };
     },
   },
+  {
+    id: 'control-plane.monitoring',
+    part,
+    demand: 'metrics that somebody can watch',
+    judge: ({ config }) =>
+      config.spec.monitoring === undefined
+        ? {
+            is: 'missing',
+            found: 'keelson does not open the metrics of etcd, scheduler and controller manager to other machines',
+            next: 'monitoring: { readers: [monitoring/prometheus-k8s] }',
+          }
+        : { is: 'met', found: 'keelson render --monitoring writes the files for Prometheus and Grafana' },
+  },
 ];
 
 /** Finds a zone whose loss would stop the cluster, because it contains the majority of etcd's members, or all API servers. */

@@ -36,6 +36,7 @@ const large = configOf(
     controlPlane: { endpoint: 'api.example.com:6443', loadBalancer: { kind: 'external' } },
     backup: { schedule: '6h', to: [{ kind: 'ssh', url: 'backup@10.0.0.9:/srv/etcd' }] },
     pki: { autoRenew: true },
+    monitoring: { readers: ['monitoring/prometheus'] },
     access: { login: { issuer: 'https://login.example.com', client: 'kubernetes' } },
   },
   [
@@ -60,6 +61,7 @@ describe('the demands of the page “Production environment”', () => {
       'control-plane.zones',
       'control-plane.secrets',
       'control-plane.audit',
+      'control-plane.monitoring',
       'people.authentication',
       'people.authorization',
     ]);

@@ -62,7 +62,8 @@ function loadOf(workers: readonly NodeUse[]): (lost: NodeUse) => Room {
     workers.reduce((all, node) => all + node[of][name], 0);
   const percent = (name: keyof Room) => {
     const [asked, room] = [total('asked', name), total('room', name)];
-    return (lost: NodeUse): number => (asked === 0 ? 0 : Math.round((100 * asked) / (room - lost.room[name])));
+    return (lost: NodeUse): number =>
+      asked === 0 ? 0 : Math.round((100 * asked) / Math.max(1, room - lost.room[name]));
   };
   const [cpu, memory] = [percent('cpu'), percent('memory')];
   return (lost) => ({ cpu: cpu(lost), memory: memory(lost) });
@@ -87,14 +88,16 @@ function enough({ nodes }: LiveUse): Verdict {
   return { is: 'missing', found, next: 'hosts: add a machine with roles: [worker]' };
 }
 
-function health({ use }: ProductionInput): Verdict {
+function health({ use, config }: ProductionInput): Verdict {
   const sick = (use?.nodes ?? []).filter(({ troubles }) => troubles.length > 0);
   if (sick.length === 0)
-    return {
-      is: 'yours',
-      found: 'keelson status shows full disks, and every node condition that reports trouble',
-      next: 'install node-problem-detector, which sets conditions for faults of kernel and hardware',
-    };
+    return config.spec.addons?.includes('node-problem-detector') === true
+      ? { is: 'met', found: 'node-problem-detector reports faults of the kernel, and keelson status shows them' }
+      : {
+          is: 'yours',
+          found: 'keelson status shows full disks, and every node condition that reports trouble',
+          next: 'addons: [node-problem-detector], which sets conditions for faults of the kernel',
+        };
   const found = list(sick.map(({ name, troubles }) => `${name} (${troubles.map(said).join(', ')})`));
   return { is: 'missing', found: `trouble on ${found}`, next: 'keelson status names the next step' };
 }

@@ -139,6 +139,8 @@ export interface WorkloadReport {
   kind: string;
   namespace: string;
   name: string;
+  /** Set for an add-on, without which the cluster still works. */
+  addon?: true;
   /** The number of pods that should exist. */
   wanted: number;
   /** The number of pods that are ready. */

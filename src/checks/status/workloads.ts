@@ -34,7 +34,7 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
           const pod = troubles.find((trouble) => trouble.lasting && isOf(trouble, workload));
           if (pod === undefined) return [];
           const message = `${ready} of ${wanted} pods of ${said(name)} ${ready === 1 ? 'is' : 'are'} ready. The pod ${said(pod.pod)} on ${said(pod.node)}: ${pod.why}`;
-          return [finding('status.workload', 'error', message, { action: podAdvice(pod) })];
+          return [finding('status.workload', severityOf(workload), message, { action: podAdvice(pod) })];
         }),
         ...failingWorkloads(kubernetes).map((workload): Finding => {
           const { kind, namespace, name, wanted, ready } = workload;
@@ -44,7 +44,7 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
               : `${said(name)} is ready on ${ready} of ${wanted} nodes`;
           const [first, ...others] = troubles.filter((trouble) => isOf(trouble, workload));
           if (first === undefined)
-            return finding('status.workload', 'error', what, {
+            return finding('status.workload', severityOf(workload), what, {
               action: `Look at its pods: kubectl -n ${namespace} get pods -o wide, and kubectl describe of those that are not ready.`,
             });
           const more =
@@ -54,11 +54,20 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
                   others.map(({ pod }) => said(pod)),
                   3,
                 )}`;
-          return finding('status.workload', 'error', `${what}. The pod ${said(first.pod)}: ${first.why}${more}`, {
-            action: podAdvice(first),
-          });
+          return finding(
+            'status.workload',
+            severityOf(workload),
+            `${what}. The pod ${said(first.pod)}: ${first.why}${more}`,
+            {
+              action: podAdvice(first),
+            },
+          );
         }),
       ];
+
+function severityOf({ addon }: WorkloadReport): Finding['severity'] {
+  return addon === true ? 'warning' : 'error';
+}
 
 function isOf({ pod }: PodTrouble, { namespace, name }: WorkloadReport): boolean {
   return pod.startsWith(`${namespace}/${name}-`);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { KeelsonError } from '../../model/errors.ts';
 import type { EtcdClusterConfig } from '../../operations/etcd-cluster/read.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
@@ -13,6 +14,16 @@ export const render: Handler = async (session, [directory], options) => {
   const folder = { directory: directory as string, force: options.force === true };
   const manifests = { founded: options.founded === true, rbac: options.rbac === true };
   const etcd = await readEtcdCluster(opened);
+  if (options.monitoring === true) {
+    if (etcd === null) return renderForPrometheus(session, opened, folder);
+    throw new KeelsonError(
+      'usage',
+      '--monitoring is for a cluster of machines, and this file describes an EtcdCluster',
+      {
+        action: 'Let Prometheus read the port etcd-metrics of its pods.',
+      },
+    );
+  }
   return etcd === null
     ? renderMachines(session, opened, folder)
     : renderManifests(session, etcd, { ...folder, ...manifests });
@@ -39,6 +50,26 @@ async function renderMachines(session: Session, { text }: { text?: string }, fol
       return 0;
     },
     { connect: false, ...(text === undefined ? {} : { text }) },
+  );
+}
+
+async function renderForPrometheus(session: Session, { text }: { text?: string }, folder: Folder): Promise<number> {
+  return withCluster(
+    session,
+    async ({ subject: { config } }) => {
+      const { renderMonitoring } = await import('../../operations/render-monitoring.ts');
+      const report = await renderMonitoring({ config, ...folder });
+      await session.print(document('RenderedMonitoring', report), () => [
+        `${count(report.files.length, 'file')} in ${report.directory}:`,
+        '  prometheus.yaml       a whole configuration for Prometheus, which loads alerts.yaml',
+        '  scrape-configs.yaml   only its jobs, for a Prometheus that you have already',
+        '  alerts.yaml           the alert rules',
+        '  dashboards/           for Grafana',
+        'Write them again when the machines or the schedule of backups change.',
+      ]);
+      return 0;
+    },
+    { connect: false, software: 'unread', ...(text === undefined ? {} : { text }) },
   );
 }
 

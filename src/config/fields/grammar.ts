@@ -58,6 +58,13 @@ export const dnsLabel = text(
   63,
 );
 
+export const serviceAccount = text(
+  new RegExp(`^${LABEL}/${LABEL}(?:\\.${LABEL})*$`),
+  'is not a ServiceAccount',
+  'write its namespace and its name, such as monitoring/prometheus-k8s',
+  317,
+);
+
 export const kubernetesVersion = text(
   /^v?(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/,
   'is not an exact Kubernetes version',

@@ -1,4 +1,5 @@
 import { loginArguments, loginNeeded, namespaceNames } from './access.ts';
+import { addons } from './addons.ts';
 import { oneAddressFamily } from './address-family.ts';
 import { backupPlaces, backupTargets } from './backup.ts';
 import { cniManifests, withoutKubeProxy } from './cni.ts';
@@ -15,6 +16,7 @@ import { encryptionArguments } from './encryption.ts';
 import { evenMembers } from './even-members.ts';
 import { leafValidity } from './leaf-validity.ts';
 import { loadBalancer, loadBalancerPort, virtualIp } from './load-balancer.ts';
+import { metricsAddresses, metricsReaders } from './monitoring.ts';
 import { mountedFiles } from './mounted-files.ts';
 import { networkFamily, networkOverlap, networkSize } from './networks.ts';
 import { newerFields } from './newer-fields.ts';
@@ -70,6 +72,9 @@ export const rules: readonly ConfigRule[] = [
   nodeLabels,
   duplicateTaints,
   encryptionArguments,
+  metricsAddresses,
+  metricsReaders,
+  addons,
   loginNeeded,
   loginArguments,
   namespaceNames,

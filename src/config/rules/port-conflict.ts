@@ -1,5 +1,6 @@
 import { type ConfigDraft, valueOr } from '../draft.ts';
 import { parseEndpoint } from '../fields/address.ts';
+import { metricsPorts } from '../fields/monitoring.ts';
 import { memberRole } from '../members.ts';
 import { defaults, type Role } from '../schema.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
@@ -26,11 +27,16 @@ const controlPlanePorts: readonly Taken[] = [
   { port: 10_259, use: 'the scheduler' },
 ];
 
+function monitoringPorts({ spec }: ConfigDraft): readonly Taken[] {
+  if (spec?.monitoring === undefined) return [];
+  return (['haproxy', 'keelson'] as const).map((name) => ({ port: metricsPorts[name], use: `the metrics of ${name}` }));
+}
+
 const names = ['client', 'peer', 'metrics'] as const;
 
 export const portConflict: ConfigRule = (draft) => {
   const given = draft.spec?.etcd?.ports;
-  const taken = portMap([...kubeletPorts, ...sshPorts(draft, memberRole(draft.spec?.etcd))]);
+  const taken = portMap([...kubeletPorts, ...monitoringPorts(draft), ...sshPorts(draft, memberRole(draft.spec?.etcd))]);
   // Ports with their default value come first, so that a conflict is reported at the port that the user has set.
   const ordered = names.toSorted((a, b) => Number(given?.[a] !== undefined) - Number(given?.[b] !== undefined));
   return ordered.flatMap((name) => {
@@ -50,6 +56,7 @@ export const controlPlanePortConflict: ConfigRule = (draft) => {
   const taken = portMap([
     ...kubeletPorts,
     ...controlPlanePorts,
+    ...monitoringPorts(draft),
     ...(stacked ? etcdPorts : []),
     ...sshPorts(draft, 'control-plane'),
   ]);
@@ -62,7 +69,7 @@ export const controlPlanePortConflict: ConfigRule = (draft) => {
     {
       path: ['spec', 'controlPlane', 'endpoint'],
       port: !apart && haproxy === apiServerPort ? undefined : haproxy,
-      taken: apart ? portMap(sshPorts(draft, 'load-balancer')) : taken,
+      taken: apart ? portMap([...monitoringPorts(draft), ...sshPorts(draft, 'load-balancer')]) : taken,
     },
   ].flatMap((used) => {
     const use = used.port === undefined ? undefined : used.taken.get(used.port);

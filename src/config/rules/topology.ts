@@ -47,6 +47,7 @@ const ofControlPlanes = [
   'access',
   'namespaces',
   'encryption',
+  'addons',
 ] as const;
 
 /** Refuses settings that kubeadm determines itself for a stacked etcd. */

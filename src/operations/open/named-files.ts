@@ -5,7 +5,7 @@ import { resolvePath } from './paths.ts';
 
 /**
  * Returns the text of each file that cluster.yaml refers to, by its path in cluster.yaml. Unreadable files are skipped, because the code that needs them
- * reports the problem. Private keys are skipped, because they are in the vault. `controlPlane.files` are skipped, because they may hold secrets, and plans show these texts.
+ * reports the problem. Private keys are skipped, because they are in the vault. `controlPlane.files` and add-ons are skipped, because they may hold secrets, and plans show these texts.
  */
 export async function namedFiles({ spec }: ClusterConfig, folder: string): Promise<Readonly<Record<string, string>>> {
   const { cni } = spec.network;

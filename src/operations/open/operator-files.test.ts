@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseConfig } from '../../config/parse.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { desire } from '../../desired/desire.ts';
 import { noFiles } from '../../desired/operator-files.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { filesOf, readOperatorFiles } from './operator-files.ts';
@@ -123,5 +124,35 @@ describe('files of the components', () => {
 
   it('may have one JSON object on each line', async () => {
     expect((await read('{"kind": "Policy"}\n{"kind": "Policy"}\n', 'abac.json')).forComponents).toHaveLength(1);
+  });
+});
+
+describe('files of add-ons', () => {
+  const put = (name: string, text: string): void => writeFileSync(join(folder, name), text);
+
+  it('are read as Windows saves them, and may create the same namespace', async () => {
+    put('one.yaml', `\uFEFF${namespace('flux').replaceAll('\n', '\r\n')}`);
+    put('two.yaml', `${namespace('flux')}---\n${namespace('other')}`);
+    const config = configWith('  addons: [./one.yaml, metrics-server, two.yaml]');
+    const files = await readOperatorFiles(config, folder);
+    const { addons } = desire(config, { is: 'absent' }, { source: 'preinstalled' }, null, files);
+    const places = addons.map(({ manifests }) => manifests[0]?.where);
+    expect(places).toEqual(['./one.yaml:1', 'metrics-server', 'two.yaml:5']);
+  });
+
+  it('are refused with the line when they repeat an object of a named add-on', async () => {
+    put('copy.yaml', 'apiVersion: v1\nkind: Service\nmetadata: {name: metrics-server, namespace: kube-system}\n');
+    await expect(readOperatorFiles(configWith('  addons: [metrics-server, ./copy.yaml]'), folder)).rejects.toThrow(
+      './copy.yaml:1: Service metrics-server: is also at metrics-server',
+    );
+  });
+
+  it('name their field when they are missing', async () => {
+    await expect(
+      readOperatorFiles(configWith('  addons: [metrics-server, ./none.yaml]'), folder),
+    ).rejects.toMatchObject({
+      code: 'config.unreadable',
+      action: expect.stringContaining('spec.addons[1]'),
+    });
   });
 });

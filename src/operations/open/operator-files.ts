@@ -1,8 +1,10 @@
 import { readFile } from 'node:fs/promises';
+import { isAddonName } from '../../config/fields/addons.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { addonManifests } from '../../desired/addons.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
@@ -36,7 +38,7 @@ export async function filesOf(
   }
 }
 
-/** Reads and validates the registry CAs, the pod network's manifests, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
+/** Reads and validates the registry CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
 export async function readOperatorFiles(config: ClusterConfig, folder: string): Promise<OperatorFiles> {
   const certificates = await readCertificates(config, folder);
   const trusted = Object.keys(certificates).length === 0 ? {} : { certificates };
@@ -44,7 +46,14 @@ export async function readOperatorFiles(config: ClusterConfig, folder: string): 
   const manifests = await readManifests(config, folder);
   const patches = await readPatches(config, folder);
   const forComponents = await readComponentFiles(config, folder);
-  return { manifests, patches, ...trusted, ...(forComponents.length === 0 ? {} : { forComponents }) };
+  const addons = await readAddons(config, folder, manifests);
+  return {
+    manifests,
+    patches,
+    ...trusted,
+    ...(forComponents.length === 0 ? {} : { forComponents }),
+    ...(Object.keys(addons).length === 0 ? {} : { addons }),
+  };
 }
 
 /** Reads the CA certificates of the registries. Throws if a file contains no certificate, because containerd would silently ignore it. */
@@ -68,12 +77,8 @@ async function readManifests({ spec }: ClusterConfig, folder: string): Promise<K
   const { cni, podSubnet } = spec.network;
   if (cni.kind !== 'manifest') return [];
   const manifests: KubeManifest[] = [];
-  for (const [n, file] of cni.manifests.entries()) {
-    const text = await readNamedFile(resolvePath(file, folder), `spec.network.cni.manifests[${n}]`);
-    const read = readKubeManifests(text, file);
-    if (read.length === 0) throw new KeelsonError('kube.manifest', `${file} holds no object`, { where: file });
-    manifests.push(...read);
-  }
+  for (const [n, file] of cni.manifests.entries())
+    manifests.push(...(await readManifestFile(file, folder, `spec.network.cni.manifests[${n}]`)));
   const problems = [
     ...twice(manifests),
     ...subnetProblems(manifests, podSubnet),
@@ -81,6 +86,30 @@ async function readManifests({ spec }: ClusterConfig, folder: string): Promise<K
   ];
   if (problems.length === 0) return manifests;
   throw new KeelsonError('kube.manifest', `the manifests of the pod network do not fit:\n${problems.join('\n')}`);
+}
+
+async function readAddons(
+  config: ClusterConfig,
+  folder: string,
+  network: readonly KubeManifest[],
+): Promise<Record<string, KubeManifest[]>> {
+  const { addons = [], kubernetesVersion } = config.spec;
+  const files: Record<string, KubeManifest[]> = {};
+  for (const [n, entry] of addons.entries())
+    if (!isAddonName(entry)) files[entry] = await readManifestFile(entry, folder, `spec.addons[${n}]`);
+  // Several files may create the same namespace.
+  const own = addons
+    .flatMap((entry) => addonManifests(config, entry, files))
+    .filter(({ object }) => object.kind !== 'Namespace');
+  const problems = [...twice([...network, ...own]), ...apiProblems(own, kubernetesVersion)];
+  if (problems.length === 0) return files;
+  throw new KeelsonError('kube.manifest', `the manifests of the add-ons do not fit:\n${problems.join('\n')}`);
+}
+
+async function readManifestFile(file: string, folder: string, field: string): Promise<KubeManifest[]> {
+  const read = readKubeManifests(await readNamedFile(resolvePath(file, folder), field), file);
+  if (read.length === 0) throw new KeelsonError('kube.manifest', `${file} holds no object`, { where: file });
+  return read;
 }
 
 /** Returns a problem for each object that is defined in two files. Duplicates within one file were already checked. */

@@ -23,6 +23,7 @@ export const documentKinds = [
   'Plan',
   'Production',
   'Rendered',
+  'RenderedMonitoring',
   'RenderedManifests',
   'Rotation',
   'Run',

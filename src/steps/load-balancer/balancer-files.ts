@@ -1,4 +1,5 @@
 import { addressFamily } from '../../config/fields/address.ts';
+import { metricsPorts } from '../../config/fields/monitoring.ts';
 import type { BalancerHost, HaproxyKeepalived } from '../../desired/load-balancer.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Program } from '../../desired/units.ts';
@@ -58,6 +59,7 @@ export function balancerFiles(
       balance: 'roundrobin',
       maxConnections: MAX_CONNECTIONS,
       runsAs: balancer.runs.as,
+      ...(view.desired.config.spec.monitoring === undefined ? {} : { metricsPort: metricsPorts.haproxy }),
     });
     return [{ path: paths.haproxyConfig, mode: '644', content }];
   }

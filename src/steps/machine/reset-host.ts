@@ -26,6 +26,7 @@ import { must, mustTell } from '../lib/must.ts';
 import { wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from '../load-balancer/balancer-owner.ts';
+import { closeSockets } from '../monitoring/metrics-ports.ts';
 import { markPackages } from './apt.ts';
 import { othersContainers } from './other-containers.ts';
 import { dataLines, endData } from './reset-data.ts';
@@ -71,6 +72,7 @@ export const resetHost = defineStep<Params, Params>({
     const remains = remainsOf(view, on);
     const clear = () => endData(world, view, on, scope);
     await endTimers(world, remains.timers);
+    await closeSockets(world, remains.sockets);
     await endBalancer(world, remains);
     await (remains.node === null
       ? endMember(world, view, remains, clear)
@@ -277,6 +279,7 @@ function changesOf(remains: Remains, view: View, ofData: readonly string[]): Cha
   const { member, node, kubelet, containerd, balancer, timers, packages, pki, files, programs, dataDir } = remains;
   const lines = [
     ...timers.flatMap(({ timer }) => serviceLines(timer, { stop: true, disable: true })),
+    ...remains.sockets.flatMap(({ socket }) => serviceLines(socket, { stop: true, disable: true })),
     ...balancer.flatMap(({ unit, files: own, ...service }) => [
       ...serviceLines(unit, service),
       ...own.map((path) => `remove ${path}`),

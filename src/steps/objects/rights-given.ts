@@ -1,17 +1,15 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { APPLIED } from '../../desired/network.ts';
-import { keyOf, refOf } from '../../facts/kube-refs.ts';
+import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
-import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { applyManifests } from './apply-manifests.ts';
-import { notApplied } from './pod-network.ts';
+import { mustApply, mustRemove } from './manifest-changes.ts';
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
@@ -41,20 +39,12 @@ export const rightsGiven = defineStep({
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
     // Permissions are revoked first, so that they are gone even if the API server rejects one of the new objects.
-    for (const { object } of surplus(view)) {
-      const { uid } = object.metadata;
-      const removed = await world.kube.remove(call, refOf(object), uid === undefined ? {} : { uid });
-      if (removed.is !== 'ok' && removed.is !== 'absent')
-        throw new KeelsonError('kube.refused', `${keyOf(object)} is not removed: ${removed.message}`, {
-          host: call.on,
-        });
-    }
-    const applied = await applyManifests(world.kube, call, missing(view), {
-      clock: world.clock,
-      establishMs: 0,
-      force: true,
-    });
-    if (applied.is !== 'ok') throw notApplied(applied, cluster.through);
+    await mustRemove(
+      world,
+      call,
+      surplus(view).map(({ object }) => object),
+    );
+    await mustApply(world, call, missing(view));
   },
 });
 
@@ -87,6 +77,7 @@ function changeOf(before: KubeObject | undefined, after: KubeObject | undefined)
   const where = metadata.namespace === undefined ? 'everywhere' : `in ${metadata.namespace}`;
   if (kind === 'Namespace')
     return before === undefined ? `make namespace ${metadata.name}` : `label namespace ${metadata.name}`;
+  if (kind === 'ClusterRole') return `${after === undefined ? 'remove' : 'write'} the role that reads metrics`;
   if (kind === 'LimitRange') return `default requests of containers ${where}${after === undefined ? ': none' : ''}`;
   if (kind === 'ResourceQuota') return `quota ${where}: ${after === undefined ? 'none' : quotaText(after)}`;
   const [old, now] = [peopleOf(before), peopleOf(after)];
@@ -99,8 +90,10 @@ function changeOf(before: KubeObject | undefined, after: KubeObject | undefined)
 }
 
 function peopleOf(object: KubeObject | undefined): readonly string[] {
-  const subjects = object?.subjects as readonly { name?: string }[] | undefined;
-  return (subjects ?? []).flatMap(({ name }) => (name === undefined ? [] : [name]));
+  const subjects = object?.subjects as readonly { name?: string; namespace?: string }[] | undefined;
+  return (subjects ?? []).flatMap(({ name, namespace }) =>
+    name === undefined ? [] : [namespace === undefined ? name : `${namespace}/${name}`],
+  );
 }
 
 function quotaText(object: KubeObject): string {

@@ -30,16 +30,19 @@ export function fixtureIssuer(
     return outside(pair);
   }
 
+  function dated(spec: LeafSpec): DatedLeaf {
+    const issuedOn = laterDay();
+    return issuedOn === undefined ? spec : { ...spec, issuedOn };
+  }
+
   return {
     createCa: (spec) => numbered(`ca ${JSON.stringify(spec)}`, () => real.createCa(spec)),
     createKeyPair: (algorithm) => numbered(`key ${algorithm} ${isCopy}`, () => real.createKeyPair(algorithm)),
     crossSign: (next, former) => outside(real.crossSign(next, former)),
+    certify: (spec, holder, ca) => outside(real.certify(dated(spec), holder, ca)),
     encryptForUpload: real.encryptForUpload,
-    issue: (spec, ca) => {
-      const issuedOn = laterDay();
-      const dated: DatedLeaf = issuedOn === undefined ? spec : { ...spec, issuedOn };
-      return numbered(`${ca.certificate}${ca.chain ?? ''} ${JSON.stringify(dated)}`, () => real.issue(dated, ca));
-    },
+    issue: (spec, ca) =>
+      numbered(`${ca.certificate}${ca.chain ?? ''} ${JSON.stringify(dated(spec))}`, () => real.issue(dated(spec), ca)),
     loadCa: (files, leaves) => outside(real.loadCa(files, leaves)),
   };
 }

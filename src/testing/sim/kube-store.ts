@@ -35,6 +35,7 @@ const OF_THE_CLUSTER: ReadonlySet<string> = new Set([
   'Node',
   'ClusterRole',
   'ClusterRoleBinding',
+  'APIService',
   'CustomResourceDefinition',
   'PriorityClass',
   'StorageClass',

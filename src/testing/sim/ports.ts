@@ -141,6 +141,7 @@ export function simPorts(sim: SimWorld, own: Gate): Ports {
     pki: {
       createCa: (spec) => made(sim.issuer.createCa(spec)),
       crossSign: sim.issuer.crossSign,
+      certify: sim.issuer.certify,
       encryptForUpload: sim.issuer.encryptForUpload,
       createKeyPair: async (algorithm) => {
         const pair = await sim.issuer.createKeyPair(algorithm);

@@ -139,8 +139,8 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
   const kubelet = name === 'kubelet.service' ? (machine.files.get(program)?.program?.version ?? '') : undefined;
   const refused = kubelet !== undefined && (isStranger(machine, wallMs) || isRefused(machine, kubelet));
   const reads = !refused && (config === null || (text === undefined ? !config.needed : !REFUSED.test(text)));
-  // A timer has no program of its own, so it can always start.
-  const runs = (name.endsWith('.timer') || machine.files.has(program)) && reads;
+  // A timer or socket has no program of its own, so it can always start.
+  const runs = (!name.endsWith('.service') || machine.files.has(program)) && reads;
   if (runs && name === 'containerd.service' && !machine.files.has(CONTAINERD_DATABASE))
     machine.putFile(CONTAINERD_DATABASE, '', '644', wallMs / 1000);
   machine.units.set(name, {

@@ -160,6 +160,11 @@ const configChanges = {
     spec.pki = { autoRenew: true };
     spec.etcd = { ...spec.etcd, maintenance: { schedule: '0 3 * * sun' } };
   },
+  'monitoring and add-ons': (spec: Spec) => {
+    const isKubernetes = spec.controlPlane !== undefined;
+    spec.monitoring = isKubernetes ? { readers: ['monitoring/prometheus'] } : {};
+    if (isKubernetes) spec.addons = ['metrics-server', 'node-local-dns', 'node-problem-detector'];
+  },
   'five workers at a time': (spec: Spec) => {
     spec.upgrade = { maxUnavailable: 5 };
   },
@@ -221,6 +226,8 @@ export const issuer: Issuer = {
   ...firstIssuer,
   issue: ({ issuedOn, ...spec }: DatedLeaf, ca) =>
     (issuedOn === undefined ? firstIssuer : issuerOn(issuedOn)).issue(spec, ca),
+  certify: ({ issuedOn, ...spec }: DatedLeaf, holder, ca) =>
+    (issuedOn === undefined ? firstIssuer : issuerOn(issuedOn)).certify(spec, holder, ca),
 };
 
 const named = (name: string, address: string, count: number) =>

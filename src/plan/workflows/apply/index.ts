@@ -8,6 +8,7 @@ import { versionChangeOf } from '../../../state/upgrade.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
+import { addonsApplied } from '../../../steps/objects/addons-applied.ts';
 import { isUpgradeLeft, upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { inventory } from '../../../steps/vault/inventory.ts';
 import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
@@ -18,6 +19,7 @@ import { completePass } from './encryption.ts';
 import { defragment, letWrite } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
 import { leaveMachines } from './leaving.ts';
+import { closeMetrics, openMetrics } from './monitoring.ts';
 import { upgradeCandidates } from './upgrade.ts';
 import { scheduleUpkeep } from './upkeep-schedule.ts';
 
@@ -31,9 +33,10 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   const { members, nodes, config } = view.desired;
   const external = members.length > 0 && config.spec.etcd.topology === 'external';
   const etcd = external ? makeEtcd(view, identity, add) : [];
+  const before = [...etcd, ...closeMetrics(view, [identity], add)];
   // The API servers must know the new members of etcd before the old members leave.
   const done =
-    nodes.length === 0 ? leaveMachines(view, etcd, add) : closeCluster(makeCluster(view, identity, etcd, add), add);
+    nodes.length === 0 ? leaveMachines(view, before, add) : closeCluster(makeCluster(view, identity, before, add), add);
   const last = defragment(view, done, add);
   const backed = members.length === 0 ? [] : scheduleBackups(view, last, add);
   const kept = scheduleUpkeep(view, last, add);
@@ -47,6 +50,9 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
     ...(unseen ? { settings: 'keep' } : {}),
   });
   completePass(view, [recorded], add);
+  // The cluster is complete without these steps, so a failure in them comes after it has been recorded.
+  if (!unseen) openMetrics(view, [recorded], add);
+  if (nodes.length > 0 && !unseen) add(addonsApplied, OPERATOR, [recorded], 'they need a cluster that works');
   return found;
 }
 

@@ -1,0 +1,56 @@
+import { copyFile, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TarEntry } from '../src/files/tar.ts';
+import { buildGoProgram } from './bundle/go-program.ts';
+import { writeImageArchive } from './bundle/image-archive.ts';
+import { cacheDir, ownArchitecture } from './bundle/index.ts';
+import { cachedProgram } from './bundle/program-cache.ts';
+import { systemEntries } from './bundle/system-entries.ts';
+import type { Machine } from './machine.ts';
+
+/** Gives machines the image of another etcd than that of their Kubernetes: `v3.5.36`. */
+export async function addEtcdImage(machines: readonly Machine[], version: string): Promise<void> {
+  const entries = [
+    await programEntry('etcd', 'go.etcd.io/etcd/server/v3', version),
+    await programEntry('etcdctl', 'go.etcd.io/etcd/etcdctl/v3', version),
+  ];
+  await addImage(machines, `registry.k8s.io/etcd:${version.slice(1)}-0`, entries);
+}
+
+/** Gives machines an image of metrics-server under this name. The program is built from the version in the name's tag. */
+export async function addMetricsServerImage(machines: readonly Machine[], reference: string): Promise<void> {
+  const [module, version] = ['sigs.k8s.io/metrics-server', reference.slice(reference.lastIndexOf(':') + 1)];
+  await addImage(machines, reference, [await programEntry('metrics-server', module, version, '/cmd/metrics-server')]);
+}
+
+async function programEntry(name: string, path: string, version: string, below = ''): Promise<TarEntry> {
+  const module = { path, version, versionVariables: [] };
+  const build = { module, package: `${path}${below}`, architecture: ownArchitecture() };
+  const program = await cachedProgram(join(cacheDir(), 'programs'), name, build, async (workDir, output) => {
+    await buildGoProgram(build, workDir, output);
+    return version;
+  });
+  return { type: 'file', path: `usr/local/bin/${name}`, mode: 0o755, from: program.path };
+}
+
+/** The first program is the image's entry point. */
+async function addImage(machines: readonly Machine[], reference: string, programs: readonly TarEntry[]): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'keelson-image-'));
+  try {
+    const archive = join(folder, 'image.tar');
+    const [entrypoint, entries] = [[`/${programs[0]?.path}`], [...systemEntries, ...programs]];
+    await writeImageArchive(archive, { reference, architecture: ownArchitecture(), entrypoint, entries });
+    for (const machine of machines) await importImage(machine, archive);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Brings an image to a machine, where there may be no internet to pull it from. */
+export async function importImage(machine: Machine, archive: string): Promise<void> {
+  const there = join(machine.rootDir, 'root/image.tar');
+  await copyFile(archive, there);
+  await machine.exec(['ctr', '--namespace=k8s.io', 'images', 'import', '/root/image.tar'], { timeoutMs: 120_000 });
+  await rm(there);
+}

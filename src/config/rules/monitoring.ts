@@ -1,0 +1,53 @@
+import { valueOr } from '../draft.ts';
+import { quote } from '../yaml/path.ts';
+import { hostsWith } from './hosts.ts';
+import type { ConfigRule } from './types.ts';
+
+const code = 'config.monitoring' as const;
+const action = 'remove it: spec.monitoring opens these metrics at the machine’s own address';
+
+/** Refuses settings that move metrics away from the loopback port, where `spec.monitoring` fetches them. */
+export const metricsAddresses: ConfigRule = ({ spec }) => {
+  if (spec?.monitoring === undefined) return [];
+  const message = (name: string): string =>
+    `${quote(name)} decides where metrics are served, and so does spec.monitoring`;
+  const flags = (['controllerManager', 'scheduler'] as const).flatMap((component) =>
+    (spec.controlPlane?.[component]?.extraArgs ?? []).flatMap((arg, index) =>
+      arg?.name === 'bind-address' || arg?.name === 'secure-port'
+        ? {
+            code,
+            path: ['spec', 'controlPlane', component, 'extraArgs', index, 'name'],
+            message: message(arg.name),
+            action,
+          }
+        : [],
+    ),
+  );
+  const field = 'metricsBindAddress';
+  return spec.kubeProxy?.[field] === undefined
+    ? flags
+    : [...flags, { code, path: ['spec', 'kubeProxy', field], message: message(field), action }];
+};
+
+/** Checks that a Kubernetes cluster names its readers, and that an etcd without Kubernetes names none. */
+export const metricsReaders: ConfigRule = (draft) => {
+  const { monitoring, hosts = [] } = draft.spec ?? {};
+  if (monitoring === undefined || hosts.some((host) => host?.roles?.[0] === undefined)) return [];
+  const isGiven = valueOr(monitoring, 'readers', null) !== null;
+  if (isGiven === hostsWith(draft, 'control-plane').length > 0) return [];
+  return [
+    isGiven
+      ? {
+          code,
+          path: ['spec', 'monitoring', 'readers'],
+          message: 'are ServiceAccounts, and an etcd without Kubernetes has none',
+          action: 'write monitoring: {}',
+        }
+      : {
+          code,
+          path: ['spec', 'monitoring'],
+          message: 'names nobody who may read the metrics of Kubernetes',
+          action: 'add the ServiceAccount of your Prometheus, such as readers: [monitoring/prometheus-k8s]',
+        },
+  ];
+};

@@ -1,0 +1,67 @@
+import { type AddonName, isAddonName } from '../config/fields/addons.ts';
+import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
+import type { ClusterConfig } from '../config/schema.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import { METRICS_SERVER_IMAGE, metricsServerObjects } from '../render/addons/metrics-server.ts';
+import { NODE_LOCAL_DNS_IMAGE, nodeLocalDnsObjects } from '../render/addons/node-local-dns.ts';
+import { NODE_PROBLEM_DETECTOR_IMAGE, nodeProblemDetectorObjects } from '../render/addons/node-problem-detector.ts';
+import { allStamped } from './network.ts';
+import type { OperatorFiles } from './operator-files.ts';
+import { serviceAddresses } from './service-addresses.ts';
+
+/** The label on the objects of a named add-on. Its value is the add-on's name. */
+export const ADDON = 'keelson.dev/addon';
+
+export interface Addon {
+  /** The entry of `spec.addons`: a name or a path. */
+  entry: string;
+  manifests: readonly KubeManifest[];
+}
+
+/** The add-ons that keelson has. The first object of each is its ServiceAccount, which has the add-on's name. */
+export const namedAddons: Readonly<
+  Record<AddonName, { image: string; objects: (config: ClusterConfig) => readonly KubeObject[] }>
+> = {
+  'metrics-server': { image: METRICS_SERVER_IMAGE, objects: metricsServerObjects },
+  'node-local-dns': {
+    image: NODE_LOCAL_DNS_IMAGE,
+    objects: (config) => {
+      const { network, kubeProxy } = config.spec;
+      const intercepts = kubeProxy.mode !== 'ipvs' && network.withoutKubeProxy !== true;
+      return nodeLocalDnsObjects({ domain: network.dnsDomain, service: serviceAddresses(config).dns, intercepts });
+    },
+  },
+  'node-problem-detector': { image: NODE_PROBLEM_DETECTOR_IMAGE, objects: nodeProblemDetectorObjects },
+};
+
+/** Returns the manifests of an entry of `spec.addons`. */
+export function addonManifests(
+  config: ClusterConfig,
+  entry: string,
+  files: OperatorFiles['addons'],
+): readonly KubeManifest[] {
+  if (!isAddonName(entry)) return files?.[entry] ?? [];
+  return namedAddons[entry].objects(config).map((object) => {
+    const labels = { ...object.metadata.labels, 'k8s-app': entry, [ADDON]: entry };
+    return { object: { ...object, metadata: { ...object.metadata, labels } }, where: entry };
+  });
+}
+
+/**
+ * Returns the add-ons in the order of cluster.yaml. An object that `others` or an earlier add-on has already is left out, because the two would overwrite each
+ * other in every run. This happens to namespaces, which several files may create.
+ */
+export function addonsOf(
+  config: ClusterConfig,
+  files: OperatorFiles,
+  others: readonly KubeManifest[],
+): readonly Addon[] {
+  const { addons = [] } = config.spec;
+  if (addons.length === 0) return [];
+  const made = new Set(others.map(({ object }) => identityOf(object)));
+  return addons.map((entry) => {
+    const own = addonManifests(config, entry, files.addons).filter(({ object }) => !made.has(identityOf(object)));
+    for (const { object } of own) made.add(identityOf(object));
+    return { entry, manifests: allStamped(own) };
+  });
+}

@@ -1,0 +1,27 @@
+/** The kubelet's serving certificate and its key. The kubelet makes both if they are missing, and loads them again when they change. */
+export const KUBELET_SERVING = {
+  certPath: '/var/lib/kubelet/pki/kubelet.crt',
+  keyPath: '/var/lib/kubelet/pki/kubelet.key',
+} as const;
+
+export interface ServingConfig {
+  spec: {
+    pki: { signKubelets?: boolean | undefined };
+    kubelet?: Readonly<Record<string, unknown>>;
+    monitoring?: unknown;
+    addons?: readonly string[] | undefined;
+  };
+}
+
+/** Whether the kubelets get their serving certificates in a way that `spec.kubelet` sets. */
+export function kubeletsHaveOwn({ spec: { kubelet = {} } }: ServingConfig): boolean {
+  return kubelet.serverTLSBootstrap === true || kubelet.tlsCertFile !== undefined;
+}
+
+/** Whether keelson signs the kubelets' serving certificates. By default it does when cluster.yaml names a client that verifies them. */
+export function signsKubelets(config: ServingConfig): boolean {
+  const { pki, monitoring, addons = [] } = config.spec;
+  return (
+    !kubeletsHaveOwn(config) && (pki.signKubelets ?? (monitoring !== undefined || addons.includes('metrics-server')))
+  );
+}

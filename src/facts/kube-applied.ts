@@ -1,0 +1,47 @@
+import pLimit from 'p-limit';
+import type { KubeManifest } from '../config/fields/kube-manifests.ts';
+import { APPLIED } from '../desired/network.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { keyOf, refOf } from './kube-refs.ts';
+import { dataIn } from './kube-trust.ts';
+
+/** The limit of concurrent requests. Each request needs a separate connection, and a user's file may have a hundred objects. */
+export const AT_A_TIME = 8;
+
+export interface Applied {
+  sent: KubeObject;
+  found: KubeObject;
+}
+
+/** Reads those objects of the manifests that exist, in the order of the manifests. */
+export async function readApplied(
+  manifests: readonly KubeManifest[],
+  kube: KubeApi,
+  call: KubeCall,
+): Promise<readonly Applied[]> {
+  const found = await pLimit(AT_A_TIME).map(manifests, async ({ object: sent }): Promise<Applied[]> => {
+    const got = await kube.get(call, refOf(sent));
+    return got.is === 'ok' ? [{ sent, found: got.object }] : [];
+  });
+  return found.flat();
+}
+
+/** Returns, for each object, the digest of the version that keelson applied last. */
+export function digestsOf(applied: readonly Applied[]): ReadonlyMap<string, string> {
+  return new Map(
+    applied.map(({ sent, found }) => [
+      keyOf(sent),
+      isAsSent(sent, found) ? (found.metadata.annotations?.[APPLIED] ?? '') : '',
+    ]),
+  );
+}
+
+/**
+ * Whether a ConfigMap still has the data that keelson sent. ConfigMaps are checked because people edit settings in them. Objects of other kinds always count as
+ * unchanged, because the API server adds fields to them.
+ */
+function isAsSent(sent: KubeObject, found: KubeObject): boolean {
+  if (sent.apiVersion !== 'v1' || sent.kind !== 'ConfigMap') return true;
+  return Object.entries(dataIn(sent)).every(([key, text]) => typeof text !== 'string' || dataIn(found)[key] === text);
+}

@@ -1,0 +1,21 @@
+import { signsKubelets } from '../../../desired/kubelet-serving.ts';
+import type { View } from '../../../facts/types.ts';
+import { kubeletServing } from '../../../steps/kubernetes/kubelet/kubelet-serving.ts';
+import { endedSockets, metricsPorts } from '../../../steps/monitoring/metrics-ports.ts';
+import type { Add } from '../../candidate.ts';
+
+/** Lists the steps that close the ports of a former `spec.monitoring`. They come first, because kubeadm or a component may need such a port now. */
+export function closeMetrics(view: View, after: readonly string[], add: Add): readonly string[] {
+  const { config, machines } = view.desired;
+  if (config.spec.monitoring !== undefined) return [];
+  const open = machines.filter(({ id }) => endedSockets(view, id).length > 0);
+  return open.map(({ id }) => add(metricsPorts, id, after, 'cluster.yaml has no spec.monitoring'));
+}
+
+/** Lists the steps that let others read the metrics. No other step waits for them. */
+export function openMetrics({ desired }: View, after: readonly string[], add: Add): void {
+  if (desired.config.spec.monitoring !== undefined)
+    for (const { id } of desired.machines) add(metricsPorts, id, after, 'Prometheus cannot reach a loopback address');
+  if (signsKubelets(desired.config))
+    for (const { host } of desired.nodes) add(kubeletServing, host, after, 'readers of its metrics verify it');
+}

@@ -1,0 +1,105 @@
+import { urlHost } from '../../config/fields/address.ts';
+import { type MetricsPort, type MetricsUnits, metricsOn, metricsUnits } from '../../desired/metrics.ts';
+import { paths } from '../../desired/paths.ts';
+import type { Desired } from '../../desired/types.ts';
+import type { View } from '../../facts/types.ts';
+import type { FileSpec } from '../../model/file.ts';
+import type { HostId } from '../../model/ids.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
+import { systemctl } from '../../ports/commands/services.ts';
+import type { World } from '../../ports/world.ts';
+import { answerService, forwardService, metricsScript, metricsSocket } from '../../render/monitoring/units.ts';
+import { factOf, isThere } from '../../state/fact.ts';
+import { fileChanges, needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { type Change, defineStep } from '../lib/types.ts';
+
+/** Opens the metrics of a machine's programs at the machine's own address, or closes them. No other program restarts. */
+export const metricsPorts = defineStep({
+  kind: 'metrics-ports',
+  traits: { besideEtcd: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 5_000,
+  parse: noParams,
+  title: (_params, on) => `serve metrics at the address of ${on}`,
+  reads: (_params, on) => [
+    { on, fact: 'files' },
+    { on, fact: 'units' },
+  ],
+  judge: (_params, view, on) => {
+    const wanted = metricsOn(view.desired, on);
+    const closes = endedSockets(view, on).map(({ socket }) => ({ summary: `stop and remove ${socket}` }));
+    if (wanted.length === 0) return { ...needed(closes), title: `no longer serve metrics at the address of ${on}` };
+    return needed([...closes, ...wanted.flatMap((port) => changesOf(view, on, port))]);
+  },
+  apply: async (_params, world, view, on) => {
+    const ended = endedSockets(view, on);
+    await closeSockets(world, ended);
+    // A socket's file goes last, because it is the sign that something is left.
+    const gone = ended.flatMap(({ source, servicePath, socketPath }) => [
+      ...(source === 'keelson' ? [paths.metricsFolder] : []),
+      servicePath,
+      socketPath,
+    ]);
+    if (gone.length > 0) await must(world, removePaths(gone));
+
+    const wrong = metricsOn(view.desired, on).filter((port) => changesOf(view, on, port).length > 0);
+    const sockets = wrong.map(({ socket }) => socket);
+    // A socket stops before its file changes, so that a running socket never has an older file.
+    const present = wrong.filter(({ socketPath }) => isThere(factOf(view, on, 'files'), socketPath));
+    await closeSockets(world, present);
+    if (wrong.some(({ source }) => source === 'keelson')) await must(world, makeDirectory(paths.metricsFolder, '755'));
+    if (wrong.length > 0) {
+      await placeFiles(world, view, on, wrong.flatMap(filesOf));
+      await must(world, systemctl('enable', sockets));
+    }
+    await must(world, systemctl('daemon-reload'));
+    if (wrong.length > 0) await must(world, systemctl('start', sockets));
+  },
+});
+
+/** Returns the machine's sockets that cluster.yaml no longer needs. */
+export function endedSockets(view: View, on: HostId): readonly MetricsUnits[] {
+  const files = view.facts.hosts.get(on)?.files;
+  const present = metricsUnits.filter(({ socketPath }) => files?.is === 'known' && isThere(files.value, socketPath));
+  if (present.length === 0) return [];
+  const wanted = metricsOn(view.desired, on).map(({ source }) => source);
+  return present.filter(({ source }) => !wanted.includes(source));
+}
+
+/** Stops and disables sockets. Their services stop with them. */
+export async function closeSockets(world: World, units: readonly MetricsUnits[]): Promise<void> {
+  if (units.length === 0) return;
+  const sockets = units.map(({ socket }) => socket);
+  await must(world, systemctl('stop', sockets));
+  await must(world, systemctl('disable', sockets));
+}
+
+export function metricsFiles(desired: Desired, on: HostId): readonly FileSpec[] {
+  return metricsOn(desired, on).flatMap(filesOf);
+}
+
+function changesOf(view: View, on: HostId, wanted: MetricsPort): readonly Change[] {
+  const { source, socket, address, port } = wanted;
+  const unit = factOf(view, on, 'units').get(socket);
+  const files = filesOf(wanted).flatMap((file) => fileChanges(factOf(view, on, 'files'), file));
+  if (files.length === 0 && unit?.enabled === true && unit.active === 'active') return [];
+  const failed =
+    unit?.active === 'failed' ? `; ${socket} has failed, perhaps because another program has the port` : '';
+  return [...files, { summary: `serve the metrics of ${source} at ${urlHost(address)}:${port}${failed}` }];
+}
+
+function filesOf({ source, socket, socketPath, servicePath, address, port }: MetricsPort): readonly FileSpec[] {
+  const isOwn = source === 'keelson';
+  // kubeadm gives etcd and kube-proxy the loopback address of the machine's own family.
+  const loopback = address.includes(':') && (source === 'etcd' || source === 'kube-proxy') ? '::1' : '127.0.0.1';
+  const service = isOwn ? answerService(paths.metricsScript) : forwardService(source, socket, loopback, port);
+  return [
+    { path: socketPath, mode: '644', content: metricsSocket(source, address, port, isOwn) },
+    { path: servicePath, mode: '644', content: service },
+    ...(isOwn ? [{ path: paths.metricsScript, mode: '644', content: metricsScript() }] : []),
+  ];
+}
