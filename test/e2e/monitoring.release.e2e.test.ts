@@ -156,7 +156,8 @@ describe('three control planes and a worker with all fields for production', { t
       `cp ${leaf}.crt /root/leaf.crt; openssl x509 -in /root/leaf.crt -signkey ${leaf}.key -days -1 -out ${leaf}.crt`,
     );
     await on('cp-0', 'umount /srv/backups; ! systemctl start keelson-backup');
-    await on('cp-0', `sed -i 's/"ended":[0-9]*/"ended":1000/' /var/lib/keelson/backup/last.json`);
+    for (const name of ['cp-0', 'cp-1', 'cp-2'])
+      await on(name, `find /var/lib/keelson -name last.json -exec sed -i 's/"ended":[0-9]*/"ended":1000/' {} +`);
     await on('cp-2', 'systemctl stop keelson-metrics-keelson.socket');
     await alertsBecome(
       'KubeSchedulerDown cp-1',

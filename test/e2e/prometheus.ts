@@ -1,4 +1,4 @@
-import { copyFileSync, readFileSync } from 'node:fs';
+import { copyFileSync, cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { Machine } from '../../lab/index.ts';
@@ -46,6 +46,9 @@ export async function startPrometheus(machine: Machine, { rendered, token, patie
   const account = '/var/run/secrets/kubernetes.io/serviceaccount';
   await machine.exec(['mkdir', '-p', account]);
   await machine.exec(['cp', '/root/watch/token', '/etc/kubernetes/pki/ca.crt', account]);
+  // Debian's Alertmanager reads its templates from files.
+  const templates = 'share/prometheus/alertmanager';
+  cpSync(join(await prometheusPrograms(), '..', templates), join(machine.rootDir, 'usr', templates), { recursive: true });
   const programs = {
     prometheus: ['--config.file=prometheus.yaml', '--storage.tsdb.path=series', '--web.listen-address=127.0.0.1:9090'],
     'prometheus-alertmanager': [
