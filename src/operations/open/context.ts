@@ -211,7 +211,7 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
     // A secret is left out of a digest, but each of the components' files has its own SHA-256 beside the content.
-    ...(some || files.forComponents !== undefined ? { files } : {}),
+    ...(some || files.forComponents !== undefined || files.addons !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),
     ...(configuredCa === null ? {} : { configuredCa }),
