@@ -156,3 +156,27 @@ describe('files of add-ons', () => {
     });
   });
 });
+
+describe('patches beside spec.monitoring', () => {
+  const read = (target: string, flag: string, spec = '  monitoring: { readers: [monitoring/prometheus] }') => {
+    const patches = mkdtempSync(join(folder, 'patches-'));
+    const patch = [{ op: 'add', path: '/spec/containers/0/command/-', value: flag }];
+    writeFileSync(join(patches, `${target}+json.json`), JSON.stringify(patch));
+    return readOperatorFiles(configWith(`  kubeadm: { patches: ${patches} }\n${spec}`), folder);
+  };
+
+  it.each([
+    ['kube-controller-manager', '--bind-address=::'],
+    ['kube-scheduler', '--bind-address=0.0.0.0'],
+  ])('are refused when they give %s %s, because a socket would take its port at the next boot', async (to, flag) => {
+    await expect(read(to, flag)).rejects.toThrow(`${flag} needs a port that spec.monitoring opens`);
+    await expect(read(to, flag, '')).resolves.toBeDefined();
+  });
+
+  it.each([
+    ['kube-scheduler', '--bind-address=127.0.0.1'],
+    ['kube-apiserver', '--bind-address=0.0.0.0'],
+  ])('may give %s %s', async (to, flag) => {
+    await expect(read(to, flag)).resolves.toBeDefined();
+  });
+});

@@ -22,7 +22,7 @@ interface Folder {
  * name, the machine's file wins. A machine gets only patches for components that it runs.
  */
 export async function readPatches(config: ClusterConfig, folder: string): Promise<OperatorFiles['patches']> {
-  const { kubeadm, hosts, etcd } = config.spec;
+  const { kubeadm, hosts, etcd, monitoring } = config.spec;
   const stacked = etcd.topology === 'stacked';
   const problems: string[] = [];
   const read = async (path: string | undefined, wrong: (file: PatchFile) => string | null): Promise<Folder | null> => {
@@ -31,11 +31,13 @@ export async function readPatches(config: ClusterConfig, folder: string): Promis
     for (const file of found.files) problems.push(...problemsOf(`${path}/${file.name}`, file, wrong));
     return found;
   };
-  const common = await read(kubeadm.patches, (file) => notOfCluster(file, stacked));
+  const unfit = (file: PatchFile): string | null =>
+    notOfCluster(file, stacked) ?? (monitoring === undefined ? null : takesMetricsPort(file));
+  const common = await read(kubeadm.patches, unfit);
   const patches: Record<string, readonly PatchFile[]> = {};
   for (const node of nodesOf(config)) {
     const { patches: path } = hosts.find(({ name }) => name === node.name) ?? {};
-    const own = await read(path, (file) => notOfCluster(file, stacked) ?? notOfMachine(file, node));
+    const own = await read(path, (file) => unfit(file) ?? notOfMachine(file, node));
     const byName = new Map([...(common?.files ?? []), ...(own?.files ?? [])].map((file) => [file.name, file]));
     const files = [...byName.values()].filter((file) => concerns(file, node));
     if (files.length > 0) patches[node.host] = files.sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -59,6 +61,13 @@ function targetOf({ name }: PatchFile): string | undefined {
 function notOfCluster(file: PatchFile, stacked: boolean): string | null {
   if (targetOf(file) !== 'etcd' || stacked) return null;
   return 'is for an etcd on control planes, and spec.etcd.topology is external';
+}
+
+/** Finds a component that listens beyond the loopback address. A socket of `spec.monitoring` would take its port at the next boot, and it could not start. */
+function takesMetricsPort(file: PatchFile): string | null {
+  if (targetOf(file) !== 'kube-controller-manager' && targetOf(file) !== 'kube-scheduler') return null;
+  const flag = /^[^#\n]*(--bind-address=(?!127\.0\.0\.1)[\w.:$()]+)/m.exec(file.content)?.[1];
+  return flag === undefined ? null : `${flag} needs a port that spec.monitoring opens; remove one of the two`;
 }
 
 function notOfMachine(file: PatchFile, node: Node): string | null {
