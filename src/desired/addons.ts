@@ -1,4 +1,4 @@
-import { type AddonName, isAddonName } from '../config/fields/addons.ts';
+import { type AddonName, isAddonName, LOCAL_DNS } from '../config/fields/addons.ts';
 import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
@@ -26,13 +26,28 @@ export const namedAddons: Readonly<
   'node-local-dns': {
     image: NODE_LOCAL_DNS_IMAGE,
     objects: (config) => {
-      const { network, kubeProxy } = config.spec;
-      const intercepts = kubeProxy.mode !== 'ipvs' && network.withoutKubeProxy !== true;
-      return nodeLocalDnsObjects({ domain: network.dnsDomain, service: serviceAddresses(config).dns, intercepts });
+      const [domain, service] = [config.spec.network.dnsDomain, serviceAddresses(config).dns];
+      return nodeLocalDnsObjects({ domain, service, intercepts: cacheIntercepts(config) });
     },
   },
   'node-problem-detector': { image: NODE_PROBLEM_DETECTOR_IMAGE, objects: nodeProblemDetectorObjects },
 };
+
+/** Whether node-local-dns can take the queries for the DNS Service. */
+export function cacheIntercepts({ spec }: ClusterConfig): boolean {
+  return spec.kubeProxy.mode !== 'ipvs' && spec.network.withoutKubeProxy !== true;
+}
+
+/** Whether the kubelets give new pods the address of node-local-dns. */
+export function podsAskCache({ spec: { kubelet } }: ClusterConfig): boolean {
+  return Array.isArray(kubelet.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS);
+}
+
+/** Returns the object without the label by which keelson finds a named add-on to delete. A copy of an add-on must not have that label. */
+export function asCopy(object: KubeObject): KubeObject {
+  const { [ADDON]: mark, ...labels } = object.metadata.labels ?? {};
+  return mark === undefined ? object : { ...object, metadata: { ...object.metadata, labels } };
+}
 
 /** Returns the manifests of an entry of `spec.addons`. */
 export function addonManifests(
@@ -40,7 +55,8 @@ export function addonManifests(
   entry: string,
   files: OperatorFiles['addons'],
 ): readonly KubeManifest[] {
-  if (!isAddonName(entry)) return files?.[entry] ?? [];
+  if (!isAddonName(entry))
+    return (files?.[entry] ?? []).map(({ object, where }) => ({ object: asCopy(object), where }));
   return namedAddons[entry].objects(config).map((object) => {
     const labels = { ...object.metadata.labels, 'k8s-app': entry, [ADDON]: entry };
     return { object: { ...object, metadata: { ...object.metadata, labels } }, where: entry };

@@ -6,7 +6,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { NAMESPACE } from '../render/addons/parts.ts';
-import { digestsOf, readApplied } from './kube-applied.ts';
+import { askFor, digestsOf, foundIn } from './kube-applied.ts';
 import { keyOf, refOf } from './kube-refs.ts';
 import { workloadFact } from './kube-workloads.ts';
 import type { KubeWorkloadFact } from './types.ts';
@@ -16,6 +16,8 @@ export interface KubeAddonsFact {
   applied: ReadonlyMap<string, string>;
   /** The keys of the objects that a GitOps program has taken over. */
   takenOver: ReadonlySet<string>;
+  /** The API server's message for each object that it has refused to return. Such an object may exist, and may be taken over. */
+  unread: ReadonlyMap<string, string>;
   /** What is left of named add-ons that cluster.yaml no longer lists, in the order of deletion. */
   left: readonly KubeObject[];
 }
@@ -30,8 +32,12 @@ interface ReadAddons {
 /** Reads the objects of add-ons. Returns null when the cluster has none, and cluster.yaml lists none. */
 export async function readAddons(desired: Desired, kube: KubeApi, call: KubeCall): Promise<ReadAddons | null> {
   const manifests = desired.addons.flatMap((addon) => addon.manifests);
-  const [applied, left] = await Promise.all([readApplied(manifests, kube, call), readLeft(desired, kube, call)]);
+  const [answers, left] = await Promise.all([askFor(manifests, kube, call), readLeft(desired, kube, call)]);
   if (desired.addons.length === 0 && left.length === 0) return null;
+  const applied = foundIn(answers);
+  const unread = new Map(
+    answers.flatMap(({ sent, got }) => (got.is === 'refused' ? [[keyOf(sent), got.message] as const] : [])),
+  );
   const taken = applied.filter(({ found }) => isTakenOver(found));
   const own = applied.filter((one) => !taken.includes(one));
   const isClient = (object: KubeObject): boolean => {
@@ -40,7 +46,7 @@ export async function readAddons(desired: Desired, kube: KubeApi, call: KubeCall
     return runs && isAddonName(name) && name !== 'node-local-dns';
   };
   return {
-    fact: { applied: digestsOf(applied), takenOver: new Set(taken.map(({ sent }) => keyOf(sent))), left },
+    fact: { applied: digestsOf(applied), takenOver: new Set(taken.map(({ sent }) => keyOf(sent))), unread, left },
     workloads: own.flatMap(({ found }) => workloadFact(found)).map((one) => ({ ...one, addon: true })),
     clients: own.map(({ found }) => found).filter(isClient),
   };

@@ -2,16 +2,33 @@ import pLimit from 'p-limit';
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import { APPLIED } from '../desired/network.ts';
 import type { KubeObject } from '../model/kube-object.ts';
-import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import type { KubeApi, KubeCall, KubeGot } from '../ports/kube-api.ts';
 import { keyOf, refOf } from './kube-refs.ts';
 import { dataIn } from './kube-trust.ts';
 
 /** The limit of concurrent requests. Each request needs a separate connection, and a user's file may have a hundred objects. */
 export const AT_A_TIME = 8;
 
+interface Asked {
+  sent: KubeObject;
+  got: KubeGot;
+}
+
 export interface Applied {
   sent: KubeObject;
   found: KubeObject;
+}
+
+/** Asks for the object of each manifest. The answers have the order of the manifests. */
+export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: KubeCall): Promise<readonly Asked[]> {
+  return pLimit(AT_A_TIME).map(manifests, async ({ object: sent }) => ({
+    sent,
+    got: await kube.get(call, refOf(sent)),
+  }));
+}
+
+export function foundIn(answers: readonly Asked[]): readonly Applied[] {
+  return answers.flatMap(({ sent, got }) => (got.is === 'ok' ? [{ sent, found: got.object }] : []));
 }
 
 /** Reads those objects of the manifests that exist, in the order of the manifests. */
@@ -20,11 +37,7 @@ export async function readApplied(
   kube: KubeApi,
   call: KubeCall,
 ): Promise<readonly Applied[]> {
-  const found = await pLimit(AT_A_TIME).map(manifests, async ({ object: sent }): Promise<Applied[]> => {
-    const got = await kube.get(call, refOf(sent));
-    return got.is === 'ok' ? [{ sent, found: got.object }] : [];
-  });
-  return found.flat();
+  return foundIn(await askFor(manifests, kube, call));
 }
 
 /** Returns, for each object, the digest of the version that keelson applied last. */

@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isAddonName } from '../config/fields/addons.ts';
+import { addonManifests, asCopy } from '../desired/addons.ts';
 import { CERTIFICATE_MODE, etcdCa } from '../desired/certificates.ts';
 import { desire } from '../desired/desire.ts';
 import { paths } from '../desired/paths.ts';
@@ -180,14 +181,18 @@ function vaultFiles({ cluster, caCertificate }: Desired): Rendered[] {
 }
 
 /** Renders the Kubernetes objects of the pod network and of each named add-on. The user's own add-ons are left out, because they may hold secrets. */
-function objectFiles({ network, addons }: Desired): Rendered[] {
-  const all = [{ entry: 'pod-network', manifests: network }, ...addons.filter(({ entry }) => isAddonName(entry))];
+function objectFiles({ config, network }: Desired): Rendered[] {
+  const named = (config.spec.addons ?? []).filter(isAddonName);
+  const all = [
+    { entry: 'pod-network', manifests: network },
+    ...named.map((entry) => ({ entry, manifests: addonManifests(config, entry, {}) })),
+  ];
   return all
     .filter(({ manifests }) => manifests.length > 0)
     .map(({ entry, manifests }) => ({
       path: `${entry}.yaml`,
       mode: '600',
-      content: manifests.map(({ object }) => yamlText(object)).join('---\n'),
+      content: manifests.map(({ object }) => yamlText(asCopy(object))).join('---\n'),
       note: 'no file anywhere: objects of the cluster',
     }));
 }

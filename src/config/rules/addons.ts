@@ -1,4 +1,3 @@
-import { LOCAL_DNS } from '../fields/addons.ts';
 import { quote } from '../yaml/path.ts';
 import type { ConfigRule } from './types.ts';
 
@@ -11,18 +10,14 @@ export const addons: ConfigRule = ({ spec }) => {
     message: `${quote(listed[index] ?? '')} ${message}`,
     action,
   });
-  const { kubelet = {}, kubeProxy = {}, network = {}, pki = {} } = spec ?? {};
+  const { kubelet = {}, network = {}, pki = {} } = spec ?? {};
   return listed.flatMap((entry, index) => {
     if (entry === undefined) return [];
     if (listed.indexOf(entry) < index) return problem(index, 'is listed twice', 'remove one of the two');
     if (entry === 'metrics-server' && pki.signKubelets === false && kubelet.serverTLSBootstrap !== true)
       return problem(index, 'refuses kubelets that sign their own certificates', 'remove spec.pki.signKubelets');
-    if (entry !== 'node-local-dns') return [];
-    if (network.serviceSubnet?.split(',')[0]?.includes(':') === true)
+    if (entry === 'node-local-dns' && network.serviceSubnet?.split(',')[0]?.includes(':') === true)
       return problem(index, 'is set up only for IPv4', 'list a file with manifests of your own instead');
-    const isAsked = Array.isArray(kubelet.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS);
-    if (isAsked || (kubeProxy.mode !== 'ipvs' && network.withoutKubeProxy !== true)) return [];
-    const message = 'gets the queries for the DNS Service only from a kube-proxy with iptables or nftables';
-    return problem(index, message, `let pods ask it directly: set spec.kubelet.clusterDNS to [${LOCAL_DNS}]`);
+    return [];
   });
 };

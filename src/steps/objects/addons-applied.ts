@@ -1,8 +1,13 @@
-import { isAddonName } from '../../config/fields/addons.ts';
+import { isAddonName, LOCAL_DNS } from '../../config/fields/addons.ts';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
-import { type Addon, namedAddons } from '../../desired/addons.ts';
+import { type Addon, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
+import { APPLIED } from '../../desired/network.ts';
+import { serviceAddresses } from '../../desired/service-addresses.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
@@ -24,7 +29,9 @@ export const addonsApplied = defineStep({
   title: () => 'install the add-ons',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    const deleted = (clusterOf(view)?.addons?.left ?? []).map((object) => ({ summary: `delete ${titleOf(object)}` }));
+    const left = clusterOf(view)?.addons?.left ?? [];
+    if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
+    const deleted = left.map((object) => deletionOf(view, object));
     const applied = view.desired.addons.flatMap((addon) => changesOf(view, addon));
     const check = needed([...deleted, ...applied]);
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
@@ -34,23 +41,61 @@ export const addonsApplied = defineStep({
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
     await mustRemove(world, call, cluster.addons?.left ?? []);
-    for (const addon of view.desired.addons) await mustApply(world, call, missing(view, addon));
+    for (const addon of view.desired.addons) {
+      // The other objects come first, because one of them may be the webhook without which an object cannot be read.
+      await mustApply(world, call, missing(view, addon));
+      const [problem] = unreadOf(view, addon);
+      if (problem !== undefined) throw new KeelsonError('kube.refused', problem, { host: call.on });
+    }
   },
 });
 
+function cacheInUse({ desired }: View): Finding {
+  const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS sends pods to it at ${LOCAL_DNS}`;
+  const action = `List the add-on again, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Restart the pods, and then remove the add-on.`;
+  return finding('config.addon', 'error', message, { action });
+}
+
+function isCache({ kind, metadata }: KubeObject): boolean {
+  return kind === 'DaemonSet' && metadata.name === 'node-local-dns';
+}
+
+function deletionOf(view: View, object: KubeObject): Change {
+  const isAsked = isCache(object) && clusterOf(view)?.kubeletConfig?.includes(LOCAL_DNS) === true;
+  return {
+    summary: `delete ${titleOf(object)}${isAsked ? ': running pods find no names until you restart them' : ''}`,
+  };
+}
+
+function unreadOf(view: View, { manifests }: Addon): readonly string[] {
+  const unread = clusterOf(view)?.addons?.unread;
+  return manifests.flatMap(({ object, where }) => {
+    const why = unread?.get(keyOf(object));
+    return why === undefined ? [] : [`${where}: ${titleOf(object)} cannot be read: ${why}`];
+  });
+}
+
 function missing(view: View, { manifests }: Addon): readonly KubeManifest[] {
   const fact = clusterOf(view)?.addons;
-  const own = manifests.filter(({ object }) => fact?.takenOver.has(keyOf(object)) !== true);
-  return unapplied(own, fact?.applied);
+  // An object that keelson leaves alone counts as applied, and so do the self-deleting Jobs that it records.
+  const applied = new Map(fact?.applied);
+  for (const { object } of manifests) {
+    const key = keyOf(object);
+    if (fact?.takenOver.has(key) || fact?.unread.has(key))
+      applied.set(key, object.metadata.annotations?.[APPLIED] ?? '');
+  }
+  return unapplied(manifests, applied);
 }
 
 function changesOf(view: View, addon: Addon): readonly Change[] {
   const { entry } = addon;
-  const { software } = view.desired;
-  const changes = missing(view, addon).map(applyChange);
+  const { config, software } = view.desired;
+  const changes = [...missing(view, addon).map(applyChange), ...unreadOf(view, addon).map((summary) => ({ summary }))];
   if (changes.length === 0 || !isAddonName(entry)) return changes;
   const { image } = namedAddons[entry];
   const lacks = software.source === 'bundle' && !software.bundle.manifest.images.some(({ name }) => name === image);
   const source = lacks ? ', which nodes must pull: the bundle lacks it (keelson bundle create --image)' : '';
-  return [{ summary: `${entry} runs ${image}${source}` }, ...changes];
+  const isIdle = entry === 'node-local-dns' && !cacheIntercepts(config) && !podsAskCache(config);
+  const use = isIdle ? `; pods ask it only when spec.kubelet.clusterDNS is [${LOCAL_DNS}]` : '';
+  return [{ summary: `${entry} runs ${image}${source}${use}` }, ...changes];
 }

@@ -1,3 +1,4 @@
+import { isAddonName } from '../../config/fields/addons.ts';
 import { rotates } from '../../desired/key-rotation.ts';
 import { CLUSTER_INFO, EXTENSION_TRUST, readPodTrust, TRUSTED_SINCE } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
@@ -32,6 +33,10 @@ export const trustPublished = defineStep({
   judge: (_params, view): Check => {
     const lacks = trustLacks(view);
     const restarts = lacks === null ? restartMark(view) !== null : lacks.workloads.length > 0;
+    const hasClients = view.desired.addons.some(({ entry }) => isAddonName(entry) && entry !== 'node-local-dns');
+    const owners = hasClients
+      ? 'kube-proxy, CoreDNS, the pod network and add-ons'
+      : 'kube-proxy, CoreDNS and the pod network';
     const summaries = [
       ...((lacks?.pods ?? rotates(view.desired, 'kubernetes-ca'))
         ? ['wait until all namespaces have the CAs for pods']
@@ -40,7 +45,7 @@ export const trustPublished = defineStep({
         ? [`remove ConfigMap kube-system/${EXTENSION_TRUST.name}, which API servers write again`]
         : []),
       ...(lacks === null || lacks.extensions === 'few' ? ['wait until extension API servers have the CAs'] : []),
-      ...(restarts ? ['restart the pods of kube-proxy, CoreDNS and the pod network, one after the other'] : []),
+      ...(restarts ? [`restart the pods of ${owners}, one after the other`] : []),
       ...(lacks?.tokens ?? []).map(({ namespace, name }) => `give Secret ${namespace}/${name} a new token`),
     ];
     if (summaries.length === 0) return { is: 'satisfied' };

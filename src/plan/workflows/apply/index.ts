@@ -9,6 +9,7 @@ import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { addonsApplied } from '../../../steps/objects/addons-applied.ts';
+import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import { isUpgradeLeft, upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { inventory } from '../../../steps/vault/inventory.ts';
 import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
@@ -52,7 +53,10 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   completePass(view, [recorded], add);
   // The cluster is complete without these steps, so a failure in them comes after it has been recorded.
   if (!unseen) openMetrics(view, [recorded], add);
-  if (nodes.length > 0 && !unseen) add(addonsApplied, OPERATOR, [recorded], 'they need a cluster that works');
+  // An add-on may use a namespace of `spec.namespaces`, and its default requests.
+  const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);
+  if (nodes.length > 0 && !unseen)
+    add(addonsApplied, OPERATOR, [recorded, ...spaces], 'they need a cluster that works');
   return found;
 }
 
