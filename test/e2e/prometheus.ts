@@ -48,7 +48,9 @@ export async function startPrometheus(machine: Machine, { rendered, token, patie
   await machine.exec(['cp', '/root/watch/token', '/etc/kubernetes/pki/ca.crt', account]);
   // Debian's Alertmanager reads its templates from files.
   const templates = 'share/prometheus/alertmanager';
-  cpSync(join(await prometheusPrograms(), '..', templates), join(machine.rootDir, 'usr', templates), { recursive: true });
+  cpSync(join(await prometheusPrograms(), '..', templates), join(machine.rootDir, 'usr', templates), {
+    recursive: true,
+  });
   const programs = {
     prometheus: ['--config.file=prometheus.yaml', '--storage.tsdb.path=series', '--web.listen-address=127.0.0.1:9090'],
     'prometheus-alertmanager': [

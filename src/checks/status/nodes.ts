@@ -171,6 +171,10 @@ export const nodeNetworks = ofCluster(({ view, plan }) => {
   });
 });
 
+export function pressureText(node: string, pressures: readonly string[]): string {
+  return `node ${node} evicts pods, and gets no new ones: ${list(pressures.map(said))}`;
+}
+
 const STRANGE_CONTROL_PLANE =
   'Find out who has added the node. keelson does not take over control planes that were joined by hand: drain the node, run kubeadm reset on its machine, and run kubectl delete node. Then add the machine to cluster.yaml and run keelson apply.';
 
@@ -196,8 +200,7 @@ export const nodes = ofCluster((input, kubernetes) => {
     if (ready === true) {
       const pressures = node?.pressures ?? [];
       if (pressures.length === 0) return [];
-      const message = `node ${name} evicts pods, and gets no new ones: ${list(pressures.map(said))}`;
-      return [finding('status.node-pressure', 'error', message, { host })];
+      return [finding('status.node-pressure', 'error', pressureText(name, pressures), { host })];
     }
     if (ready === null) return [];
     // An existing node always has a kubelet version, even before it is Ready. So a missing version means that the node does not exist.

@@ -5,6 +5,7 @@ import { nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { hasBegun } from '../../state/upgrade.ts';
+import { pressureText } from '../status/nodes.ts';
 import { list, said } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
@@ -44,7 +45,7 @@ function underPressure(view: View): readonly Finding[] {
   return view.desired.nodes.flatMap(({ host, name, role }) => {
     const { pressures = [] } = nodeFactOf(view, name) ?? {};
     if (pressures.length === 0) return [];
-    const message = `node ${name} evicts pods, and gets no new ones: ${list(pressures.map(said))}`;
+    const message = pressureText(name, pressures);
     const action = `Free what ${host} is short of, and wait until keelson status no longer reports it: the kubelet needs five minutes. Then run the same command again.`;
     return [finding('upgrade.unhealthy', role === 'worker' ? 'warning' : 'error', message, { host, action })];
   });
