@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { run } from '../../lab/command.ts';
+import { run } from '../../lab/bundle/command.ts';
 import { readKubeManifests } from '../../src/config/fields/kube-manifests.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { METRICS_SERVER_IMAGE, metricsServerObjects } from '../../src/render/addons/metrics-server.ts';

@@ -6,7 +6,6 @@ import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { hasBegun } from '../../state/upgrade.ts';
 import { pressureText } from '../status/nodes.ts';
-import { list, said } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
