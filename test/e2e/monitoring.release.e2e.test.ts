@@ -59,6 +59,7 @@ describe('three control planes and a worker with all fields for production', { t
     (await cluster.machine(name).exec(['sh', '-ec', script], { timeoutMs: 120_000 })).stdout;
   const steps = async (): Promise<unknown> => (await cluster.document(0, ['plan'])).steps;
   const alertsBecome = (...wanted: string[]) => expect.poll(() => watching.alerts(), patiently).toEqual(wanted.sort());
+  const isHealthy = () => expect.poll(async () => (await cluster.keelson(['status'])).exitCode, patiently).toBe(0);
   const rendered = (): string => join(cluster.folder, 'monitoring');
 
   beforeAll(async () => {
@@ -95,6 +96,9 @@ describe('three control planes and a worker with all fields for production', { t
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   it('have their add-ons after one apply, and nothing is left to do beside an object of somebody else', async () => {
+    // The programs that were just copied keep the disk of all members busy for a while.
+    await on('worker-0', 'sync -f /root');
+    await isHealthy();
     expect(await ctl('get', 'source', 'main', '--namespace=monitoring', '-o', 'jsonpath={.spec.branch}')).toBe('main');
     await ctl('create', 'configmap', 'beside', '--namespace=monitoring');
     expect(await steps()).toEqual([]);
@@ -213,7 +217,7 @@ describe('three control planes and a worker with all fields for production', { t
       .poll(() => watching.alerts(), patiently)
       .toEqual(expect.arrayContaining(['EtcdInsufficientMembers', 'EtcdNoLeader cp-0']));
     for (const name of ['cp-1', 'cp-2']) await on(name, `mv /root/etcd.yaml ${MANIFESTS}`);
-    await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, patiently).toBe(0);
+    await isHealthy();
   });
 
   it('leave to GitOps what it has taken over, and take the rest back', async () => {
