@@ -1322,6 +1322,11 @@ export const errorCodes = {
     action:
       'On each control plane, read /var/log/pods/kube-system_kube-controller-manager-* and kube-system_kube-scheduler-*.',
   },
+  'status.metrics-closed': {
+    exit: 3,
+    when: 'A socket of spec.monitoring has stopped, so Prometheus reports a program as down that may work.',
+    action: 'Run keelson apply, which starts it. If it stops again, systemctl status on the machine says why.',
+  },
   'status.workload': {
     exit: 3,
     when: 'A basic part of the cluster is missing or not fully ready: kube-proxy, CoreDNS, the pod network, or the ClusterRoleBinding for administrators. For an add-on, this is only a warning.',

@@ -57,6 +57,7 @@ const users: Readonly<Record<string, string>> = {
   'pki/apiserver.crt': 'API server, towards everybody',
   'pki/apiserver-kubelet-client.crt': 'API server, as a client of kubelets',
   'pki/front-proxy-client.crt': 'API server, as a client of extension servers',
+  'pki/kubelet.crt': 'kubelet, towards its clients',
   'kubernetes/admin.conf': 'administrators on the machine',
   'kubernetes/super-admin.conf': 'administrators, past all rights',
   'kubernetes/controller-manager.conf': 'controller manager',

@@ -26,17 +26,19 @@ export async function readProduction(
     throw new KeelsonError('usage', 'cluster.yaml lists no control plane: the page is about Kubernetes clusters', {
       action: 'Use keelson status for an etcd alone.',
     });
-  const { view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
+  const { view, result } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const through = clusterOf(view)?.through;
   const use =
     through === undefined
       ? null
       : await gatherLiveUse(ports.kube, { on: through, signal }, view.desired.network).catch(() => null);
   signal.throwIfAborted();
+  const waiting = result.ok ? result.plan.steps : (result.wanted ?? []);
+  const workloads = clusterOf(view)?.workloads ?? [];
   const now = ports.clock.now();
   return {
     cluster: config.metadata.name,
     at: now.toISOString(),
-    demands: productionDemands({ config, use, now }),
+    demands: productionDemands({ config, use, now, waiting, workloads }),
   };
 }

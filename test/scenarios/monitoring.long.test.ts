@@ -1,8 +1,13 @@
 import { expect, it } from 'vitest';
 import { KUBELET_SERVING } from '../../src/desired/kubelet-serving.ts';
+import type { Ports } from '../../src/engine/types.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { chainsTo, parseCertificate } from '../../src/model/x509.ts';
+import { readProduction } from '../../src/operations/production.ts';
+import type { Subject } from '../../src/operations/run.ts';
+import { readStatus } from '../../src/operations/status.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import { control } from '../../src/testing/sim/systemd.ts';
 import { age } from './sim/ageing.ts';
 import { describeApplied, planOf } from './sim/apply.ts';
 import { applyOnce, applyUntil } from './sim/changing.ts';
@@ -131,4 +136,26 @@ it('with autoRenew a kubelet’s serving certificate lasts as long as the CA', a
   expect([await applyOnce(sim, renewing), await applyOnce(sim, renewing)]).toEqual(['done', 'nothing-to-do']);
   const ca = parseCertificate(sim.vault.clusterKeys.get('kubernetes-ca')?.public ?? '');
   expect(parseCertificate(fileOn(sim, KUBELET_SERVING.certPath)).notAfter).toBe(ca.notAfter);
+});
+
+it('production counts a line of cluster.yaml only after apply, and status names a socket that has stopped', async () => {
+  const sim = await runningCluster(small, 1);
+  const wanted: Shape = { ...watched(small), encryption: ['secrets'] };
+  const read = async <T>(ask: (context: { subject: Subject; ports: Ports }, signal: AbortSignal) => Promise<T>) => {
+    const { ports, exit } = sim.process();
+    return sim.clock.drive(ask({ subject: subjectOf(wanted), ports }, new AbortController().signal).finally(exit));
+  };
+  const verdicts = async () =>
+    (await read(readProduction)).demands.filter(({ id }) => /secrets|monitoring/.test(id)).map(({ is }) => is);
+  expect(await verdicts()).toEqual(['missing', 'missing']);
+  while ((await applyOnce(sim, wanted)) === 'done');
+  expect(await verdicts()).toEqual(['met', 'met']);
+
+  const machine = sim.machines.get(hostId('cp-0'));
+  if (machine !== undefined) control(machine, 'stop', 'keelson-metrics-etcd.socket', 0);
+  const { findings } = await read(readStatus);
+  expect(findings.filter(({ code }) => code === 'status.metrics-closed')).toMatchObject([
+    { severity: 'warning', message: expect.stringContaining('cp-0 does not serve the metrics of etcd') },
+  ]);
+  expect([await applyOnce(sim, wanted), served(sim)['cp-0']]).toEqual(['done', expect.stringContaining('etcd')]);
 });

@@ -36,7 +36,10 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
       return {
         is: 'missing',
         found: length === 1 ? 'one control plane: while it is away, nobody can change anything' : 'two control planes',
-        next: 'hosts: add machines with roles: [control-plane], three in all',
+        next:
+          config.spec.controlPlane?.endpoint === undefined
+            ? 'make a new cluster with controlPlane.endpoint and three control planes; this one cannot get more'
+            : 'hosts: add machines with roles: [control-plane], three in all',
       };
     },
   },

@@ -1,4 +1,5 @@
 import { controlPlaneDemands } from './control-plane.ts';
+import { inEffect } from './in-effect.ts';
 import { limitDemands } from './limits.ts';
 import { peopleDemands } from './people.ts';
 import type { Demand, ProductionInput } from './types.ts';
@@ -8,6 +9,6 @@ import { workerDemands } from './workers.ts';
 export function productionDemands(input: ProductionInput): readonly Demand[] {
   return [...controlPlaneDemands, ...workerDemands, ...peopleDemands, ...limitDemands].map(({ judge, ...demand }) => ({
     ...demand,
-    ...judge(input),
+    ...inEffect(demand.id, judge(input), input.waiting ?? []),
   }));
 }

@@ -172,3 +172,12 @@ describe('a running cluster', () => {
     });
   });
 });
+
+it('an audit log counts only when no API server waits for its flag', () => {
+  const config = configOf({ audit: { space: '1Gi' } }, [['cp-0', 'control-plane']]);
+  const verdict = (line: string) => {
+    const waiting = [{ kind: 'control-plane-component', title: 'restart', changes: [{ summary: '', diff: [line] }] }];
+    return productionDemands({ config, use: null, now, waiting }).find(({ id }) => id === 'control-plane.audit')?.is;
+  };
+  expect([verdict('+    - --audit-policy-file=/a'), verdict('+    - --profiling=false')]).toEqual(['missing', 'met']);
+});

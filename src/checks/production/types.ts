@@ -1,5 +1,7 @@
 import type { ClusterConfig } from '../../config/schema.ts';
 import type { LiveUse } from '../../facts/live-use.ts';
+import type { KubeWorkloadFact } from '../../facts/types.ts';
+import type { PlannedStep } from '../../plan/types.ts';
 
 /** The sections of the Kubernetes documentation page "Production environment". */
 export type DemandPart = 'control plane' | 'workers' | 'people' | 'limits';
@@ -19,11 +21,16 @@ export interface Demand {
   next?: string;
 }
 
+export type WaitingStep = Pick<PlannedStep, 'kind' | 'title' | 'changes'>;
+
 export interface ProductionInput {
   config: ClusterConfig;
   /** Usage data of the running cluster; null when no API server answers. */
   use: LiveUse | null;
   now: Date;
+  /** The steps that `apply` would take now. */
+  waiting?: readonly WaitingStep[];
+  workloads?: readonly KubeWorkloadFact[];
 }
 
 /** The result of checking a requirement, without the requirement's own id and text. */

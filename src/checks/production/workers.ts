@@ -88,16 +88,24 @@ function enough({ nodes }: LiveUse): Verdict {
   return { is: 'missing', found, next: 'hosts: add a machine with roles: [worker]' };
 }
 
-function health({ use, config }: ProductionInput): Verdict {
-  const sick = (use?.nodes ?? []).filter(({ troubles }) => troubles.length > 0);
-  if (sick.length === 0)
-    return config.spec.addons?.includes('node-problem-detector') === true
-      ? { is: 'met', found: 'node-problem-detector reports faults of the kernel, and keelson status shows them' }
-      : {
-          is: 'yours',
-          found: 'keelson status shows full disks, and every node condition that reports trouble',
-          next: 'addons: [node-problem-detector], which sets conditions for faults of the kernel',
-        };
+function detector({ config, use, workloads = [] }: ProductionInput): Verdict {
+  const name = 'node-problem-detector';
+  const pods = workloads.find((workload) => workload.name === name);
+  if (pods === undefined && config.spec.addons?.includes(name) !== true)
+    return {
+      is: 'yours',
+      found: 'keelson status shows full disks, and every node condition that reports trouble',
+      next: `addons: [${name}], which sets conditions for faults of the kernel`,
+    };
+  if (use === null) return UNKNOWN;
+  if (pods === undefined) return { is: 'missing', found: `keelson has not installed ${name}`, next: 'keelson apply' };
+  const found = `${name} runs on ${pods.ready} of ${pods.wanted} nodes`;
+  return pods.ready < pods.wanted ? { is: 'missing', found, next: 'keelson status says why' } : { is: 'met', found };
+}
+
+function health(input: ProductionInput): Verdict {
+  const sick = (input.use?.nodes ?? []).filter(({ troubles }) => troubles.length > 0);
+  if (sick.length === 0) return detector(input);
   const found = list(sick.map(({ name, troubles }) => `${name} (${troubles.map(said).join(', ')})`));
   return { is: 'missing', found: `trouble on ${found}`, next: 'keelson status names the next step' };
 }

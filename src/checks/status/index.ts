@@ -12,6 +12,7 @@ import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
 import { learners, membersDown, membership, membersToJoin, quorum, versionSkew } from './members.ts';
+import { metrics } from './metrics.ts';
 import { nodeConditions, nodeDisks } from './node-troubles.ts';
 import {
   apiServers,
@@ -54,6 +55,7 @@ const checks: readonly StatusCheck[] = [
   uncompacted,
   backups,
   selfUpkeep,
+  metrics,
   leftLock,
   room,
   versionSkew,

@@ -38,10 +38,11 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
         }),
         ...failingWorkloads(kubernetes).map((workload): Finding => {
           const { kind, namespace, name, wanted, ready } = workload;
-          const what =
-            kind === 'Deployment'
-              ? `none of the ${wanted} pods of ${said(name)} is ready`
-              : `${said(name)} is ready on ${ready} of ${wanted} nodes`;
+          const none =
+            wanted === 1
+              ? `the pod of ${said(name)} is not ready`
+              : `none of the ${wanted} pods of ${said(name)} is ready`;
+          const what = kind === 'Deployment' ? none : `${said(name)} is ready on ${ready} of ${wanted} nodes`;
           const [first, ...others] = troubles.filter((trouble) => isOf(trouble, workload));
           if (first === undefined)
             return finding('status.workload', severityOf(workload), what, {

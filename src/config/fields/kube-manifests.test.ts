@@ -133,7 +133,9 @@ describe('readKubeManifests', () => {
 
   it('names what is no YAML, a key or an object that is given twice, and aliases to nothing', () => {
     expect(problemsOf(`${configMap('a')}---\na: [1\n`)).toEqual([expect.stringMatching(/^cni\.yaml:\d: /)]);
-    expect(problemsOf(configMap('a', 'data: {}\ndata: {}\n'))).toEqual(['cni.yaml:6: Map keys must be unique']);
+    expect(problemsOf(configMap('a', 'data: {}\ndata: {}\n'))).toEqual([
+      'cni.yaml:6: has a field twice; if another object begins here, put a line --- before it',
+    ]);
     expect(problemsOf(`${configMap('a')}---\n${configMap('a')}`)).toEqual([
       'cni.yaml:6: ConfigMap a: is also at cni.yaml:1',
     ]);
@@ -158,4 +160,11 @@ describe('readKubeManifests', () => {
     expect(problems).toHaveLength(21);
     expect(problems.at(-1)).toBe('and 55 more');
   });
+});
+
+it.each([
+  ['a chart’s template', configMap('{{ .Values.name }}', ''), 'list the output of helm template'],
+  ['a kustomization', 'apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n', 'is for Kustomize'],
+])('%s is refused with the way out', (_what, text, told) => {
+  expect(problemsOf(text)).toEqual([expect.stringContaining(told)]);
 });

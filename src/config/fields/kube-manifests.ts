@@ -94,8 +94,14 @@ function invalid(file: string, problems: readonly string[]): KeelsonError {
   });
 }
 
+/** The parser's messages for two common mistakes, in the user's terms. */
+const PLAINER: Readonly<Record<string, string>> = {
+  'Map keys must be unique': 'has a field twice; if another object begins here, put a line --- before it',
+  'With stringKeys, all keys must be strings': 'has a template such as {{ }}; list the output of helm template instead',
+};
+
 function problemsIn(document: Document.Parsed): YamlProblem[] {
-  const found = documentProblems(document);
+  const found = documentProblems(document).map(({ offset, text }) => ({ offset, text: PLAINER[text] ?? text }));
   if (found.length > 0 || isEmpty(document) || isMap(document.contents)) return found;
   return [{ offset: offsetOf(document.contents), text: 'is not an object' }];
 }
@@ -165,6 +171,8 @@ const rules: readonly Rule[] = [
 ];
 
 function objectProblems(node: YAMLMap): YamlProblem[] {
+  if (String(node.get('apiVersion')).startsWith('kustomize.config.k8s.io/'))
+    return [{ offset: offsetOf(node), text: 'is for Kustomize; list the output of kubectl kustomize instead' }];
   const fields = rules.flatMap((rule) => {
     const text = ruleProblem(node.getIn(rule.path), rule);
     return text === null ? [] : [{ offset: nearestOffset(node, rule.path), text }];

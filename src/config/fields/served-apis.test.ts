@@ -6,7 +6,7 @@ const of = (apiVersion: string, kind: string, version = 'v1.36.3'): string[] =>
 
 it('finds kinds that the version no longer serves, with file and line', () => {
   expect(of('policy/v1beta1', 'PodSecurityPolicy')).toEqual([
-    'cni.yaml:3: PodSecurityPolicy a: Kubernetes v1.36.3 has no PodSecurityPolicy in policy/v1beta1, since v1.25; there is no replacement: use a newer release of the pod network',
+    'cni.yaml:3: PodSecurityPolicy a: Kubernetes v1.36.3 has no PodSecurityPolicy in policy/v1beta1, since v1.25; there is no replacement: use a newer release of these manifests',
   ]);
   expect(of('extensions/v1beta1', 'DaemonSet')).toEqual([expect.stringContaining('it is in apps/v1 now')]);
   expect(of('extensions/v1beta1', 'NetworkPolicy')).toEqual([expect.stringContaining('networking.k8s.io/v1 now')]);

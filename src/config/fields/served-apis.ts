@@ -71,7 +71,7 @@ export function apiProblems(manifests: readonly KubeManifest[], kubernetesVersio
     if (former === undefined || minor < former.goneSince) return [];
     const instead = former.now === undefined ? NOTHING_INSTEAD : `it is in ${former.now} now`;
     return [
-      `${where}: ${kind} ${metadata.name}: Kubernetes ${kubernetesVersion} has no ${kind} in ${apiVersion}, since v1.${former.goneSince}; ${instead}: use a newer release of the pod network`,
+      `${where}: ${kind} ${metadata.name}: Kubernetes ${kubernetesVersion} has no ${kind} in ${apiVersion}, since v1.${former.goneSince}; ${instead}: use a newer release of these manifests`,
     ];
   });
 }

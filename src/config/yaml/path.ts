@@ -18,7 +18,7 @@ const SHOWN = 60;
 /** Returns a value as text for a terminal: on one line, of limited length, and without control sequences or invisible characters. */
 export function quote(value: unknown): string {
   // Users may paste a private key instead of a public one. It must not appear in terminals and logs.
-  if (typeof value === 'string' && /SECRET|PRIVATE KEY/i.test(value)) return '[redacted]';
+  if (typeof value === 'string' && /SECRET|PRIVATE KEY/i.test(value) && !/^secrets?$/i.test(value)) return '[redacted]';
   if (typeof value !== 'string') return JSON.stringify(value) ?? String(value);
   // A URL may contain a password. It is masked, so that it does not appear in terminals and logs.
   const characters = Array.from(value.replace(/(?<=:\/\/[^/@\s]*:)[^/@\s]+(?=@)/g, '…').slice(0, SHOWN + 1));

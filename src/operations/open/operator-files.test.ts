@@ -147,6 +147,16 @@ describe('files of add-ons', () => {
     );
   });
 
+  it.each([
+    ['latin1', '', 4],
+    ['utf16le', '\ufeff', 1],
+  ] as const)('are refused in the encoding %s', async (encoding, mark, line) => {
+    writeFileSync(join(folder, 'other.yaml'), `${mark}${namespace('flux')}# grüß\n`, encoding);
+    await expect(readOperatorFiles(configWith('  addons: [./other.yaml]'), folder)).rejects.toThrow(
+      `./other.yaml:${line}: is not UTF-8 text`,
+    );
+  });
+
   it('name their field when they are missing', async () => {
     await expect(
       readOperatorFiles(configWith('  addons: [metrics-server, ./none.yaml]'), folder),

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { isAddonName } from '../../config/fields/addons.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
@@ -107,7 +108,13 @@ async function readAddons(
 }
 
 async function readManifestFile(file: string, folder: string, field: string): Promise<KubeManifest[]> {
-  const read = readKubeManifests(await readNamedFile(resolvePath(file, folder), field), file);
+  const bytes = await readNamedBytes(resolvePath(file, folder), field);
+  // Other bytes would reach the cluster as U+FFFD.
+  if (!isUtf8(bytes)) {
+    const line = bytes.toString().split('\ufffd', 1).join().split('\n').length;
+    throw new KeelsonError('config.encoding', `${file}:${line}: is not UTF-8 text`, { where: file });
+  }
+  const read = readKubeManifests(bytes.toString(), file);
   if (read.length === 0) throw new KeelsonError('kube.manifest', `${file} holds no object`, { where: file });
   return read;
 }
@@ -125,8 +132,12 @@ function twice(manifests: readonly KubeManifest[]): string[] {
 
 /** Reads a file that cluster.yaml refers to. If that fails, the error tells the user to correct `field`. */
 export async function readNamedFile(file: string, field: string): Promise<string> {
+  return (await readNamedBytes(file, field)).toString();
+}
+
+async function readNamedBytes(file: string, field: string): Promise<Buffer> {
   try {
-    return await readFile(file, 'utf8');
+    return await readFile(file);
   } catch (error) {
     throw new KeelsonError('config.unreadable', cannotRead(file, error), {
       where: file,

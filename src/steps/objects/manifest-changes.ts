@@ -39,7 +39,9 @@ export async function mustApply(world: World, call: KubeCall, manifests: readonl
   const { where, object } = applied.manifest;
   const why = applied.is === 'late' ? `serve it: ${applied.state}` : `take it: ${applied.answer.message}`;
   const message = `${where}: ${titleOf(object)}: the API server of ${call.on} does not ${why}`;
-  throw new KeelsonError('kube.refused', message, { host: call.on });
+  const isWrong = applied.is === 'not-applied' && (applied.answer.is !== 'refused' || applied.answer.status < 429);
+  const advice = isWrong && where.includes(':') ? { action: `Correct ${where}, and run keelson apply again.` } : {};
+  throw new KeelsonError('kube.refused', message, { host: call.on, ...advice });
 }
 
 /** Deletes objects in their order, unless they were created again meanwhile. Rejects with `kube.refused`. */

@@ -4,6 +4,7 @@ import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { READERS } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
@@ -86,7 +87,8 @@ function changeOf(before: KubeObject | undefined, after: KubeObject | undefined)
     ...(come.length === 0 ? [] : [`${come.join(', ')} ${come.length === 1 ? 'comes' : 'come'}`]),
     ...(go.length === 0 ? [] : [`${go.join(', ')} ${go.length === 1 ? 'goes' : 'go'}`]),
   ];
-  return `${metadata.name.replace('keelson:', '')} ${where}: ${changes.length === 0 ? 'write them again' : changes.join('; ')}`;
+  const who = metadata.name === READERS ? 'readers of metrics' : `${metadata.name.replace('keelson:', '')} ${where}`;
+  return `${who}: ${changes.length === 0 ? 'write them again' : changes.join('; ')}`;
 }
 
 function peopleOf(object: KubeObject | undefined): readonly string[] {

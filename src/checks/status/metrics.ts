@@ -1,0 +1,19 @@
+import { metricsOn } from '../../desired/metrics.ts';
+import { finding } from '../../model/finding.ts';
+import { isThere } from '../../state/fact.ts';
+import { list } from '../text.ts';
+import type { StatusCheck } from './types.ts';
+
+/** Finds sockets of `spec.monitoring` that have stopped. Prometheus then reports a program as down although it works. */
+export const metrics: StatusCheck = ({ view }) =>
+  view.desired.machines.flatMap(({ id }) => {
+    const { files, units } = view.facts.hosts.get(id) ?? {};
+    if (files?.is !== 'known' || units?.is !== 'known') return [];
+    const stopped = metricsOn(view.desired, id).filter(
+      ({ socket, socketPath }) => isThere(files.value, socketPath) && units.value.get(socket)?.active !== 'active',
+    );
+    if (stopped.length === 0) return [];
+    const [sources, sockets] = [list(stopped.map(({ source }) => source)), list(stopped.map(({ socket }) => socket))];
+    const message = `${id} does not serve the metrics of ${sources}, because systemd has stopped ${sockets}`;
+    return [finding('status.metrics-closed', 'warning', message, { host: id })];
+  });
