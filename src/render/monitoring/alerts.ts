@@ -148,7 +148,8 @@ function ofBackups(lateSeconds: number): readonly Alert[] {
     {
       job: 'keelson',
       alert: 'KeelsonBackupLate',
-      expr: `time() - (max(${LAST_BACKUP}) or min(keelson_backup_scheduled_timestamp_seconds)) > ${lateSeconds}`,
+      // The machine that made the last backup may be down, so its last value counts.
+      expr: `time() - (max(last_over_time(${LAST_BACKUP}[${lateSeconds}s])) or min(keelson_backup_scheduled_timestamp_seconds)) > ${lateSeconds}`,
       for: '5m',
       severity: 'critical',
       summary: 'etcd has had no backup for {{ $value | humanizeDuration }}.',
