@@ -13,6 +13,7 @@ import {
   isMadeAnew,
   isMissed,
   keyOf,
+  memberOf,
   movesBecause,
   setFacts,
   statefulSetIn,
@@ -53,6 +54,8 @@ function candidates(view: SetView): Candidate[] {
   // pod is recreated with the previous settings.
   const getsSettings = isMadeAnew(view) || !hasNewSettings(view);
   const joins = (pod: string): Candidate => ({ step: setMemberJoins, params: { pod }, why: 'one member at a time' });
+  const moves = (pod: string): Candidate => ({ step: setMemberMoves, params: { pod }, why: 'one member at a time' });
+  const learners = pods.filter((pod) => memberOf(view, pod)?.isLearner === true);
   return [
     ...objects
       .filter((name) => name !== set)
@@ -68,6 +71,8 @@ function candidates(view: SetView): Candidate[] {
       ? [
           // Members that have lost their data come first, because no other member may be stopped until they have the data again.
           ...pods.slice(0, standing).map(joins),
+          // A learner that needs other volumes has got no vote above. It is not ready until it has moved, and all other changes wait for that.
+          ...learners.map(moves),
           ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
           ...setFacts(view).storage.map(({ claim }) => ({
             step: setVolumeGrown,
@@ -77,7 +82,7 @@ function candidates(view: SetView): Candidate[] {
           ...pods
             .toReversed()
             .flatMap((pod) => [
-              { step: setMemberMoves, params: { pod }, why: 'one member at a time' },
+              ...(learners.includes(pod) ? [] : [moves(pod)]),
               ...(getsSettings && movesBecause(view, pod) !== null
                 ? []
                 : [{ step: setMemberRenewed, params: { pod }, why: 'one member at a time' }]),

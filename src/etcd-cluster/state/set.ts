@@ -172,11 +172,14 @@ export function lossOf(view: SetView, pod: string): 'data' | 'node' | 'membershi
   return etcd === undefined || isListed ? null : 'membership';
 }
 
-/** Returns the members that are above the configured number, and that have lost their data or their node. They leave etcd first, because they cannot vote. */
+/** Returns the members that are above the configured number, and that are learners or have lost their data or their node. They leave etcd first, because they cannot vote. */
 export function lostLeavers(view: SetView): readonly string[] {
   const { config, standing } = view.desired;
   const leaving = podNames(config, standing).slice(config.spec.replicas);
-  return leaving.filter((pod) => memberOf(view, pod) !== undefined && lossOf(view, pod) !== null);
+  return leaving.filter((pod) => {
+    const member = memberOf(view, pod);
+    return member !== undefined && (member.isLearner || lossOf(view, pod) !== null);
+  });
 }
 
 /** Returns why a pod is not ready, as the kubelet or the scheduler reports it. */

@@ -22,6 +22,15 @@ const five: SetFile = {
   more: '',
 };
 
+/** Leaves the pod's member as a learner that runs. */
+function halfJoined(pod: string): SetEvent[] {
+  return [
+    { is: 'wipe', pod },
+    { is: 'apply', killedAt: 11 },
+    { is: 'wait', seconds: 30 },
+  ];
+}
+
 /** The sequences with which lives have found faults. */
 const found: readonly [string, SetFile, readonly SetEvent[]][] = [
   [
@@ -41,6 +50,16 @@ const found: readonly [string, SetFile, readonly SetEvent[]][] = [
       { is: 'edit', to: { replicas: 3 } },
       { is: 'apply' },
     ],
+  ],
+  [
+    'a join is interrupted, and then all members need other volumes',
+    { ...five, replicas: 3, tls: '{ issuer: keelson }' },
+    [...halfJoined('etcd-1'), { is: 'edit', to: { storage: '{ size: 16Gi, storageClass: zonal }' } }],
+  ],
+  [
+    'a join is interrupted, and then the learner and the member after it leave',
+    { ...five, tls: '{ issuer: keelson }' },
+    [...halfJoined('etcd-3'), { is: 'edit', to: { replicas: 3 } }],
   ],
 ];
 
