@@ -1501,6 +1501,12 @@ export const errorCodes = {
     when: 'keelson reset found files that keelson did not create, in folders that it cleans up. It leaves these files on the machine.',
     action: 'Look at these files, and remove by hand what nobody needs.',
   },
+  'reset.unknown-machine': {
+    exit: 0,
+    when: 'The cluster has a node or an etcd member that neither cluster.yaml nor this copy of the vault knows. keelson reset does not reach its machine.',
+    action:
+      'If a colleague has added the machine, get the newest cluster.yaml and vault before you confirm. If it was joined by hand, clear it by hand.',
+  },
   'reset.left-out': {
     exit: 0,
     when: 'keelson reset skips a machine. That machine keeps its data and keys, and the vault is kept for a later reset of the machine.',

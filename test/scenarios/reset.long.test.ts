@@ -14,7 +14,8 @@ import type { SimMachine } from '../../src/testing/sim/machine.ts';
 import type { SimProcess } from '../../src/testing/sim/process.ts';
 import { emptyVault } from '../../src/testing/sim/vault.ts';
 import { apply, codeOf, describeApplied } from './sim/apply.ts';
-import { founded } from './sim/founded.ts';
+import { applyOnce, become } from './sim/changing.ts';
+import { founded, runningCluster } from './sim/founded.ts';
 import { halfFounded } from './sim/half-founded.ts';
 import { differencesFromNew, reset, shownReset } from './sim/reset.ts';
 import { newCluster, type Shape, shapeOf, subjectOf } from './sim/world.ts';
@@ -526,6 +527,22 @@ describe('a vault whose identity is lost', () => {
     const sim = await running(three);
     expect(codeOf(await clear(sim, subjectOf(three), undefined, sealed(sim, false)))).toBe('vault.identity-missing');
   });
+});
+
+it.each([
+  ['3', '4', 'etcd-3'],
+  ['stacked-1+1', 'stacked-1+2', 'worker-1'],
+])('an old checkout of %s is warned of the machine that a colleague has added', async (before, after, added) => {
+  const [old, grown] = [shapeOf(before, 'preinstalled'), shapeOf(after, 'preinstalled')];
+  const sim = await runningCluster(old, 1);
+  const vault = { ...sim.vault };
+  expect(await applyOnce(sim, grown)).toBe('done');
+  expect((await shown(sim, subjectOf(grown))).warnings).toEqual([]);
+  sim.vault = vault;
+  become(sim, old);
+  expect((await shown(sim, subjectOf(old))).warnings).toMatchObject([
+    { code: 'reset.unknown-machine', message: expect.stringContaining(`keys on ${added},`) },
+  ]);
 });
 
 describe('an old holder of the lock', () => {

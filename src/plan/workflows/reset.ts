@@ -4,8 +4,11 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { OPERATOR } from '../../model/ids.ts';
+import { list } from '../../model/text.ts';
 import { recordedHosts } from '../../ports/vault.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
+import { currentLists } from '../../state/member-lists.ts';
 import { remainsOf } from '../../state/reset-inventory.ts';
 import { resetHost } from '../../steps/machine/reset-host.ts';
 import { vaultRetire } from '../../steps/vault/vault-retire.ts';
@@ -62,6 +65,7 @@ export function resetWarnings(view: View, intent: ResetIntent): Finding[] {
   return [
     ...hosts.flatMap((on) => hostWarnings(view, on)),
     ...except.map(leftOut),
+    ...(intent.scope === 'cluster' ? unknownMachines(view) : []),
     ...(retires ? vaultWarnings(view) : []),
   ];
 }
@@ -83,6 +87,17 @@ function hostWarnings(view: View, on: HostId): Finding[] {
 function leftOut(on: HostId): Finding {
   const message = `${on} is left out: it keeps its data and keys, and the vault stays`;
   return finding('reset.left-out', 'warning', message, { host: on });
+}
+
+/** Warns of the nodes and etcd members that the reset cannot reach, because neither cluster.yaml nor this copy of the vault has their machines. */
+function unknownMachines(view: View): Finding[] {
+  const known = new Set<string>(clusterHosts(view));
+  const members = currentLists(view).flatMap((members) => members.map(({ name }) => name));
+  const names = new Set([...members, ...(clusterOf(view)?.nodes.keys() ?? [])]);
+  const unknown = [...names].filter((name) => name !== '' && !known.has(name));
+  if (unknown.length === 0) return [];
+  const message = `the reset leaves data and keys on ${list(unknown)}, which the cluster has, but neither cluster.yaml nor the vault`;
+  return [finding('reset.unknown-machine', 'warning', message)];
 }
 
 /** Warns when the vault cannot be decrypted. A reset still works in that case, and the warning says which encrypted files remain. */
