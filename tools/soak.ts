@@ -43,7 +43,11 @@ await Promise.all(Array.from({ length: numberOf('jobs') ?? availableParallelism(
 
 const seconds = (performance.now() - began) / 1000;
 const years = seen.days / 365;
-if (years > 0) console.log(`${years.toFixed(1)} years of clusters, ${Math.round((years * 3600) / seconds)} an hour`);
+const { user, system } = process.cpuUsage();
+const busy = (user + system) / 1e6;
+const hourly = (spent: number): number => Math.round((years * 3600) / spent);
+if (years > 0)
+  console.log(`${years.toFixed(1)} years of clusters, ${hourly(seconds)} an hour, ${hourly(busy)} a processor hour`);
 const [what, wrong] = values.planted === undefined ? ['seeds', 'failed'] : ['planted faults', 'not found'];
 end(`${seen.tasks} ${what} in ${Math.round(seconds)} s, ${seen.failed} ${wrong}`, seen.failed === 0 ? 0 : 1);
 

@@ -102,7 +102,8 @@ export class SimCluster {
     this.#watch = new WriteWatch({
       journals: this.journals,
       machines: this.machines,
-      counts: (id) => this.#counts(id),
+      // A machine that has left keeps its last number, and no run asks it.
+      counts: (id) => this.#knows(id) && this.#counts(id),
       violate: (...found) => this.violate(...found),
     });
     this.#issuer = fixtureIssuer(
@@ -139,6 +140,10 @@ export class SimCluster {
     });
     if (from !== undefined) this.#adopt(from);
     if (recorded !== undefined) this.#restore(recorded);
+  }
+
+  #knows(id: HostId): boolean {
+    return this.lists(id) || recordedIn(this.vault).some(({ name }) => name === id);
   }
 
   #counts(id: HostId): boolean {
@@ -427,7 +432,7 @@ export class SimCluster {
       aheadMs: this.deskAheadMs,
       machines: this.machines,
       counts: (id) => this.#counts(id),
-      knows: (id) => this.lists(id) || recordedIn(this.vault).some((host) => host.name === id),
+      knows: (id) => this.#knows(id),
       etcd: this.etcd,
       kube: this.kube,
       links: this.#links,

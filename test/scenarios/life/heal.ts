@@ -1,3 +1,4 @@
+import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Applied } from '../sim/apply.ts';
 import { codeOf } from '../sim/apply.ts';
@@ -20,11 +21,12 @@ const MOST_COMMANDS = 16;
 const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boolean])[] = [
   [/^lock\.held$/, unlock],
   [/^safety\.(?:vault-old|vault-lost|cluster-id|machine-id|unknown-member)$/, newestCheckout],
+  [/^load-balancer\.unknown-peer$/, withoutDeadPeers],
   [
     /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
     takeBack,
   ],
-  [/^leave\.not-dead$/, sameNames],
+  [/^(?:leave\.not-dead|safety\.founding-members)$/, sameNames],
   [/./, withoutDead],
   [/^safety\.quorum$/, withThird],
   [
@@ -49,7 +51,7 @@ export async function heal(life: Life): Promise<void> {
     last = await sim.clock.drive(runOne(sim, fresh(sim, sim.desk, life.mutation), life.shape, life.mutation), HOURS);
     if (last.is === 'done' || last.is === 'nothing-to-do') {
       life.applies();
-      if (life.dead.length === 0) break;
+      if (life.dead.length === 0 && !removeReturnedNodes(life)) break;
     }
     const code = codeOf(last) ?? 'dead';
     seen.set(code, (seen.get(code) ?? 0) + 1);
@@ -59,7 +61,6 @@ export async function heal(life: Life): Promise<void> {
     for (const [pattern, way] of ways) if (pattern.test(code) && (await way(life))) break;
   }
   if (sim.violations.length > 0) return;
-  if (life.hasRestored) removeReturnedNodes(life);
   await sim.clock.advance(60_000);
   await checkConverged(sim, life.shape, last, life.mutation);
   if (sim.violations.length === 0) life.restores.check();
@@ -109,6 +110,20 @@ function sameNames(life: Life): boolean {
   return dead.length > 0;
 }
 
+/** Takes the addresses of machines that are gone for good out of keepalived's configuration on the others. */
+function withoutDeadPeers({ sim }: Life): boolean {
+  const gone = [...sim.destroyed].map((id) => sim.machines.get(id)?.address);
+  let isChanged = false;
+  for (const machine of [...sim.machines.values()].filter(({ id }) => !sim.destroyed.has(id))) {
+    const lines = machine.files.get(paths.keepalivedConfig)?.content.split('\n') ?? [];
+    const kept = lines.filter((line) => !gone.includes(line.trim()));
+    if (kept.length === lines.length) continue;
+    machine.putFile(paths.keepalivedConfig, kept.join('\n'), '600', sim.clock.wallMs() / 1000);
+    isChanged = true;
+  }
+  return isChanged;
+}
+
 function newMachine({ sim }: Life, host: string): void {
   sim.replace(hostId(host));
   sim.destroyed.delete(hostId(host));
@@ -137,9 +152,10 @@ async function restore(life: Life): Promise<boolean> {
   return /^(?:change\.|restore\.may-live)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
 }
 
-/** A backup brings back the Nodes of machines that have left since. People remove them with kubectl. */
-function removeReturnedNodes({ sim, shape }: Life): void {
-  const known = allListed(shape);
-  for (const { metadata } of present(sim)?.all('Node') ?? [])
-    if (!known.includes(metadata.name)) deleteNode(sim, metadata.name);
+/** A backup brings back the Nodes of machines that have left since. People remove them with kubectl. Returns whether there were any. */
+function removeReturnedNodes({ sim, shape, hasRestored }: Life): boolean {
+  const names = hasRestored ? (present(sim)?.all('Node') ?? []).map(({ metadata }) => metadata.name) : [];
+  const returned = names.filter((name) => !allListed(shape).includes(name));
+  for (const name of returned) deleteNode(sim, name);
+  return returned.length > 0;
 }

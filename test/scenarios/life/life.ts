@@ -1,4 +1,4 @@
-import { hostId } from '../../../src/model/ids.ts';
+import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { become } from '../sim/changing.ts';
 import type { Mutation } from '../sim/commands.ts';
@@ -36,8 +36,8 @@ export class Life {
   hasRestored = false;
   /** When the machines were told to make backups, in simulated milliseconds. null while they make none, or after a restore. */
   backsUpSince: number | null = null;
-  /** Whether the whole cluster is being taken away. */
-  isOver = false;
+  /** The machines that the operator knew who began to take the whole cluster away. null until somebody does. */
+  knownAtReset: readonly HostId[] | null = null;
   /** The checkout with which somebody has last changed the cluster. */
   newest: Checkout;
   readonly #desks: Desks;
@@ -73,6 +73,11 @@ export class Life {
     this.restores.over();
     const backsUp = subjectOf(this.shape).config.spec.backup !== undefined;
     this.backsUpSince = backsUp ? (this.backsUpSince ?? this.sim.clock.monotonicMs()) : null;
+  }
+
+  /** Whether the whole cluster is being taken away. */
+  get isOver(): boolean {
+    return this.knownAtReset !== null;
   }
 
   /** What the operator has who works now. */

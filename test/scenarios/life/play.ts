@@ -47,7 +47,7 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
       await (mayRemoveData(event) ? happens(life, event) : keepingData(sim, () => happens(life, event)));
       // Only an apply that comes to its end writes it.
       if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew')) life.applies();
-      if (event.is !== 'colleague' && records.some((name) => sim.vault[name] !== before[name]))
+      if (event.is !== 'colleague' && !life.isOver && records.some((name) => sim.vault[name] !== before[name]))
         life.newest = life.checkout;
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.

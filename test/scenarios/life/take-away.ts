@@ -4,6 +4,7 @@ import { type Applied, codeOf, describeApplied } from '../sim/apply.ts';
 import { fresh, noted, releaseLock } from '../sim/commands.ts';
 import { reset } from '../sim/reset.ts';
 import { subjectOf } from '../sim/world.ts';
+import type { Checkout } from './desks.ts';
 import { allListed } from './edits.ts';
 import type { Life } from './life.ts';
 import { setRight } from './world.ts';
@@ -11,18 +12,41 @@ import { setRight } from './world.ts';
 const HOURS = 12 * 3_600_000;
 const MOST_COMMANDS = 8;
 
+/** Returns the machines that a checkout's cluster.yaml lists, or that its vault has recorded. */
+export function knownMachines({ shape, vault }: Checkout): readonly HostId[] {
+  return [...new Set([...allListed(shape).map(hostId), ...recordedIn(vault).map(({ name }) => name)])];
+}
+
 /** Returns what `keelson reset` of the whole cluster leaves out: the machines that are gone for good. */
-export function goneMachines({ sim, shape }: Life): readonly HostId[] {
-  const known = [...allListed(shape).map(hostId), ...recordedIn(sim.vault).map(({ name }) => name)];
-  return [...new Set(known)].filter((id) => sim.destroyed.has(id));
+export function goneMachines({ sim, checkout }: Life): readonly HostId[] {
+  return knownMachines(checkout).filter((id) => sim.destroyed.has(id));
 }
 
 /** Ends all faults, and resets the cluster until nothing of it is left on any machine. */
 export async function takeAway(life: Life): Promise<void> {
-  const { sim, shape, mutation } = life;
+  const { sim, newest } = life;
   sim.note('the faults end');
   setRight(life);
   await sim.rest();
+  await resetAll(life);
+  // An old checkout cannot reach the machines that were added since. The colleague who has added them resets them.
+  if (knownMachines(newest).some((id) => !life.knownAtReset?.includes(id))) {
+    life.take(newest);
+    await resetAll(life);
+  }
+  for (const { id, files } of sim.machines.values()) {
+    if (sim.destroyed.has(id)) continue;
+    const left = [...files].filter(
+      ([path, { content }]) => path === '/etc/keelson/host.json' || content.includes('PRIVATE KEY'),
+    );
+    for (const [path] of left) sim.violate('keys-in-place', `the reset has left ${path} on ${id}`);
+    if (sim.etcd.process(id) !== null) sim.violate('comes-to-its-end', `the reset has left etcd on ${id}`);
+  }
+}
+
+async function resetAll(life: Life): Promise<void> {
+  const { sim, shape, mutation } = life;
+  if (goneMachines(life).length === knownMachines(life.checkout).length) return;
   let last: Applied = { is: 'died' };
   for (let n = 0; n < MOST_COMMANDS && last.is !== 'nothing-to-do' && sim.vault.identity !== null; n += 1) {
     const process = fresh(sim, sim.desk, mutation);
@@ -33,12 +57,4 @@ export async function takeAway(life: Life): Promise<void> {
   }
   if (sim.vault.identity !== null && last.is !== 'nothing-to-do')
     sim.violate('comes-to-its-end', `the cluster is not taken away: ${describeApplied(last)}`);
-  for (const { id, files } of sim.machines.values()) {
-    if (sim.destroyed.has(id)) continue;
-    const left = [...files].filter(
-      ([path, { content }]) => path === '/etc/keelson/host.json' || content.includes('PRIVATE KEY'),
-    );
-    for (const [path] of left) sim.violate('keys-in-place', `the reset has left ${path} on ${id}`);
-    if (sim.etcd.process(id) !== null) sim.violate('comes-to-its-end', `the reset has left etcd on ${id}`);
-  }
 }

@@ -18,6 +18,8 @@ export class MemberWatch {
   #members: readonly SimMember[] = [];
   #recorded: readonly HostId[] = [];
   readonly #forgotten = new Set<HostId>();
+  /** The number of runs so far, and the machines that were out of reach when the last one began. */
+  #lastRun: { count: number; away: readonly HostId[] } = { count: 0, away: [] };
   #watches = false;
 
   constructor(sim: SimCluster) {
@@ -94,12 +96,14 @@ export class MemberWatch {
     this.#members = members;
   }
 
-  /** Looks for machines that were out of reach when they left the cluster. */
+  /** Looks for machines that were out of reach when they left the cluster, or when the run began that took them for dead. */
   seeForgotten(): void {
-    const { vault, machines } = this.#sim;
+    const { vault, machines, journals } = this.#sim;
+    const away = [...machines.keys()].filter((id) => !this.#sim.answers(id));
+    if (journals.size !== this.#lastRun.count) this.#lastRun = { count: journals.size, away };
     const recorded = vault.inventory?.hosts.map(({ name }) => name) ?? [];
     for (const id of this.#recorded)
-      if (!recorded.includes(id) && machines.has(id) && !this.#sim.answers(id)) this.#forgotten.add(id);
+      if (!recorded.includes(id) && [...away, ...this.#lastRun.away].includes(id)) this.#forgotten.add(id);
     this.#recorded = recorded;
   }
 }
