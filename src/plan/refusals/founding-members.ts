@@ -1,10 +1,13 @@
+import { memberRole } from '../../config/members.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Member } from '../../desired/types.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
-import { refusal } from '../../model/finding.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { quorumOf } from '../../model/quorum.ts';
+import { list } from '../../model/text.ts';
+import { isFounded, recordedHosts } from '../../ports/vault.ts';
 import { kubeadmConfigOn } from '../../state/kubeadm-config.ts';
 import { holdsData } from '../../state/new-member.ts';
 import type { IntentOf } from '../types.ts';
@@ -24,12 +27,28 @@ export const foundingMembers: PlanRefusal<IntentOf<'apply'>> = (view, intent) =>
   const { members } = view.desired;
   const other = members
     .map(({ host }) => beganWith(view, host))
-    .find((list) => list !== null && !isSame(list, members));
-  if (other === undefined || other === null) return [];
+    .find((began) => began !== null && !isSame(began, members));
+  if (other === undefined || other === null) return unlistedQuorum(view);
   const [began, now] = [textOf(other), textOf(members.map(({ name, peerUrl }) => ({ name, peerUrls: [peerUrl] })))];
   const message = `etcd was started with the members ${began}, but cluster.yaml now has other members: ${now}`;
   return [refusal('safety.founding-members', message)];
 };
+
+/**
+ * Refuses when cluster.yaml has lost so many of the first members that they are a quorum. keelson no longer asks their machines, so they may have formed a
+ * cluster although no listed machine has data.
+ */
+function unlistedQuorum(view: View): Finding[] {
+  const { desired, facts } = view;
+  if (desired.cluster.phase !== 'founding' || facts.vault.is !== 'known' || facts.vault.value.is !== 'open') return [];
+  if (desired.members.some(({ host }) => holdsData(view, host))) return [];
+  const role = memberRole(desired.config.spec.etcd);
+  const first = recordedHosts(facts.vault.value).filter(({ roles }) => roles.includes(role));
+  const unlisted = first.map(({ name }) => name).filter((name) => !desired.members.some(({ host }) => host === name));
+  if (unlisted.length < quorumOf(first.length)) return [];
+  const message = `etcd may have been started on ${list(unlisted)}, which cluster.yaml no longer lists: the other members would form a second cluster`;
+  return [refusal('safety.founding-members', message)];
+}
 
 /** Whether members may have started, although the first apply has not finished. In this phase no inventory lists the members yet. */
 export function isBeginning(view: View): boolean {
@@ -53,12 +72,12 @@ function beganWith({ facts, desired }: View, host: HostId): readonly Initial[] |
   });
 }
 
-function isSame(list: readonly Initial[], members: readonly Member[]): boolean {
+function isSame(began: readonly Initial[], members: readonly Member[]): boolean {
   const fits = ({ name, peerUrls }: Initial, member: Member): boolean =>
     (name === '' || name === member.name) && peerUrls.includes(member.peerUrl);
-  return list.length === members.length && list.every((one) => members.some((member) => fits(one, member)));
+  return began.length === members.length && began.every((one) => members.some((member) => fits(one, member)));
 }
 
-function textOf(list: readonly Initial[]): string {
-  return list.map(({ name, peerUrls }) => `${name} (${peerUrls.join(', ')})`.trim()).join(', ');
+function textOf(began: readonly Initial[]): string {
+  return began.map(({ name, peerUrls }) => `${name} (${peerUrls.join(', ')})`.trim()).join(', ');
 }
