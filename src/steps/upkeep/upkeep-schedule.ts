@@ -48,7 +48,7 @@ export const upkeepSchedule = defineStep({
     if (duties.length === 0) return { ...needed(ends), title: `no longer let ${on} look after itself` };
     const files = factOf(view, on, 'files');
     const units = factOf(view, on, 'units');
-    return needed([
+    const changes = [
       ...ends,
       ...successors(view, on).map(({ spec, why }) => ({ summary: `issue ${spec.certPath}: ${why}` })),
       ...upkeepFiles(view, on).flatMap((file) => fileChanges(files, file)),
@@ -60,7 +60,10 @@ export const upkeepSchedule = defineStep({
           ...(unit?.active === 'active' ? [] : [{ summary: `start ${timer}` }]),
         ];
       }),
-    ]);
+    ];
+    // The settings and the successors follow from the certificates, which an earlier step of the plan replaces.
+    const follows = changes.length === 0 && awaitsCertificates(view, on);
+    return needed(follows ? [{ summary: 'prepare the renewal of the new certificates' }] : changes);
   },
   apply: async (_params, world, view, on) => {
     const duties = dutiesOf(view.desired, on);
@@ -101,6 +104,11 @@ export function endedTimers(view: View, on: HostId): readonly OwnTimer[] {
   const files = factOf(view, on, 'files');
   const wanted: readonly string[] = ['backup', ...dutiesOf(view.desired, on)];
   return ownTimers.filter(({ name, timerPath }) => !wanted.includes(name) && isThere(files, timerPath));
+}
+
+/** Whether a certificate for which the machine keeps a successor has to be issued. */
+export function awaitsCertificates(view: View, on: HostId): boolean {
+  return certificatesOfVault(view.desired, on).some((spec) => leafProblems(view, on, spec).length > 0);
 }
 
 interface Successor {

@@ -19,6 +19,7 @@ const wipe = (host: string): LifeEvent => strikes({ is: 'wipe', host });
 const destroy = (host: string): LifeEvent => strikes({ is: 'destroy', host });
 const days = (count: number): LifeEvent => ({ is: 'age', days: count });
 const reset = (host: string): LifeEvent => ({ is: 'kubeadm-reset', host });
+const applies: LifeEvent = { is: 'apply', cuts: [], events: [] };
 
 const HOURS = 6 * 3_600_000;
 const three = shapeOf('3', 'preinstalled');
@@ -180,7 +181,7 @@ const found: readonly Found[] = [
     shape: shapeOf('5', 'preinstalled'),
     events: [
       { is: 'edit', edit: { adds: 'etcd' } },
-      { is: 'apply', cuts: [], events: [] },
+      applies,
       { is: 'colleague', at: 'desk-3', takes: 'nothing' },
       { is: 'restore', cuts: [], events: [] },
     ],
@@ -188,12 +189,7 @@ const found: readonly Found[] = [
   {
     what: 'other machines take the place of all members, and the backup has former settings',
     shape: shapeOf('external-3+2+1', 'preinstalled'),
-    events: [
-      { is: 'edit', edit: { removes: 'etcd-1' } },
-      { is: 'apply', cuts: [], events: [] },
-      destroy('etcd-0'),
-      destroy('etcd-2'),
-    ],
+    events: [{ is: 'edit', edit: { removes: 'etcd-1' } }, applies, destroy('etcd-0'), destroy('etcd-2')],
   },
   {
     what: 'all certificates have ended when a control plane dies',
@@ -222,11 +218,27 @@ const found: readonly Found[] = [
   {
     what: 'all certificates have ended, and one of two members was given to another cluster',
     shape: shapeOf('3', 'preinstalled'),
+    events: [{ is: 'edit', edit: { removes: 'etcd-1' } }, applies, days(510), { is: 'given-away', host: 'etcd-0' }],
+  },
+  {
+    what: 'two of three first members have started, and leave cluster.yaml before the third one has',
+    shape: shapeOf('stacked-3+1@services', 'packages'),
+    isNew: true,
+    events: [{ is: 'full-disk', host: 'cp-0' }, applies, destroy('cp-1'), destroy('cp-2')],
+  },
+  {
+    what: 'a control plane that renews its certificates by itself joins again in the second plan after a restore',
+    shape: { ...shapeOf('external-3+2+1', 'preinstalled'), changed: ['renewal and maintenance by the machines'] },
+    events: [{ is: 'split', near: ['cp-1', 'etcd-0', 'etcd-1'], ms: HOURS }, reset('cp-0'), { is: 'from-member' }],
+  },
+  {
+    what: 'the only member that is left dies, and those that have left keep a higher fencing number',
+    shape: three,
     events: [
+      { is: 'edit', edit: { removes: 'etcd-2' } },
       { is: 'edit', edit: { removes: 'etcd-1' } },
-      { is: 'apply', cuts: [], events: [] },
-      days(510),
-      { is: 'given-away', host: 'etcd-0' },
+      applies,
+      destroy('etcd-0'),
     ],
   },
 ];

@@ -40,7 +40,7 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
     nodes.length === 0 ? leaveMachines(view, before, add) : closeCluster(makeCluster(view, identity, before, add), add);
   const last = defragment(view, done, add);
   const backed = members.length === 0 ? [] : scheduleBackups(view, last, add);
-  const kept = scheduleUpkeep(view, last, add);
+  const kept = scheduleUpkeep(view, last, add, found);
   // Upgrade files remain on a node if an apply was interrupted after the upgrade, or if the upgrade was abandoned.
   for (const { host } of nodes) if (isUpgradeLeft(view, host)) add(upgradeRemoved, host, last, 'nothing waits for it');
   const unseen = nodes.length > 0 && isMade(view) && clusterOf(view) === null;
