@@ -8,6 +8,10 @@ export interface ManualClock extends Clock {
   /** Runs all pending promise callbacks without advancing time. */
   readonly idle: () => Promise<void>;
   readonly sleepers: () => number;
+  /** Returns the time in milliseconds since 1970. */
+  readonly wallMs: () => number;
+  /** Freezes time until real asynchronous work, such as generating a key, is done. The work therefore takes no simulated time. */
+  readonly outside: <T>(work: Promise<T>) => Promise<T>;
 }
 
 interface Sleeper {
@@ -15,11 +19,16 @@ interface Sleeper {
   wake: () => void;
 }
 
-/** Returns a fake clock that moves only when a test advances it. Sleeps that are due at the same time resolve in the order in which they started. */
-export function manualClock(start = '2026-01-01T00:00:00.000Z'): ManualClock {
+/**
+ * Returns a fake clock that moves only when a test advances it. Sleeps that are due at the same time resolve in the order in which they started. After each one
+ * the event loop turns `turns` times. One turn runs all promise callbacks; more turns also run callbacks that a port has deferred.
+ */
+export function manualClock(start = '2026-01-01T00:00:00.000Z', turns = 3): ManualClock {
   const origin = Date.parse(start);
   let now = 0;
-  let sleepers: Sleeper[] = [];
+  /** The pending sleeps. The last one is due first. */
+  const sleepers: Sleeper[] = [];
+  const outsiders = new Set<Promise<unknown>>();
 
   function sleep(ms: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -28,7 +37,7 @@ export function manualClock(start = '2026-01-01T00:00:00.000Z'): ManualClock {
       if (signal?.aborted) return reject(aborted());
       const sleeper: Sleeper = { at: now + Math.max(0, ms), wake };
       const onAbort = () => {
-        sleepers = sleepers.filter((s) => s !== sleeper);
+        sleepers.splice(sleepers.indexOf(sleeper), 1);
         reject(aborted());
       };
       function wake() {
@@ -36,25 +45,27 @@ export function manualClock(start = '2026-01-01T00:00:00.000Z'): ManualClock {
         resolve();
       }
       signal?.addEventListener('abort', onAbort, { once: true });
-      sleepers.push(sleeper);
+      sleepers.splice(sleepers.findLastIndex(({ at }) => at > sleeper.at) + 1, 0, sleeper);
     });
   }
 
-  // A single turn of the event loop runs all promise callbacks. The extra turns also run callbacks that a port has deferred to the next turn.
   async function idle(): Promise<void> {
-    for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
+    for (let turn = 0; turn < turns || outsiders.size > 0; turn++) {
+      if (turn >= turns) await Promise.allSettled(outsiders);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
   }
 
-  function next(): Sleeper | undefined {
-    return sleepers.reduce<Sleeper | undefined>(
-      (first, s) => (first === undefined || s.at < first.at ? s : first),
-      undefined,
-    );
+  function outside<T>(work: Promise<T>): Promise<T> {
+    outsiders.add(work);
+    return work.finally(() => outsiders.delete(work));
   }
+
+  const next = (): Sleeper | undefined => sleepers.at(-1);
 
   async function wakeNext(sleeper: Sleeper): Promise<void> {
     now = Math.max(now, sleeper.at);
-    sleepers = sleepers.filter((s) => s !== sleeper);
+    sleepers.pop();
     sleeper.wake();
     await idle();
   }
@@ -85,11 +96,13 @@ export function manualClock(start = '2026-01-01T00:00:00.000Z'): ManualClock {
 
   return {
     now: () => new Date(origin + now),
+    wallMs: () => origin + now,
     monotonicMs: () => now,
     sleep,
     advance,
     drive,
     idle,
+    outside,
     sleepers: () => sleepers.length,
   };
 }

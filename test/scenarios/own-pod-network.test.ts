@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { isReady } from '../../src/etcd-cluster/facts/conditions.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
-import { isReady } from '../../src/testing/sim/kubeadm-phases.ts';
 import { apply, planOf } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
 import { configOf, type Shape, shapeOf } from './sim/world.ts';

@@ -20,7 +20,8 @@ export function beginMember(
   flags: ReadonlyMap<string, string>,
   ask: (others: readonly SimMember[]) => MemberData | undefined,
 ): MemberData | null {
-  const members = membersOf(flags);
+  const { port } = new URL(flags.get('advertise-client-urls') ?? 'https://localhost:2379');
+  const members = membersIn(flags.get('initial-cluster') ?? '', flags.get('initial-cluster-token') ?? '', port);
   const self = members.find(
     (m) => m.name === flags.get('name') && m.peerUrl === flags.get('initial-advertise-peer-urls'),
   );
@@ -31,14 +32,8 @@ export function beginMember(
     // A joining member fetches the member list from its peers. The cluster id and its member id come from that list, not from the flags.
     const known = peer?.members.find((m) => m.peerUrl === self.peerUrl);
     if (peer === undefined || known === undefined || peer.members.length !== members.length) return null;
-    return {
-      clusterId: peer.clusterId,
-      memberId: known.id,
-      members: peer.members,
-      term: 0,
-      log: [],
-      published: new Set(),
-    };
+    const { clusterId } = peer;
+    return { clusterId, members: peer.members, memberId: known.id, term: 0, log: [], published: new Set() };
   }
   // etcd exits with "member has already been bootstrapped" when its peers already know its client URLs.
   if (peer?.published.has(self.id)) return null;
@@ -59,10 +54,8 @@ export function beginMember(
 }
 
 /** Parses `--initial-cluster`. Each member id is derived from the peer URL and the cluster token, so that members of two bootstraps can never mix. */
-function membersOf(flags: ReadonlyMap<string, string>): SimMember[] {
-  const clientPort = new URL(flags.get('advertise-client-urls') ?? 'https://localhost:2379').port;
-  const token = flags.get('initial-cluster-token') ?? '';
-  return (flags.get('initial-cluster') ?? '').split(',').map((entry) => {
+export function membersIn(list: string, token: string, clientPort = '2379'): SimMember[] {
+  return list.split(',').map((entry) => {
     const at = entry.indexOf('=');
     const peerUrl = entry.slice(at + 1);
     return {

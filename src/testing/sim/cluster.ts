@@ -3,13 +3,12 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { Software } from '../../desired/types.ts';
 import type { RunEvent } from '../../model/events.ts';
 import { type HostId, hostId, type RunId } from '../../model/ids.ts';
-import { Secret } from '../../model/secret.ts';
 import type { Cache } from '../../ports/cache.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
-import { type SimClock, simClock } from './clock.ts';
+import { type ManualClock, manualClock } from '../manual-clock.ts';
 import { SimEtcd } from './etcd.ts';
-import { type Gate, gate } from './gate.ts';
+import { type Gate, gate, quietly } from './gate.ts';
 import { SimIdentifiers } from './identifiers.ts';
 import type { Invariant } from './invariant.ts';
 import { checkState } from './invariants.ts';
@@ -19,7 +18,7 @@ import type { KubeadmPlace } from './kubeadm-places.ts';
 import { type Away, SimLinks } from './links.ts';
 import { SimMachine } from './machine.ts';
 import { installSoftware, learnArtefacts } from './machine-software.ts';
-import { type SimWorld, simPorts } from './ports.ts';
+import { simPorts } from './ports.ts';
 import { type ProcessOptions, type SimProcess, SimProcesses } from './process.ts';
 import { type Rng, rng } from './random.ts';
 import { recordMachines } from './record-machines.ts';
@@ -48,7 +47,7 @@ const CLIENT_EVERY_MS = 600;
 /** A simulated cluster of machines. It records a trace of events, and all violations of the invariants. */
 export class SimCluster {
   options: SimOptions;
-  readonly clock: SimClock;
+  readonly clock: ManualClock;
   readonly rng: Rng;
   readonly machines = new Map<HostId, SimMachine>();
   readonly etcd: SimEtcd;
@@ -70,19 +69,19 @@ export class SimCluster {
   ending = false;
   /** Whether the bootstrap is restarted on purpose. If so, an earlier bootstrap counts as a second cluster only if it ever had a quorum. */
   refounding = false;
-  readonly #issuer: Issuer;
+  readonly issuer: Issuer;
   /** Maps each certificate to its private key. */
-  readonly #pairs = new Map<string, string>();
+  readonly pairs = new Map<string, string>();
   readonly #heldUntil = new Map<HostId, number>();
   readonly #inKubeadm = new Map<HostId, { place: KubeadmPlace; happens: () => void }>();
-  readonly #links: SimLinks;
-  readonly #watch: WriteWatch;
+  readonly links: SimLinks;
+  readonly watch: WriteWatch;
   readonly #roles: ReadonlyMap<string, readonly string[]>;
   readonly #processes = new SimProcesses();
-  readonly #identifiers = new SimIdentifiers();
+  readonly identifiers = new SimIdentifiers();
   #remembered: string | null = null;
   /** The operator's cache. It survives both the death of a process and the loss of the vault. */
-  readonly #cache: Cache = {
+  readonly cache: Cache = {
     read: () => Promise.resolve(this.#remembered),
     write: (text) => {
       this.#remembered = text;
@@ -97,16 +96,16 @@ export class SimCluster {
     this.options = options;
     this.rng = rng(options.seed);
     this.#roles = new Map(options.config.spec.hosts.map(({ name, roles }) => [name, roles]));
-    this.clock = simClock(from?.clock.now().toISOString() ?? recorded?.at ?? START);
-    this.#links = new SimLinks(this.rng);
-    this.#watch = new WriteWatch({
+    this.clock = manualClock(from?.clock.now().toISOString() ?? recorded?.at ?? START, 1);
+    this.links = new SimLinks(this.rng);
+    this.watch = new WriteWatch({
       journals: this.journals,
       machines: this.machines,
       // A machine that has left keeps its last number, and no run asks it.
-      counts: (id) => this.#knows(id) && this.#counts(id),
+      counts: (id) => this.knows(id) && this.counts(id),
       violate: (...found) => this.violate(...found),
     });
-    this.#issuer = fixtureIssuer(
+    this.issuer = fixtureIssuer(
       options.issuer,
       this.clock.outside,
       () => {
@@ -121,13 +120,13 @@ export class SimCluster {
       machines: this.machines,
       wallMs: this.clock.wallMs,
       rng: this.rng,
-      connected: (a, b) => this.#connected(a, b),
-      belongTogether: (certificate, key) => this.#belongTogether(certificate, key),
+      connected: (a, b) => this.connected(a, b),
+      belongTogether: (certificate, key) => this.belongTogether(certificate, key),
       onStop: (stop) => {
         // A CA that is replaced outright costs the quorum, and the plan says so.
         const { rotation, ca } = this.vault;
         const isCutOff = rotation?.outright === true && this.etcd.trustsOf(stop.machine.id) !== ca?.certificate;
-        if (!this.ending && !isCutOff && this.#isHandedOver()) this.#watch.stopped(stop);
+        if (!this.ending && !isCutOff && this.#isHandedOver()) this.watch.stopped(stop);
       },
       writesLost: (what) => this.violate('no-write-lost', what),
     });
@@ -135,18 +134,20 @@ export class SimCluster {
       machines: this.machines,
       etcd: this.etcd,
       wallMs: this.clock.wallMs,
-      connected: (a, b) => this.#connected(a, b),
-      paired: (certificate, key) => this.#pairs.set(certificate, key),
+      connected: (a, b) => this.connected(a, b),
+      paired: (certificate, key) => this.pairs.set(certificate, key),
     });
     if (from !== undefined) this.#adopt(from);
     if (recorded !== undefined) this.#restore(recorded);
   }
 
-  #knows(id: HostId): boolean {
+  /** Whether cluster.yaml lists the machine, or the vault has recorded it. */
+  knows(id: HostId): boolean {
     return this.lists(id) || recordedIn(this.vault).some(({ name }) => name === id);
   }
 
-  #counts(id: HostId): boolean {
+  /** Whether the machine counts for the lock's majority. */
+  counts(id: HostId): boolean {
     const roles = this.#roles.get(id) ?? recordedIn(this.vault).find(({ name }) => name === id)?.roles;
     return countsForLock(roles);
   }
@@ -165,7 +166,7 @@ export class SimCluster {
   /** Starts a new process on an operator's computer. */
   process(options: ProcessOptions = {}): SimProcess {
     const own = this.#gate(options);
-    return this.#processes.start(options.desk ?? this.desk, own, simPorts(this.#world(), own));
+    return this.#processes.start(options.desk ?? this.desk, own, simPorts(this, own));
   }
 
   /** Simulates a change of cluster.yaml. Creates a fresh machine for each new host, and gives existing machines their configured addresses. */
@@ -189,7 +190,7 @@ export class SimCluster {
   destroy(id: HostId): void {
     this.powerOff(id);
     this.destroyed.add(id);
-    this.#watch.gone(id);
+    this.watch.gone(id);
     this.note(`${id} never comes back`);
   }
 
@@ -201,7 +202,7 @@ export class SimCluster {
     const [next, later] = ['anew', 'anew again'].map((when) => createHash('md5').update(`${id} ${when}`).digest('hex'));
     made.machineId = (this.machines.get(id)?.machineId === next ? later : next) ?? '';
     this.machines.set(id, made);
-    this.#watch.gone(id);
+    this.watch.gone(id);
     this.etcd.settle();
     const { inventory } = this.vault;
     // There is no inventory yet while the cluster is being created.
@@ -234,12 +235,12 @@ export class SimCluster {
   }
 
   /** Reboots a machine after a delay of 1 to 4 seconds. The stop of its etcd member is attributed to the run that requested the reboot. */
-  #reboot(machine: SimMachine): void {
+  reboot(machine: SimMachine): void {
     if (machine.reboots) return;
     machine.reboots = true;
     const { actor } = this.etcd;
     this.note(`${machine.id} is told to reboot`);
-    this.#later(machine, 1_000 + this.rng.below(3_000), () => {
+    this.later(machine, 1_000 + this.rng.below(3_000), () => {
       this.etcd.endFor(machine, actor);
       this.powerOff(machine.id, 15_000 + this.rng.below(30_000));
     });
@@ -275,29 +276,29 @@ export class SimCluster {
 
   /** Whether the machine is up and reachable from the operator's computer. */
   answers(id: HostId): boolean {
-    return this.machines.get(id)?.up === true && this.#links.fromOperator(id);
+    return this.machines.get(id)?.up === true && this.links.fromOperator(id);
   }
 
   cutOff(id: HostId, from: Away): void {
-    this.#links.cutOff(id, from);
+    this.links.cutOff(id, from);
     this.note(`${id} is cut off from ${from}`);
     this.etcd.settle();
   }
 
   /** Cuts the network link between two machines. Both can still reach all other machines. */
   part(one: HostId, other: HostId): void {
-    this.#links.part(one, other);
+    this.links.part(one, other);
     this.note(`${one} and ${other} do not reach each other`);
     this.etcd.settle();
   }
 
   heal(id: HostId): void {
-    if (this.#links.heal(id)) this.note(`${id} is reached again`);
+    if (this.links.heal(id)) this.note(`${id} is reached again`);
   }
 
   /** Delays every reply of the machine by a random time of up to `ms`. */
   slow(id: HostId, ms: number): void {
-    this.#links.slow(id, ms);
+    this.links.slow(id, ms);
     this.note(`${id} answers slowly`);
   }
 
@@ -350,8 +351,8 @@ export class SimCluster {
   }
 
   /** Whether a certificate and a private key were generated as a pair. */
-  #belongTogether(certificate: string | undefined, key: string | undefined): boolean {
-    return certificate !== undefined && key !== undefined && this.#pairs.get(certificate) === key;
+  belongTogether(certificate: string | undefined, key: string | undefined): boolean {
+    return certificate !== undefined && key !== undefined && this.pairs.get(certificate) === key;
   }
 
   #newMachines(): SimMachine[] {
@@ -371,11 +372,11 @@ export class SimCluster {
     this.vault = { ...from.vault };
     this.backups.push(...from.backups);
     this.handedOver = from.handedOver;
-    this.#identifiers.adopt(from.#identifiers);
+    this.identifiers.adopt(from.identifiers);
     this.#processes.adopt(from.#processes);
     this.#writes = from.#writes;
-    for (const [certificate, key] of from.#pairs) this.#pairs.set(certificate, key);
-    this.#watch.adopt(from.#watch);
+    for (const [certificate, key] of from.pairs) this.pairs.set(certificate, key);
+    this.watch.adopt(from.watch);
     this.etcd.adopt(from.etcd);
     this.kube.adopt(from.kube);
   }
@@ -385,7 +386,7 @@ export class SimCluster {
     for (const { files, holder } of this.machines.values()) {
       for (const [path, { content }] of files) {
         const key = path.endsWith('.crt') ? files.get(path.replace(/crt$/, 'key')) : undefined;
-        if (key !== undefined) this.#pairs.set(content, key.content);
+        if (key !== undefined) this.pairs.set(content, key.content);
       }
       this.#processes.continueAfter(holder?.pid ?? 0);
     }
@@ -399,7 +400,7 @@ export class SimCluster {
       rng: this.rng,
       cuts,
       ...(onCall === undefined ? {} : { onCall }),
-      delayMs: (host) => this.#links.delayMs(host),
+      delayMs: (host) => this.links.delayMs(host),
       postpone: (host, ms, holding, effect) => this.#postpone(host, ms, holding, effect),
       hostGone: (host) => this.powerOff(host, 3_000 + this.rng.below(90_000)),
       trace: (line) => this.note(line),
@@ -410,52 +411,24 @@ export class SimCluster {
     const machine = this.machines.get(host);
     if (machine === undefined) return;
     if (holding) this.#heldUntil.set(host, this.clock.monotonicMs() + ms);
-    this.#later(machine, ms, () => {
-      try {
-        effect();
-      } catch {
-        // The machine's fencing check has refused this late write. The error is ignored, because the caller is no longer waiting.
-      }
-    });
+    // The machine's fencing check may refuse this late write, and nobody waits for the error.
+    this.later(machine, ms, () => quietly(effect));
   }
 
-  #later(machine: SimMachine, ms: number, effect: () => void): void {
+  /** Runs `effect` after `ms`, unless the machine loses power in the meantime. */
+  later(machine: SimMachine, ms: number, effect: () => void): void {
     const { boots } = machine;
     void this.clock.sleep(ms).then(() => {
       if (machine.up && machine.boots === boots) effect();
     });
   }
 
-  #world(): SimWorld {
-    return {
-      clock: this.clock,
-      aheadMs: this.deskAheadMs,
-      machines: this.machines,
-      counts: (id) => this.#counts(id),
-      knows: (id) => this.#knows(id),
-      etcd: this.etcd,
-      kube: this.kube,
-      links: this.#links,
-      watch: this.#watch,
-      issuer: this.#issuer,
-      random: this.#identifiers,
-      cache: this.#cache,
-      journals: this.journals,
-      vault: () => this.vault,
-      changeVault: (effect) => this.#withBackup(effect),
-      connected: (a, b) => this.#connected(a, b),
-      heldMs: (machine) => Math.max(0, (this.#heldUntil.get(machine.id) ?? 0) - this.clock.monotonicMs()),
-      later: (machine, ms, effect) => this.#later(machine, ms, effect),
-      kubeadmMoved: (machine) => this.#kubeadmMoved(machine),
-      reboot: (machine) => this.#reboot(machine),
-      keyMade: (pair) => this.#pairs.set(pair.certificate, Secret.valueOf(pair.key)),
-      belongTogether: (certificate, key) => this.#belongTogether(certificate, key),
-      note: (line) => this.note(line),
-      violate: (...found) => this.violate(...found),
-    };
+  /** Returns the milliseconds until the machine's lock file is released. */
+  heldMs({ id }: SimMachine): number {
+    return Math.max(0, (this.#heldUntil.get(id) ?? 0) - this.clock.monotonicMs());
   }
 
-  #kubeadmMoved({ id, kubeadmAt }: SimMachine): void {
+  kubeadmMoved({ id, kubeadmAt }: SimMachine): void {
     const due = this.#inKubeadm.get(id);
     if (due?.place !== kubeadmAt || due === undefined) return;
     this.#inKubeadm.delete(id);
@@ -463,7 +436,8 @@ export class SimCluster {
     due.happens();
   }
 
-  #withBackup<T>(effect: () => T): T {
+  /** Runs an operation on the vault, and keeps a copy of the vault if it has changed. */
+  withBackup<T>(effect: () => T): T {
     const before = { ...this.vault };
     const result = effect();
     const records = ['identity', 'ca', 'rotation', 'keyRotation', 'inventory', 'joining'] as const;
@@ -489,8 +463,8 @@ export class SimCluster {
     }
   }
 
-  #connected(a: HostId, b: HostId): boolean {
+  connected(a: HostId, b: HostId): boolean {
     const [one, other] = [this.machines.get(a), this.machines.get(b)];
-    return one?.up === true && other?.up === true && this.#links.betweenPeers(a, b);
+    return one?.up === true && other?.up === true && this.links.betweenPeers(a, b);
   }
 }

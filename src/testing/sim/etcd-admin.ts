@@ -6,64 +6,28 @@ import type {
   EtcdAdmin,
   EtcdAlarm,
   EtcdEndpoint,
-  EtcdEnvelope,
   EtcdFailure,
   EtcdMembers,
   MemberStatus,
   Reply,
+  ServedCertificate,
 } from '../../ports/etcd-admin.ts';
 import type { SigningPair } from '../../ports/issuer.ts';
 import { authoritiesIn, lentIn } from '../../ports/rotation.ts';
-import type { SimEtcd } from './etcd.ts';
-import type { Call } from './gate.ts';
-import type { SimMachine } from './machine.ts';
+import type { InProcess } from './ports.ts';
 import type { MemberData } from './raft.ts';
 import { isAccepted } from './trust.ts';
-import type { VaultStore } from './vault.ts';
-
-export interface EtcdAdminWorld {
-  etcd: SimEtcd;
-  machines: ReadonlyMap<HostId, SimMachine>;
-  /** Whether the machine is reachable from the operator's process. */
-  reaches: (host: HostId) => boolean;
-  belongTogether: (certificate: string | undefined, key: string | undefined) => boolean;
-  vault: () => VaultStore;
-  now: () => Date;
-  /** Sends one call through the process's gate, which may delay it or inject a fault. */
-  call: <T>(call: Call<Reply<T>>) => Promise<Reply<T>>;
-  /** Called when a write request is sent. */
-  writes: (host: HostId, what: string) => void;
-  sleep: (ms: number) => Promise<void>;
-  /** Called when a snapshot is taken. */
-  kept: (clusterId: string, sha256: string) => void;
-  /** Returns how API servers have stored the objects under a prefix. */
-  envelopes: (clusterId: string, prefix: string) => readonly EtcdEnvelope[];
-  /** Called when a key is deleted from etcd. */
-  removed: (clusterId: string, key: string) => void;
-  /** Called when the process has checked a member's health. `serving` says whether the member is part of a quorum. */
-  saw: (host: HostId, serving: boolean) => void;
-}
 
 const PKI = '/etc/kubernetes/pki/etcd';
 const DEADLINE_MS = 3_000;
 /** This key is a lock, so no step writes it. */
 const HOLDS_TIMERS = 'keelson/apply';
-const writes: ReadonlySet<string> = new Set([
-  'add member',
-  'promote member',
-  'update member',
-  'remove member',
-  'put',
-  'remove',
-  'move leader',
-  'compact',
-  'defragment',
-  'disarm',
-]);
+const WRITES = /^(?:(?:add|promote|update|remove) member|put|remove|move leader|compact|defragment|disarm)$/;
 
 /** Simulates the etcd client of one keelson process. */
-export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
-  const { etcd, machines } = world;
+export function simEtcdAdmin(own: InProcess): EtcdAdmin {
+  const { sim, gate, clock, sawServing } = own;
+  const { etcd, kube, machines } = sim;
 
   async function ask<T>(
     what: string,
@@ -74,9 +38,12 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
     const effect = (): Reply<T> => {
       etcd.settle();
       // Only `status` and `get` count as health checks. Reading the member list or the certificates does not show whether a member is healthy.
-      if (what === 'status' || what === 'get') world.saw(host, world.reaches(host) && etcd.serves(host));
+      if (what === 'status' || what === 'get') {
+        if (sim.answers(host) && etcd.serves(host)) sawServing.set(host, clock.monotonicMs());
+        else sawServing.delete(host);
+      }
       const machine = machines.get(host);
-      if (machine === undefined || !machine.up || !world.reaches(host)) return lost();
+      if (machine === undefined || !sim.answers(host)) return lost();
       if (port === SURVIVOR_PORT) {
         const [, copy] =
           [...machine.files].find(([path]) => path.includes(`/${SURVIVOR_COPY}/`) && path.endsWith('/0.wal')) ?? [];
@@ -89,28 +56,21 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       // A starting member accepts connections, but does not answer until it has found a quorum.
       if (!etcd.answers(host)) return failed('timeout', `${host} did not answer in time`);
       // etcd reads its leaf certificate from disk at every handshake.
-      if (
-        !world.belongTogether(
-          machine.files.get(`${PKI}/server.crt`)?.content,
-          machine.files.get(`${PKI}/server.key`)?.content,
-        )
-      ) {
-        return failed('tls', `${host} serves no valid certificate`);
-      }
-      const { ca, rotation } = world.vault();
+      const leaf = leafOf(host, 'server');
+      if (leaf === null) return failed('tls', `${host} serves no valid certificate`);
+      const { ca, rotation } = sim.vault;
       // keelson shows a member's own certificate, with its chain, while the key of the signing CA is lost.
       const lent = lentIn(rotation);
       if (lent?.signs === true ? !isAccepted(lent.client.certificate, etcd.trustsOf(host)) : !acceptsFrom(host, ca))
         return failed('tls', `${host} refuses the certificate of keelson`);
-      if (!isTrusted(machine.files.get(`${PKI}/server.crt`)?.content ?? '', ca?.certificate ?? ''))
-        return failed('tls', `${host} shows a certificate of another CA`);
+      if (!isTrusted(leaf, ca?.certificate ?? '')) return failed('tls', `${host} shows a certificate of another CA`);
       return body(data);
     };
     const onIssue = (): void => {
-      if (writes.has(what)) world.writes(host, what);
+      if (WRITES.test(what)) sim.watch.wroteElsewhere(own.run, `etcd on ${host} received ${what}`);
     };
-    const reply = await world.call({ what: `etcd ${what}`, host, effect, onLost: lost, onIssue });
-    if (reply.is === 'failed' && reply.reason === 'timeout') await world.sleep(DEADLINE_MS);
+    const reply = await gate.call({ what: `etcd ${what}`, host, effect, onLost: lost, onIssue });
+    if (reply.is === 'failed' && reply.reason === 'timeout') await gate.sleep(DEADLINE_MS);
     return reply;
   }
 
@@ -127,17 +87,16 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
     );
   }
 
-  function served(
-    what: string,
-    endpoint: EtcdEndpoint,
-    file: string,
-  ): Promise<Reply<{ pem: string; chain: string[] }>> {
+  /** Returns a certificate of the member; null when it is missing, or its key does not fit. */
+  function leafOf(host: HostId, name: 'server' | 'peer'): string | null {
+    const [pem, key] = ['crt', 'key'].map((half) => machines.get(host)?.files.get(`${PKI}/${name}.${half}`)?.content);
+    return pem !== undefined && sim.belongTogether(pem, key) ? pem : null;
+  }
+
+  function served(what: string, endpoint: EtcdEndpoint, name: 'server' | 'peer'): Promise<Reply<ServedCertificate>> {
     return ask(what, endpoint, () => {
-      const files = machines.get(endpoint.host)?.files;
-      const content = files?.get(file)?.content;
-      const key = files?.get(file.replace(/crt$/, 'key'))?.content;
-      if (content === undefined || !world.belongTogether(content, key)) return failed('tls', 'no valid certificate');
-      return okay({ pem: content, chain: certificatesIn(content).slice(1) });
+      const pem = leafOf(endpoint.host, name);
+      return pem === null ? failed('tls', 'no valid certificate') : okay({ pem, chain: certificatesIn(pem).slice(1) });
     });
   }
 
@@ -189,7 +148,7 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
     snapshot: (e) =>
       ask('snapshot', e, (data) => {
         const { bytes, sha256 } = etcd.snapshot(data);
-        world.kept(data.clusterId, sha256);
+        kube.keep(data.clusterId, sha256);
         return okay({ sizeBytes: bytes.length, content: piecesOf(bytes) });
       }),
     memberAdd: (e, peerUrl) =>
@@ -203,7 +162,7 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       }),
     memberPromote: (e, memberId) =>
       quorate('promote member', e, () =>
-        etcd.promote(e.host, memberId)
+        etcd.raft.promote(e.host, memberId)
           ? okay(true)
           : failed('other', 'etcdserver: can only promote a learner member which is in sync with leader'),
       ),
@@ -215,7 +174,7 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       }),
     memberUpdate: (e, memberId, peerUrl) =>
       quorate('update member', e, () =>
-        etcd.updateMember(e.host, memberId, peerUrl)
+        etcd.raft.updateMember(e.host, memberId, peerUrl)
           ? okay(true)
           : failed('other', 'etcdserver: member not found, or its URL is another member’s'),
       ),
@@ -245,20 +204,20 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
     envelopes: (e, { prefix, after, limit }) =>
       quorate('range', e, ({ clusterId }) =>
         okay(
-          world
+          kube
             .envelopes(clusterId, prefix)
             .filter(({ key }) => key > after)
             .slice(0, limit),
         ),
       ),
-    put: (e, key, value) => put(e, key, value),
+    put,
     // The key's expiry is not simulated, because no simulated scenario waits for it.
-    putFor: (e, key, value) => put(e, key, value),
+    putFor: put,
     remove: (e, key) =>
       quorate(key === HOLDS_TIMERS ? 'release timers' : 'remove', e, (data) => {
         const wasThere = data.log.findLast((entry) => entry.key === key)?.value ?? '';
         if (wasThere !== '') etcd.clientPut(e.host, key, '');
-        world.removed(data.clusterId, key);
+        kube.forget(data.clusterId, key);
         return okay(wasThere !== '');
       }),
     hashKv: (e) =>
@@ -273,17 +232,17 @@ export function simEtcdAdmin(world: EtcdAdminWorld): EtcdAdmin {
       quorate('move leader', e, () =>
         etcd.raft.moveLeader(e.host, memberId) ? okay(true) : failed('other', 'etcdserver: not leader'),
       ),
-    servedCertificate: (e) => served('certificate', e, `${PKI}/server.crt`),
+    servedCertificate: (e) => served('certificate', e, 'server'),
     acceptsOther: (e) =>
       ask('other CA', e, () => {
-        const { rotation } = world.vault();
+        const { rotation } = sim.vault;
         if (!rotation) return failed('other', 'there is no other CA');
         const { other } = authoritiesIn(rotation);
         const lent = lentIn(rotation);
         const shown = lent?.signs === false ? lent.client : other;
-        return okay(!hasEnded(shown.certificate, world.now()) && acceptsFrom(e.host, other));
+        return okay(!hasEnded(shown.certificate, clock.now()) && acceptsFrom(e.host, other));
       }),
-    servedPeerCertificate: (e) => served('peer certificate', e, `${PKI}/peer.crt`),
+    servedPeerCertificate: (e) => served('peer certificate', e, 'peer'),
   };
 }
 
@@ -308,11 +267,11 @@ function memberList(data: MemberData): EtcdMembers {
   };
 }
 
-function okay<T>(value: T): Reply<T> {
+export function okay<T>(value: T): Reply<T> {
   return { is: 'ok', value, tookMs: 1 };
 }
 
-function failed<T>(reason: EtcdFailure, message: string): Reply<T> {
+export function failed<T>(reason: EtcdFailure, message: string): Reply<T> {
   return { is: 'failed', reason, message };
 }
 

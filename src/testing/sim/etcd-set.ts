@@ -1,5 +1,6 @@
 import { ports } from '../../etcd-cluster/render/names.ts';
 import { formOfPod } from '../../etcd-cluster/render/tls-form.ts';
+import { refOf as ownRef } from '../../facts/kube-refs.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { remembered } from '../../model/remembered.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
@@ -11,12 +12,13 @@ import { authoritiesIn } from '../../ports/rotation.ts';
 import type { Vault } from '../../ports/vault.ts';
 import { portWith } from '../world.ts';
 import { CertManager } from './cert-manager.ts';
+import { failed, okay } from './etcd-admin.ts';
 import { SetNodes } from './etcd-set-nodes.ts';
 import { injected, isMissing, type PodRules, refusedPod, SetRestores } from './etcd-set-restores.ts';
 import { fixtureIssuer } from './issuer.ts';
 import { KUBECTL, KubeStore } from './kube-store.ts';
 import { REMOVED, SetMembers } from './set-members.ts';
-import { emptyVault, simVault } from './vault.ts';
+import { clearVault, emptyVault, simVault } from './vault.ts';
 
 /** A simulated keelson process, with its ports to the cluster. */
 export interface SimProcess {
@@ -39,44 +41,7 @@ export interface SimProcess {
  * A simulated Kubernetes cluster with one etcd StatefulSet: the API server, the relevant controllers, the scheduler, the kubelets and etcd. Time passes only
  * during calls to `sleep`. Volumes of the class `elastic` can be expanded, volumes of `zonal` are bound to a zone, and `empty` provisions no volumes.
  */
-export interface SimSet {
-  /** Starts a keelson process. If `killedAt` is given, the process is killed at its write call with that number: the write takes effect, but never returns. */
-  readonly start: (killedAt?: number) => SimProcess;
-  /** Applies manifests without keelson, as kubectl or a GitOps tool would. */
-  readonly kubectlApply: (objects: readonly KubeObject[]) => void;
-  /** Erases the volume of a member, and deletes its pod. */
-  readonly wipe: (pod: string) => void;
-  /** Simulates a node restart in which the disk with the member's volume is mounted a few seconds after its container has started. */
-  readonly mountLate: (pod: string) => void;
-  /** Removes a member's node from the cluster, so that its volume is unavailable. Returns a function that brings the node back. */
-  readonly loseNode: (pod: string) => () => void;
-  /** Removes all nodes except the first `count`. */
-  readonly keepNodes: (count: number) => void;
-  /** The policies of the namespace: what is injected into pods, and what pods must satisfy. */
-  readonly rules: PodRules;
-  /** Patches `spec` into the StatefulSet every second, as a GitOps controller would. Pass null to stop. */
-  readonly reconcile: (spec: Readonly<Record<string, unknown>> | null) => void;
-  /** Deletes the Secret of keelson's CA in cert-manager. cert-manager then creates a new CA. */
-  readonly loseCa: () => void;
-  /** Simulates using the vault of another etcd, which has a different CA. */
-  readonly swapVault: () => void;
-  /** Copies the vault. Returns a function that swaps the vault and the copy. */
-  readonly copyVault: () => () => void;
-  /** Whether the client and every member accept each other's certificate. */
-  readonly serves: (client: { trusts: string; shows: string }) => boolean;
-  /** Returns what a client loads from the client Secret now. */
-  readonly client: () => { trusts: string; shows: string };
-  /** Empties the vault, to simulate a user who does not have it. */
-  readonly loseVault: () => void;
-  /** Deletes the ConfigMap that marks the bootstrap as complete. */
-  readonly forgetFounding: () => void;
-  /** Cordons the node of a member, so that no new pods are scheduled on it. Returns a function that undoes this. */
-  readonly cordon: (pod: string) => () => void;
-  /** Advances the simulated time while no keelson process is running. */
-  readonly pass: (seconds: number) => void;
-  /** The safety violations that have occurred. Tests expect this list to stay empty. */
-  readonly wrong: readonly string[];
-}
+export type SimSet = ReturnType<typeof simSet>;
 
 interface Pod {
   /** The pod template from which the pod was created, as JSON. */
@@ -121,7 +86,7 @@ export interface SimSetOptions {
   authorities: readonly string[];
 }
 
-export function simSet(name: string, { issuer, authorities }: SimSetOptions): SimSet {
+export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   const namespace = 'default';
   const store = new KubeStore();
   const certManager = new CertManager(store, authorities);
@@ -333,12 +298,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
     return { ...answer, object: store.put({ ...object, metadata: { ...object.metadata, generation } }, 'the server') };
   }
 
-  const refOf = ({ apiVersion, kind, metadata }: KubeObject): KubeRef => ({
-    apiVersion,
-    kind,
-    name: metadata.name,
-    namespace,
-  });
+  const refOf = (object: KubeObject): KubeRef => ({ ...ownRef(object), namespace });
 
   function sleepFor(ms: number): void {
     const before = Math.floor(nowMs / STARTS_MS);
@@ -391,11 +351,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
           if (refused !== null) return refused;
           return counted(before, store.apply(object, options));
         }),
-      mergePatch: (_call, ref, patch) =>
-        call(() => {
-          const before = store.find(ref);
-          return counted(before, store.mergePatch(ref, patch));
-        }),
+      mergePatch: (_call, ref, patch) => call(() => counted(store.find(ref), store.mergePatch(ref, patch))),
       create: (_call, object, { dryRun = false } = {}) =>
         (dryRun ? look : call)(() => {
           const refused = object.kind === 'Pod' ? (refusedPod(object, rules) ?? overQuota()) : null;
@@ -419,26 +375,20 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
       asPeer: portWith<EtcdAdmin>('etcd', {
         status: ({ host }) =>
           look(() => {
-            const isRefused = !accepts(pods.get(host)?.trusts[peers], caIn(peers));
             // The call always fails, because etcd refuses a peer that connects from an unknown address. Only the reason shows whether the certificate was
             // accepted.
-            return {
-              is: 'failed',
-              reason: isRefused ? 'tls' : 'unreachable',
-              message: 'the connection ended',
-            } as const;
+            const isAccepted = accepts(pods.get(host)?.trusts[peers], caIn(peers));
+            return failed(isAccepted ? 'unreachable' : 'tls', 'the connection ended');
           }),
       }),
       asVault: {
         acceptsOther: ({ host, port }) =>
           look(() => {
             const other = vault.rotation ? authoritiesIn(vault.rotation).other.certificate : null;
-            if (other === null || pods.get(host)?.runs !== true)
-              return { is: 'failed', reason: 'unreachable', message: 'no connection' } as const;
-            return { is: 'ok', value: accepts(pods.get(host)?.trusts[secretAt(port)], other), tookMs: 1 } as const;
+            if (other === null || pods.get(host)?.runs !== true) return failed<boolean>('unreachable', 'no connection');
+            return okay(accepts(pods.get(host)?.trusts[secretAt(port)], other));
           }),
-        servedCertificate: ({ host, port }) =>
-          look(() => ({ is: 'ok', value: { pem: shows(host, secretAt(port)), chain: [] }, tookMs: 1 }) as const),
+        servedCertificate: ({ host, port }) => look(() => okay({ pem: shows(host, secretAt(port)), chain: [] })),
       },
       vault: simVault(
         () => vault,
@@ -485,43 +435,52 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
   }
 
   return {
+    /** Starts a keelson process. If `killedAt` is given, the process is killed at its write call with that number: the write takes effect, but never returns. */
     start: begun,
-    wrong: members.wrong,
+    /** The safety violations that have occurred. Tests expect this list to stay empty. */
+    wrong: members.wrong as readonly string[],
+    /** The policies of the namespace: what is injected into pods, and what pods must satisfy. */
     rules,
-    reconcile: (spec) => {
+    /** Patches `spec` into the StatefulSet every second, as a GitOps controller would. Pass null to stop. */
+    reconcile: (spec: typeof reconciled) => {
       reconciled = spec;
     },
-    kubectlApply: (objects) => {
-      for (const object of objects) {
-        const before = store.find(refOf(object));
-        counted(before, { is: 'ok', object: store.put(object, KUBECTL) });
-      }
+    /** Applies manifests without keelson, as kubectl or a GitOps tool would. */
+    kubectlApply: (objects: readonly KubeObject[]) => {
+      for (const object of objects)
+        counted(store.find(refOf(object)), { is: 'ok', object: store.put(object, KUBECTL) });
     },
-    loseNode: (pod) => {
+    /** Removes a member's node from the cluster, so that its volume is unavailable. Returns a function that brings the node back. */
+    loseNode: (pod: string) => {
       const node = nodeOf(pod) ?? '';
       store.remove({ apiVersion: 'v1', kind: 'Node', name: node });
       removePod(pod);
       for (let n = 0; n < 3; n += 1) tick();
       return () => nodes.add(Number(node.replace('node-', '')));
     },
-    keepNodes: (count) => {
+    /** Removes all nodes except the first `count`. */
+    keepNodes: (count: number) => {
       for (const { apiVersion, kind, metadata } of store.all('Node').slice(count))
         store.remove({ apiVersion, kind, name: metadata.name });
     },
-    mountLate: (pod) => {
+    /** Simulates a node restart in which the disk with the member's volume is mounted a few seconds after its container has started. */
+    mountLate: (pod: string) => {
       const mount = members.unmount(pod);
       removePod(pod);
       for (let n = 0; n < 3; n += 1) tick();
       mount();
       for (let n = 0; n < 3; n += 1) tick();
     },
+    /** Deletes the Secret of keelson's CA in cert-manager. cert-manager then creates a new CA. */
     loseCa: () => {
       store.remove({ apiVersion: 'v1', kind: 'Secret', name: `${name}-ca`, namespace });
       tick();
     },
+    /** Simulates using the vault of another etcd, which has a different CA. */
     swapVault: () => {
       if (vault.ca !== null) vault.ca = { ...vault.ca, certificate: authorities[0] ?? '' };
     },
+    /** Copies the vault. Returns a function that swaps the vault and the copy. */
     copyVault: () => {
       let copy = { rotation: null, ...vault };
       return () => {
@@ -530,30 +489,33 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions): Si
         copy = present;
       };
     },
+    /** Returns what a client loads from the client Secret now. */
     client: () => ({ trusts: caIn(clients), shows: caIn(clients) }),
-    serves: (client) =>
+    /** Whether the client and every member accept each other's certificate. */
+    serves: (client: { trusts: string; shows: string }) =>
       [...pods].every(
         ([pod, { trusts }]) => accepts(trusts[clients], client.shows) && accepts(client.trusts, shows(pod, clients)),
       ),
-    loseVault: () => {
-      delete vault.backupAccess;
-      delete vault.rotation;
-      Object.assign(vault, emptyVault());
-    },
+    /** Empties the vault, to simulate a user who does not have it. */
+    loseVault: () => clearVault(vault),
+    /** Deletes the ConfigMap that marks the bootstrap as complete. */
     forgetFounding: () => {
       store.remove({ apiVersion: 'v1', kind: 'ConfigMap', name: `${name}-founded`, namespace });
     },
-    cordon: (pod) => {
+    /** Cordons the node of a member, so that no new pods are scheduled on it. Returns a function that undoes this. */
+    cordon: (pod: string) => {
       const node = store.find({ apiVersion: 'v1', kind: 'Node', name: nodeOf(pod) ?? '' });
       if (node !== undefined) store.put({ ...node, spec: { unschedulable: true } }, 'somebody');
       return () => nodes.add(Number(node?.metadata.name.replace('node-', '') ?? 0));
     },
-    wipe: (pod) => {
+    /** Erases the volume of a member, and deletes its pod. */
+    wipe: (pod: string) => {
       members.empty(pod);
       removePod(pod);
       for (let n = 0; n < 3; n += 1) tick();
     },
-    pass: (seconds) => {
+    /** Advances the simulated time while no keelson process is running. */
+    pass: (seconds: number) => {
       for (let n = 0; n < seconds; n += 1) sleepFor(1_000);
     },
   };

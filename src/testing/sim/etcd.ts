@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { HostId } from '../../model/ids.ts';
+import { quorumOf } from '../../model/quorum.ts';
 import { remembered } from '../../model/remembered.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
-import { beginMember, firstEntries, flagsOf, idOf } from './bootstrap.ts';
+import { beginMember, firstEntries, flagsOf, idOf, membersIn } from './bootstrap.ts';
 import { SimCorruption } from './etcd-corruption.ts';
 import { SimSpace } from './etcd-space.ts';
 import { etcdVersionOf, SimEtcdVersion } from './etcd-version.ts';
@@ -162,10 +163,7 @@ export class SimEtcd {
     const log = this.#snapshots.get(sha256);
     if (log === undefined) return null;
     const { folder, name, token } = given;
-    const members = given.members.split(',').map((entry) => {
-      const [own = '', peerUrl = ''] = entry.split('=');
-      return { name: own, id: idOf(`${peerUrl} ${token}`), peerUrl, clientUrl: peerUrl.replace(/2380$/, '2379') };
-    });
+    const members = membersIn(given.members, token);
     const id = members.find((member) => member.name === name)?.id ?? '';
     const clusterId = idOf(`${members.map((member) => member.id).join()} restored`);
     this.#generation += 1;
@@ -215,7 +213,7 @@ export class SimEtcd {
   #raiseVersion(): void {
     const [known] = [...this.#running().values()];
     const voters = known?.members.filter(({ learner }) => learner === undefined) ?? [];
-    const running = [...this.#processes].filter(([id, { served }]) => served && this.#ready(id));
+    const running = [...this.#processes].filter(([id, { served }]) => served && this.ready(id));
     this.version.raise(
       running.map(([, { version }]) => version),
       voters.length,
@@ -259,10 +257,6 @@ export class SimEtcd {
       this.#options.writesLost(`a run removes the data of ${id}, the last with ${lost.length} acknowledged writes`);
   }
 
-  ready(id: HostId): boolean {
-    return this.#ready(id);
-  }
-
   /** Whether the machine's address has changed, so that etcd still listens on the old one. */
   hasMoved(id: HostId): boolean {
     const process = this.#processes.get(id);
@@ -292,7 +286,7 @@ export class SimEtcd {
   /** Writes through a member, as a client does. Returns false when the write is not acknowledged. */
   clientPut(through: HostId, key: string, value: string): boolean {
     this.settle();
-    return this.#ready(through) && this.raft.propose(through, key, value);
+    return this.ready(through) && this.raft.propose(through, key, value);
   }
 
   /** Whether all voters have been connected for long enough that etcd accepts a new member. */
@@ -325,16 +319,6 @@ export class SimEtcd {
     const removed = this.raft.removeMember(through, memberId);
     this.settle();
     return removed;
-  }
-
-  updateMember(through: HostId, memberId: string, peerUrl: string): boolean {
-    this.settle();
-    return this.raft.updateMember(through, memberId, peerUrl);
-  }
-
-  promote(through: HostId, memberId: string): boolean {
-    this.settle();
-    return this.raft.promote(through, memberId);
   }
 
   /** Stops the member of a machine that is about to reboot, and attributes the stop to the run that requested the reboot. */
@@ -402,7 +386,7 @@ export class SimEtcd {
     return members;
   }
 
-  #ready(id: HostId): boolean {
+  ready(id: HostId): boolean {
     const process = this.#processes.get(id);
     return process !== undefined && process.crashedAt === null && process.readyAt <= this.#options.wallMs();
   }
@@ -467,19 +451,13 @@ export class SimEtcd {
 
   #stop(machine: SimMachine, actor = this.actor): void {
     const { id } = machine;
-    if (actor !== null && this.#ready(id)) {
+    if (actor !== null && this.ready(id)) {
       const known = this.#data.get(id)?.members.filter((m) => m.learner === undefined);
       const members = known?.length ?? this.#options.machines.size;
       const others = [...this.#options.machines.keys()]
         .filter((other) => other !== id)
         .map((host) => ({ host, serves: this.raft.serves(host), ours: this.#stoppedByUs.has(host) }));
-      this.#options.onStop({
-        machine,
-        by: actor,
-        wasServing: this.raft.serves(id),
-        others,
-        need: Math.floor(members / 2) + 1,
-      });
+      this.#options.onStop({ machine, by: actor, wasServing: this.raft.serves(id), others, need: quorumOf(members) });
       this.#stoppedByUs.add(id);
     }
     this.machineDown(id);
@@ -567,8 +545,8 @@ export class SimEtcd {
 
   #reachablePeer(machine: SimMachine, others: readonly SimMember[]): MemberData | undefined {
     for (const [id, other] of this.#options.machines) {
-      if (id === machine.id || !this.#ready(id) || !this.#options.connected(machine.id, id)) continue;
-      const listed = others.some((m) => new URL(m.peerUrl).hostname.replace(/^\[|\]$/g, '') === other.address);
+      if (id === machine.id || !this.ready(id) || !this.#options.connected(machine.id, id)) continue;
+      const listed = others.some((m) => hostIn(m.peerUrl) === other.address);
       if (listed) return this.#data.get(id);
     }
     return undefined;

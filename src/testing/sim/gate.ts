@@ -1,7 +1,6 @@
-import type { ErrorCode } from '../../model/codes.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import type { SimClock } from './clock.ts';
+import type { ManualClock } from '../manual-clock.ts';
 import type { Rng } from './random.ts';
 
 /** The faults that can be injected into a call to a port. */
@@ -35,8 +34,11 @@ export interface Call<T> {
   onIssue?: () => void;
 }
 
+/** Makes one call of a process to its local files. */
+export type LocalCall = <T>(what: string, effect: () => T) => Promise<T>;
+
 export interface GateOptions {
-  clock: SimClock;
+  clock: ManualClock;
   rng: Rng;
   cuts: readonly Cut[];
   /** Returns the extra round-trip time to a machine, in milliseconds. */
@@ -54,7 +56,6 @@ export interface Gate {
   /** Makes one call to the simulated world. If the process has died, the returned promise never settles. */
   readonly call: <T>(call: Call<T>) => Promise<T>;
   readonly calls: () => number;
-  readonly dead: () => boolean;
   readonly kill: () => void;
   /** Suspends the process for `ms`. During that time it sends no calls and receives no replies. */
   readonly pause: (ms: number) => void;
@@ -76,10 +77,7 @@ export function gate(options: GateOptions): Gate {
   let count = 0;
   let isDead = false;
   let pausedUntil = 0;
-  let settleDeath: (how: 'died') => void = () => undefined;
-  const death = new Promise<'died'>((resolve) => {
-    settleDeath = resolve;
-  });
+  const { promise: death, resolve: settleDeath } = Promise.withResolvers<'died'>();
 
   function kill(): void {
     isDead = true;
@@ -164,7 +162,6 @@ export function gate(options: GateOptions): Gate {
   return {
     call,
     calls: () => count,
-    dead: () => isDead,
     kill,
     sleep,
     death,
@@ -175,7 +172,7 @@ export function gate(options: GateOptions): Gate {
 }
 
 /** Runs an effect whose reply is lost, and ignores its errors. */
-function quietly(effect: () => unknown): void {
+export function quietly(effect: () => unknown): void {
   try {
     effect();
   } catch {
@@ -184,10 +181,6 @@ function quietly(effect: () => unknown): void {
 }
 
 function lost(host: HostId | null): never {
-  const code: ErrorCode = host === null ? 'vault.write-failed' : 'host.unreachable';
-  throw new KeelsonError(
-    code,
-    host === null ? 'the disk is full' : `${host} does not answer`,
-    host === null ? {} : { host },
-  );
+  if (host === null) throw new KeelsonError('vault.write-failed', 'the disk is full');
+  throw new KeelsonError('host.unreachable', `${host} does not answer`, { host });
 }

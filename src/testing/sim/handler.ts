@@ -25,6 +25,9 @@ export interface HandlerWorld {
 /** A pause in a long-running command: either simulated milliseconds, or a promise of real work that takes no simulated time. */
 export type Pause = number | Promise<void>;
 
+/** A long-running command. It runs up to its first `yield` at once, and the machine can lose power at any of them. */
+export type Work = Generator<Pause, CommandResult>;
+
 export type Command = ReadCommand | WriteCommand;
 export type Handler = (machine: SimMachine, command: Command, world: HandlerWorld) => CommandResult;
 
@@ -34,6 +37,11 @@ export function ok(stdout = ''): CommandResult {
 
 export function fail(exitCode: number, stderr = ''): CommandResult {
   return { exitCode, stdout: '', stderr };
+}
+
+/** Returns a failed result with the message in stdout, for the commands that redirect stderr there. */
+export function said(exitCode: number, text: string): CommandResult {
+  return { ...fail(exitCode), stdout: `${text}\n` };
 }
 
 /** Returns ARGS from a command of the form `sh -c SCRIPT sh ARGS...`, which is how keelson runs its scripts. */

@@ -1,20 +1,30 @@
 import type { BuilderName } from '../../ports/command.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import { balancerHandlers } from './balancer-handlers.ts';
-import { type Command, fail, type Handler, type HandlerWorld } from './handler.ts';
+import { type Command, fail, type Handler, type HandlerWorld, ok, type Work } from './handler.ts';
+import { runKubeadm } from './kubeadm-run.ts';
 import { lockHandlers } from './lock-handlers.ts';
 import type { SimMachine } from './machine.ts';
 import { nodeHandlers } from './node-handlers.ts';
 import { packageHandlers } from './package-handlers.ts';
 import { readHandlers } from './read-handlers.ts';
-import { resetHandlers } from './reset-handlers.ts';
+import { resetBeginnings, resetHandlers } from './reset-handlers.ts';
 import { restoreHandlers } from './restore-handlers.ts';
 import { settleUnits } from './systemd.ts';
-import { upgradeHandlers } from './upgrade-handlers.ts';
-import { type LongCommand, longCommand, writeHandlers } from './write-handlers.ts';
+import { upgradeHandlers, upgradeWork } from './upgrade-handlers.ts';
+import { swapManifest, writeHandlers } from './write-handlers.ts';
+
+/** The commands that pause while they run. */
+const works = {
+  ...upgradeWork,
+  kubeadm: runKubeadm,
+  'swap-manifest': swapManifest,
+  'exchange-component': swapManifest,
+};
 
 /** The handlers that simulate commands on a machine, by the name of the command's builder. */
 export const handlers = {
+  ...works,
   ...packageHandlers,
   ...readHandlers,
   ...writeHandlers,
@@ -24,7 +34,7 @@ export const handlers = {
   ...nodeHandlers,
   ...balancerHandlers,
   ...upgradeHandlers,
-} satisfies Record<BuilderName, Handler>;
+} satisfies Record<BuilderName, Handler | typeof runKubeadm>;
 
 export function handle(machine: SimMachine, command: Command, world: HandlerWorld): CommandResult {
   settleUnits(machine, world.wallMs());
@@ -34,15 +44,26 @@ export function handle(machine: SimMachine, command: Command, world: HandlerWorl
 function perhapsFailing(machine: SimMachine, command: Command, world: HandlerWorld): CommandResult {
   const fault = machine.faultOf(command.builder);
   if (fault === 'no-fork') return fail(2, 'sh: 1: Cannot fork\n');
-  const result = handlers[command.builder](machine, command, world);
-  return fault === null ? result : { ...result, ...killed(result.stdout) };
+  const result = toItsEnd(handlers[command.builder](machine, command, world));
+  return fault === null
+    ? result
+    : { ...result, exitCode: 137, stdout: result.stdout.slice(0, result.stdout.length / 2) };
 }
 
-function killed(stdout: string): Pick<CommandResult, 'exitCode' | 'stdout'> {
-  return { exitCode: 137, stdout: stdout.slice(0, stdout.length / 2) };
+function toItsEnd(work: Work | CommandResult): CommandResult {
+  if ('exitCode' in work) return work;
+  for (let next = work.next(); ; next = work.next()) if (next.done === true) return next.value;
 }
 
-/** Like `handle`, but runs the command in the background as a transient systemd unit. */
-export function asTransient(machine: SimMachine, command: Command, world: HandlerWorld): LongCommand {
-  return longCommand(machine, command, world, perhapsFailing);
+/** Like `handle`, but runs the command in the background as a transient systemd unit, for whose end keelson asks every `pollMs`. */
+export function asTransient(m: SimMachine, command: Command, world: HandlerWorld): { pollMs: number; work: Work } {
+  const own = Object.entries(works).find(([name]) => name === command.builder)?.[1];
+  if (own !== undefined) return { pollMs: 2_000, work: own(m, command, world) };
+  const pollMs = command.builder === 'apt' ? 15_000 : 2_500;
+  function* work(): Work {
+    const begun = resetBeginnings[command.builder]?.(m, command, world) ?? ok();
+    yield pollMs;
+    return begun.exitCode === 0 ? perhapsFailing(m, command, world) : begun;
+  }
+  return { pollMs, work: work() };
 }

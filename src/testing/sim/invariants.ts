@@ -1,4 +1,5 @@
 import { paths } from '../../desired/paths.ts';
+import { isReady } from '../../etcd-cluster/facts/conditions.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { SimCluster } from './cluster.ts';
 import type { Invariant } from './invariant.ts';
@@ -186,9 +187,7 @@ function checkNodes(sim: SimCluster): string[] {
     }
     for (const name of withRole(sim, 'control-plane', 'worker')) {
       const node = server.store.find({ apiVersion: 'v1', kind: 'Node', name });
-      const { conditions = [] } = (node?.status ?? {}) as { conditions?: readonly { type: string; status: string }[] };
-      if (!conditions.some(({ type, status }) => type === 'Ready' && status === 'True'))
-        found.push(`the node ${name} is not Ready`);
+      if (!isReady(node)) found.push(`the node ${name} is not Ready`);
       const { taints = [] } = (node?.spec ?? {}) as { taints?: readonly { key: string }[] };
       const role = 'node-role.kubernetes.io/control-plane';
       const marked = node?.metadata.labels?.[role] !== undefined;

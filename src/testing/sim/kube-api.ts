@@ -3,34 +3,21 @@ import type { HostId } from '../../model/ids.ts';
 import { tokenKeyId } from '../../model/token-key.ts';
 import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
 import type { KubeApi, KubeCall, KubeReadiness, KubeRefused } from '../../ports/kube-api.ts';
-import type { Call } from './gate.ts';
-import { KUBERNETES_CA, type SimKube } from './kube.ts';
+import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
-import type { SimMachine } from './machine.ts';
 import { evictPod, removePod } from './pods.ts';
-
-export interface KubeApiWorld {
-  kube: SimKube;
-  machines: ReadonlyMap<HostId, SimMachine>;
-  /** Whether the machine is reachable from the operator's process. */
-  reaches: (host: HostId) => boolean;
-  /** Returns the Kubernetes CA that the vault holds. */
-  authority: () => string | undefined;
-  /** Sends one call through the process's gate, which may delay it or inject a fault. */
-  call: <T>(call: Call<T>) => Promise<T>;
-  sleep: (ms: number) => Promise<void>;
-  /** Called when a write request is sent. */
-  writes: (host: HostId, what: string) => void;
-}
+import type { InProcess } from './ports.ts';
 
 /** The connection timeout. */
 const GIVE_UP_MS = 5_000;
 const SERVED = '/etc/kubernetes/pki/apiserver.crt';
+const WRITES = /^(?:apply|patch|create|remove|evict) /;
 const CHECKS = ['ping', 'log', 'etcd', 'poststarthook/rbac/bootstrap-roles', 'shutdown'];
 
 /** Simulates the Kubernetes API client of one keelson process. */
-export function simKubeApi(world: KubeApiWorld): KubeApi {
-  const { kube, machines } = world;
+export function simKubeApi(own: InProcess): KubeApi {
+  const { sim, gate } = own;
+  const { kube, machines } = sim;
 
   function unreachable(on: HostId): never {
     throw new KeelsonError('kube.unreachable', `the API server on ${on} cannot be reached: it does not answer`, {
@@ -38,12 +25,12 @@ export function simKubeApi(world: KubeApiWorld): KubeApi {
     });
   }
 
-  async function asked<T>(what: string, { on, signal }: KubeCall, body: () => T, writes: boolean): Promise<T> {
+  async function asked<T>(what: string, { on, signal }: KubeCall, body: () => T): Promise<T> {
     signal.throwIfAborted();
     // `body` runs at most once, even if the gate repeats the call, because the real adapter retries only idempotent writes.
     let done: { answer: T } | null = null;
     try {
-      return await world.call<T>({
+      return await gate.call<T>({
         what: `kube ${what}`,
         host: on,
         effect: () => {
@@ -52,11 +39,11 @@ export function simKubeApi(world: KubeApiWorld): KubeApi {
         },
         onLost: () => unreachable(on),
         onIssue: () => {
-          if (writes) world.writes(on, what);
+          if (WRITES.test(what)) sim.watch.wroteElsewhere(own.run, `the API server on ${on} received ${what}`);
         },
       });
     } catch (error) {
-      if (error instanceof KeelsonError && error.code === 'kube.unreachable') await world.sleep(GIVE_UP_MS);
+      if (error instanceof KeelsonError && error.code === 'kube.unreachable') await gate.sleep(GIVE_UP_MS);
       throw error;
     }
   }
@@ -66,111 +53,76 @@ export function simKubeApi(world: KubeApiWorld): KubeApi {
    */
   function serverOn(on: HostId): 'without-etcd' | KubeStore {
     const machine = machines.get(on);
-    if (machine === undefined || !machine.up || !world.reaches(on)) unreachable(on);
+    if (machine === undefined || !sim.answers(on)) unreachable(on);
     const server = kube.server(on);
     if (server.is === 'down')
       throw new KeelsonError('kube.not-listening', `nothing accepts connections on the API server's port of ${on}`, {
         host: on,
       });
-    const authority = world.authority();
+    const authority = sim.vault.clusterKeys.get('kubernetes-ca')?.public;
     const [signer] = certificatesIn(authority ?? '');
     if (signer === undefined || machine.files.get(KUBERNETES_CA)?.content.includes(signer) !== true)
       throw new KeelsonError('kube.tls', `no trusted connection to the API server on ${on}`, { host: on });
     return server.is === 'without-etcd' ? server.is : server.store;
   }
 
-  function verb<T>(
-    what: string,
-    call: KubeCall,
-    body: (store: KubeStore) => T,
-    writes = true,
-  ): Promise<T | KubeRefused> {
-    return asked(
-      what,
-      call,
-      (): T | KubeRefused => {
-        const store = serverOn(call.on);
-        return store === 'without-etcd' ? withoutEtcd() : body(store);
-      },
-      writes,
-    );
+  function verb<T>(what: string, call: KubeCall, body: (store: KubeStore) => T): Promise<T | KubeRefused> {
+    return asked(what, call, (): T | KubeRefused => {
+      const store = serverOn(call.on);
+      return store === 'without-etcd' ? withoutEtcd() : body(store);
+    });
   }
 
   return {
     get: (call, ref) =>
-      verb(
-        `get ${ref.kind} ${ref.name}`,
-        call,
-        (store) => {
-          const lease = ref.kind === 'Lease' ? kube.leaseOf(ref.name) : null;
-          return lease === null ? store.get(ref) : { is: 'ok' as const, object: lease };
-        },
-        false,
-      ),
-    list: (call, kind, query) => verb(`list ${kind.kind}`, call, (store) => store.list(kind, query), false),
+      verb(`get ${ref.kind} ${ref.name}`, call, (store) => {
+        const lease = ref.kind === 'Lease' ? kube.leaseOf(ref.name) : null;
+        return lease === null ? store.get(ref) : { is: 'ok' as const, object: lease };
+      }),
+    list: (call, kind, query) => verb(`list ${kind.kind}`, call, (store) => store.list(kind, query)),
     apply: (call, object, options) =>
       verb(`apply ${object.kind} ${object.metadata.name}`, call, (store) => store.apply(object, options)),
     preview: (call, object) =>
-      verb(`preview ${object.kind}`, call, (store) => store.copy().apply(object, { force: true }), false),
+      verb(`preview ${object.kind}`, call, (store) => store.copy().apply(object, { force: true })),
     mergePatch: (call, ref, patch) =>
       verb(`patch ${ref.kind} ${ref.name}`, call, (store) => store.mergePatch(ref, patch)),
     create: (call, object) => verb(`create ${object.kind}`, call, (store) => store.create(object)),
     remove: (call, ref, options = {}) =>
       verb(`remove ${ref.kind}`, call, (store) =>
-        ref.kind === 'Pod' ? removePod(store, ref, options, kube.nowMs()) : store.remove(ref, options),
+        ref.kind === 'Pod' ? removePod(store, ref, options, sim.clock.wallMs()) : store.remove(ref, options),
       ),
     evict: (call, pod, options = {}) =>
-      verb(`evict ${pod.name}`, call, (store) => evictPod(store, pod, options, kube.nowMs())),
+      verb(`evict ${pod.name}`, call, (store) => evictPod(store, pod, options, sim.clock.wallMs())),
     podLog: (call, { namespace, name }) =>
-      verb(
-        `log ${name}`,
-        call,
-        (store) => {
-          const pod = store.find({ apiVersion: 'v1', kind: 'Pod', namespace, name });
-          return pod === undefined ? ({ is: 'absent' } as const) : ({ is: 'ok', text: '' } as const);
-        },
-        false,
-      ),
+      verb(`log ${name}`, call, (store) => {
+        const pod = store.find({ apiVersion: 'v1', kind: 'Pod', namespace, name });
+        return pod === undefined ? ({ is: 'absent' } as const) : ({ is: 'ok', text: '' } as const);
+      }),
     servedCertificate: (call) =>
-      asked(
-        'certificate',
-        call,
-        () => {
-          serverOn(call.on);
-          return machines.get(call.on)?.files.get(SERVED)?.content ?? '';
-        },
-        false,
-      ),
+      asked('certificate', call, () => {
+        serverOn(call.on);
+        return machines.get(call.on)?.files.get(SERVED)?.content ?? '';
+      }),
     accepts: (call, { client, kubeletPort, forUser }) =>
-      asked(
-        'accepts',
-        call,
-        () => {
-          if (kubeletPort === undefined) serverOn(call.on);
-          else if (machines.get(call.on)?.up !== true || !world.reaches(call.on)) unreachable(call.on);
-          const path = forUser === undefined ? KUBERNETES_CA : '/etc/kubernetes/pki/front-proxy-ca.crt';
-          return isTrusted(client.certificate, machines.get(call.on)?.files.get(path)?.content ?? '');
-        },
-        false,
-      ),
+      asked('accepts', call, () => {
+        if (kubeletPort === undefined) serverOn(call.on);
+        else if (!sim.answers(call.on)) unreachable(call.on);
+        const path = forUser === undefined ? KUBERNETES_CA : '/etc/kubernetes/pki/front-proxy-ca.crt';
+        return isTrusted(client.certificate, machines.get(call.on)?.files.get(path)?.content ?? '');
+      }),
     tokenKeys: (call) => {
       const ids = () => publicHalvesIn(kube.tokenKeys().get(call.on)?.accepts ?? '').map(tokenKeyId);
-      return verb('token keys', call, () => ({ is: 'ok' as const, ids: ids() }), false);
+      return verb('token keys', call, () => ({ is: 'ok' as const, ids: ids() }));
     },
-    readyz: (call) => asked('readyz', call, () => readiness(serverOn(call.on) !== 'without-etcd'), false),
-    deprecatedUses: (call) => verb('metrics', call, () => ({ is: 'ok' as const, uses: kube.deprecatedUses }), false),
+    readyz: (call) => asked('readyz', call, () => readiness(serverOn(call.on) !== 'without-etcd')),
+    deprecatedUses: (call) => verb('metrics', call, () => ({ is: 'ok' as const, uses: kube.deprecatedUses })),
     version: (call) =>
-      asked(
-        'version',
-        call,
-        () => {
-          serverOn(call.on);
-          const gitVersion = kube.versionOn(call.on) ?? '';
-          const [major = '', minor = ''] = gitVersion.slice(1).split('.');
-          return { is: 'ok', gitVersion, major, minor };
-        },
-        false,
-      ),
+      asked('version', call, () => {
+        serverOn(call.on);
+        const gitVersion = kube.versionOn(call.on) ?? '';
+        const [major = '', minor = ''] = gitVersion.slice(1).split('.');
+        return { is: 'ok', gitVersion, major, minor };
+      }),
   };
 }
 

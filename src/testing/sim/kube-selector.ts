@@ -1,10 +1,7 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeSelection } from '../../ports/kube-api.ts';
 
-/**
- * Whether an object matches a namespace, a label selector and a field selector. A selector is a comma-separated list of `a=b`, `a!=b`, `a in (b, c)`, `a notin
- * (b)`, `a` or `!a`. Field selectors use only `=` and `!=`.
- */
+/** Whether an object matches a namespace, a label selector and a field selector. keelson's selectors are comma-separated lists of `a=b` or `a`. */
 export function matches(object: KubeObject, { namespace, labels, fields }: KubeSelection): boolean {
   if (namespace !== undefined && object.metadata.namespace !== namespace) return false;
   const own = object.metadata.labels ?? {};
@@ -15,23 +12,13 @@ export function matches(object: KubeObject, { namespace, labels, fields }: KubeS
 }
 
 function terms(selector = ''): string[] {
-  return selector
-    .split(/,(?![^(]*\))/)
-    .map((term) => term.trim())
-    .filter((term) => term !== '');
+  if (/[!( ]/.test(selector)) throw new Error(`the selector ${selector} is not simulated`);
+  return selector.split(',').filter((term) => term !== '');
 }
 
 function holds(term: string, of: (name: string) => string | undefined): boolean {
-  const set = /^(\S+) (in|notin) \(([^)]*)\)$/.exec(term);
-  if (set !== null) {
-    const [, name = '', how, list = ''] = set;
-    const value = of(name);
-    const listed = value !== undefined && list.split(',').some((item) => item.trim() === value);
-    return how === 'in' ? listed : !listed;
-  }
-  const [, name = '', sign, value] = /^([^=!]+)(!=|==?)(.*)$/.exec(term) ?? [];
-  if (sign !== undefined) return sign === '!=' ? of(name) !== value : of(name) === value;
-  return term.startsWith('!') ? of(term.slice(1)) === undefined : of(term) !== undefined;
+  const [name = '', value] = term.split('=');
+  return value === undefined ? of(name) !== undefined : of(name) === value;
 }
 
 function field(object: KubeObject, path: string): string | undefined {

@@ -106,12 +106,7 @@ it('lists by selectors, page by page', () => {
     const page = store.list(kind, { labels, limit: 10 });
     return page.is === 'ok' ? page.objects.map((object) => object.metadata.name) : page;
   };
-  expect([names('role=b'), names('role in (a, c)'), names('role!=b'), names('!role')]).toEqual([
-    ['n-1', 'n-2'],
-    ['n-0'],
-    ['n-0'],
-    [],
-  ]);
+  expect([names('role=b'), names('role'), names('zone')]).toEqual([['n-1', 'n-2'], ['n-0', 'n-1', 'n-2'], []]);
   const first = store.list(kind, { limit: 2 });
   expect(first).toMatchObject({ is: 'ok', continue: '2' });
   expect(store.list(kind, { limit: 2, continue: '2' })).toMatchObject({ is: 'ok', continue: null });

@@ -1,4 +1,5 @@
 import { componentManifests, components } from '../../desired/components.ts';
+import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { remembered } from '../../model/remembered.ts';
@@ -20,7 +21,7 @@ import { distrust, isAccepted, type TokenKeys, tokenKeysOn } from './trust.ts';
 import { skewsOf } from './version-skew.ts';
 import { gitVersion, podStarts, versionOfPod } from './versions.ts';
 
-export const API_SERVER_MANIFEST = '/etc/kubernetes/manifests/kube-apiserver.yaml';
+export const API_SERVER_MANIFEST = paths.apiServerManifest;
 export const KUBERNETES_CA = '/etc/kubernetes/pki/ca.crt';
 const ETCD_CA = '/etc/kubernetes/pki/etcd/ca.crt';
 const ETCD_SERVER = '/etc/kubernetes/pki/etcd/server.crt';
@@ -387,11 +388,6 @@ export class SimKube {
     this.settle();
     const startedAt = this.#servers.get(machine.id)?.startedAt;
     return startedAt === undefined ? null : startedAt / 1000;
-  }
-
-  /** Returns the current time on the control planes, in milliseconds since 1970. */
-  nowMs(): number {
-    return this.#options.wallMs();
   }
 
   /** Runs the controllers once: removes expired tokens, marks CustomResourceDefinitions as established, and updates nodes, kubelets and pods. */

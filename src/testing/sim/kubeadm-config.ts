@@ -51,6 +51,7 @@ export interface JoinDocument {
 export interface ClusterDocument {
   kind: 'ClusterConfiguration';
   kubernetesVersion?: string;
+  imageRepository?: string;
   controlPlaneEndpoint?: string;
   apiServer?: Partial<ControlPlaneComponent>;
   controllerManager?: Partial<ControlPlaneComponent>;

@@ -1,3 +1,4 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
@@ -6,7 +7,6 @@ import { authorityIn, kubeconfigText } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 
 const SYSTEM = 'kube-system';
-const DAY_MS = 24 * 3_600_000;
 const CLUSTER_INFO = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-public', name: 'cluster-info' } as const;
 
 /** Returns the objects that `kubeadm init` creates, in order. The Node is only a placeholder for the moment at which kubeadm labels and taints it. */
@@ -23,19 +23,8 @@ export function madeByInit(config: KubeadmConfig, machine: SimMachine, wallMs: n
     configMap('kubelet-config', { kubelet: config.text('KubeletConfiguration') }),
     configMap('kube-proxy', { 'config.conf': config.text('KubeProxyConfiguration') }),
     { apiVersion: 'v1', kind: 'Node', metadata: { name: own?.nodeRegistration?.name ?? machine.id } },
-    ...tokens.map(({ token, ttl }) =>
-      tokenSecret(
-        token ?? 'kubead.m000000000000000',
-        wallMs + (ttl === undefined ? DAY_MS : durationMs(ttl)),
-        'by kubeadm',
-      ),
-    ),
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { name: CLUSTER_INFO.name, namespace: CLUSTER_INFO.namespace },
-      data: { kubeconfig: kubeconfigText('', server, ca) },
-    },
+    ...tokens.map((token) => tokenSecret(token, wallMs)),
+    configMap(CLUSTER_INFO.name, { kubeconfig: kubeconfigText('', server, ca) }, CLUSTER_INFO.namespace),
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -54,9 +43,10 @@ export function madeByInit(config: KubeadmConfig, machine: SimMachine, wallMs: n
   return skips ? made.filter(({ metadata }) => metadata.name !== 'kube-proxy') : made;
 }
 
-export function tokenSecret(token: string, expiresMs: number, description: string): KubeObject {
+function tokenSecret({ token = 'kubead.m000000000000000', ttl = '24h' }, wallMs: number): KubeObject {
+  const expiration = new Date(wallMs + goDurationSeconds(ttl) * 1000).toISOString();
   const [id = '', half = ''] = token.split('.');
-  const data = { 'token-id': id, 'token-secret': half, expiration: new Date(expiresMs).toISOString(), description };
+  const data = { 'token-id': id, 'token-secret': half, expiration, description: 'by kubeadm' };
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -72,15 +62,6 @@ export function clusterInfo(store: KubeStore): string | null {
   return authorityIn(data?.kubeconfig ?? '') || null;
 }
 
-function configMap(name: string, data: Readonly<Record<string, string>>): KubeObject {
-  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: SYSTEM }, data };
-}
-
-/** Reads a duration as Go writes it: `90s`, `10m0s`, `24h0m0s`. */
-export function durationMs(text: string): number {
-  const units = { h: 3_600_000, m: 60_000, s: 1000 } as const;
-  return [...text.matchAll(/(\d+)([hms])/g)].reduce(
-    (sum, [, count, unit]) => sum + Number(count) * units[unit as keyof typeof units],
-    0,
-  );
+function configMap(name: string, data: Readonly<Record<string, string>>, namespace = SYSTEM): KubeObject {
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace }, data };
 }

@@ -1,7 +1,6 @@
 import { createDecipheriv } from 'node:crypto';
 import { stringify } from 'yaml';
 import { certificatesFor } from '../../desired/certificates.ts';
-import type { KubeObject } from '../../model/kube-object.ts';
 import { Secret } from '../../model/secret.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { type HandlerWorld, seconds } from './handler.ts';
@@ -227,17 +226,8 @@ export function registered(store: KubeStore, name: string): boolean {
   return store.find({ apiVersion: 'v1', kind: 'Node', name }) !== undefined;
 }
 
-export function isReady({ status }: KubeObject): boolean {
-  const { conditions = [] } = status as { conditions?: readonly { type: string; status: string }[] };
-  return conditions.some((condition) => condition.type === 'Ready' && condition.status === 'True');
-}
-
 export function nameOf({ m }: Place, { name }: Registration): string {
   return name ?? m.id;
-}
-
-export function hostOf(address: string): string {
-  return address.includes(':') ? `[${address}]` : address;
 }
 
 export function put({ m, world }: Place, path: string, content: string, mode = '600'): void {

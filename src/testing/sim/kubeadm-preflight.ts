@@ -1,3 +1,4 @@
+import { components } from '../../desired/components.ts';
 import type { HandlerWorld } from './handler.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { ClusterDocument, Registration } from './kubeadm-config.ts';
@@ -7,28 +8,21 @@ import { openPorts } from './open-ports.ts';
 import { unitOf } from './systemd.ts';
 
 export const MANIFESTS = '/etc/kubernetes/manifests';
-/** The components in kubeadm's order. */
-const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'etcd'];
 const API_SERVER_PORT = 6443;
 
 export type FailedCheck = readonly [name: string, why: string];
 
 /** Runs the preflight checks that kubeadm makes on every machine, and returns the failed ones. */
 export function commonChecks(m: SimMachine, world: HandlerWorld): FailedCheck[] {
-  return [
-    ...(unitOf(m, 'containerd.service').state === 'active'
-      ? []
-      : [['CRI', 'could not connect to the container runtime'] as const]),
-    ...portChecks(m, world, [10250]),
-    ...(m.sysctls.get('net.ipv4.ip_forward') === '1'
-      ? []
-      : [
-          [
-            'FileContent--proc-sys-net-ipv4-ip_forward',
-            '/proc/sys/net/ipv4/ip_forward contents are not set to 1',
-          ] as const,
-        ]),
-  ];
+  const failed = portChecks(m, world, [10250]);
+  if (unitOf(m, 'containerd.service').state !== 'active')
+    failed.unshift(['CRI', 'could not connect to the container runtime']);
+  if (m.sysctls.get('net.ipv4.ip_forward') !== '1')
+    failed.push([
+      'FileContent--proc-sys-net-ipv4-ip_forward',
+      '/proc/sys/net/ipv4/ip_forward contents are not set to 1',
+    ]);
+  return failed;
 }
 
 /** Runs kubeadm's preflight checks for a new control plane, and returns the failed ones. */
@@ -38,7 +32,7 @@ export function controlPlaneChecks(
   { etcd }: Pick<ClusterDocument, 'etcd'>,
   bindPort: number = API_SERVER_PORT,
 ): FailedCheck[] {
-  const files = COMPONENTS.map((name) => `${MANIFESTS}/${name}.yaml`);
+  const files = [...components, 'etcd'].map((name) => `${MANIFESTS}/${name}.yaml`);
   const failed = [...portChecks(m, world, [bindPort, 10259, 10257]), ...available(m, files)];
   if (etcd?.external !== undefined) {
     const { caFile, certFile, keyFile } = etcd.external;

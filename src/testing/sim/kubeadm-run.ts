@@ -1,6 +1,10 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { components } from '../../desired/components.ts';
+import { urlHost } from '../../desired/members.ts';
+import { isReady } from '../../etcd-cluster/facts/conditions.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
 import type { CommandResult } from '../../ports/host.ts';
-import { args, type Command, fail, type HandlerWorld, ok, type Pause, stdin } from './handler.ts';
+import { args, type Command, type HandlerWorld, ok, type Pause, said, stdin, type Work } from './handler.ts';
 import { KUBERNETES_CA, tokenLives } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
 import { patchedPod } from './kubeadm.ts';
@@ -12,15 +16,13 @@ import {
   type Registration,
   readKubeadmConfig,
 } from './kubeadm-config.ts';
-import { clusterInfo, durationMs, madeByInit } from './kubeadm-objects.ts';
+import { clusterInfo, madeByInit } from './kubeadm-objects.ts';
 import {
   authorities,
   clusterConfigurationIn,
   componentManifest,
   download,
   etcdManifest,
-  hostOf,
-  isReady,
   kubeconfigs,
   kubeletConfigurationIn,
   leaves,
@@ -48,21 +50,17 @@ import { BOOTSTRAP, KUBECONFIG, kubeconfigText } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 import { control } from './systemd.ts';
 
-/** A running kubeadm, as a generator. A power cut can interrupt it at any `yield`. */
-export type Kubeadm = Generator<Pause, CommandResult>;
-
 /** Records the checkpoint that kubeadm has reached. Returns `ms`, the pause before kubeadm continues. */
 function after({ m }: Place, place: KubeadmPlace, ms: number): number {
   m.kubeadmAt = place;
   return ms;
 }
 
-const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const WAIT_MS = 4 * 60_000;
 const POLL_MS = 500;
 
 /** Simulates `kubeadm init` or `kubeadm join`. The configuration comes from the command's stdin. */
-export function* runKubeadm(m: SimMachine, command: Command, world: HandlerWorld): Kubeadm {
+export function* runKubeadm(m: SimMachine, command: Command, world: HandlerWorld): Work {
   const [verb = '', , skipped = ''] = args(command);
   if (m.program('kubeadm') === null) return said(127, 'sh: kubeadm: not found');
   const { config } = readKubeadmConfig(stdin(command));
@@ -73,14 +71,14 @@ export function* runKubeadm(m: SimMachine, command: Command, world: HandlerWorld
   return yield* join(at, config, skipped === '' ? 'whole' : /\bpreflight\b/.test(skipped) ? 'end' : 'beginning');
 }
 
-function* init(at: Place, config: KubeadmConfig): Kubeadm {
+function* init(at: Place, config: KubeadmConfig): Work {
   const { m, world } = at;
   const own = config.of('InitConfiguration');
   const cluster = config.of('ClusterConfiguration');
   if (own === undefined || cluster === undefined) return said(1, 'error: no InitConfiguration or ClusterConfiguration');
   const registration = own.nodeRegistration ?? {};
   const { advertiseAddress = m.address, bindPort = 6443 } = own.localAPIEndpoint ?? {};
-  const server = `${hostOf(advertiseAddress)}:${bindPort}`;
+  const server = `${urlHost(advertiseAddress)}:${bindPort}`;
   const failed = withoutIgnored(
     [...controlPlaneChecks(m, world, cluster, bindPort), ...commonChecks(m, world)],
     registration,
@@ -99,7 +97,7 @@ function* init(at: Place, config: KubeadmConfig): Kubeadm {
     put(at, `${MANIFESTS}/etcd.yaml`, etcdManifest(at, cluster, nameOf(at, registration), advertiseAddress, patches));
     yield after(at, 'etcd-manifest', 200);
   }
-  for (const name of COMPONENTS) {
+  for (const name of components) {
     yield 100;
     const pod = patchedPod(componentManifest(name, cluster, bindPort), patchesFor(at, own.patches, name));
     put(at, `${MANIFESTS}/${name}.yaml`, pod);
@@ -144,7 +142,7 @@ interface Joining {
 }
 
 /** Simulates `kubeadm join`. An additional control plane joins in two parts (`beginning` and `end`), and keelson adds its etcd member between them. */
-function* join(at: Place, config: KubeadmConfig, part: 'whole' | 'beginning' | 'end'): Kubeadm {
+function* join(at: Place, config: KubeadmConfig, part: 'whole' | 'beginning' | 'end'): Work {
   const { m, world } = at;
   const own = config.of('JoinConfiguration');
   const discovery = own?.discovery?.bootstrapToken;
@@ -168,7 +166,7 @@ function* join(at: Place, config: KubeadmConfig, part: 'whole' | 'beginning' | '
           : `could not find a JWS signature in the cluster-info ConfigMap for token ID "${token.split('.')[0]}"`;
       return found !== null && tokenLives(found, token) ? found : null;
     },
-    durationMs(own.timeouts?.discovery ?? '5m0s'),
+    goDurationSeconds(own.timeouts?.discovery ?? '5m') * 1000,
   );
   if (store === null)
     return said(1, `error: error execution phase preflight: couldn't validate the identity of the API Server: ${why}`);
@@ -183,7 +181,7 @@ function* join(at: Place, config: KubeadmConfig, part: 'whole' | 'beginning' | '
   if (cluster === null) return said(1, 'error: failed to get the config map kubeadm-config');
   yield after(at, 'discovery', 100);
   const { advertiseAddress = m.address, bindPort = 6443 } = own.controlPlane?.localAPIEndpoint ?? {};
-  const server = own.controlPlane === undefined ? endpoint : `${hostOf(advertiseAddress)}:${bindPort}`;
+  const server = own.controlPlane === undefined ? endpoint : `${urlHost(advertiseAddress)}:${bindPort}`;
   const joining = { at, own, registration, store, ca, cluster, name: nameOf(at, registration), endpoint, server };
   const problem = part === 'end' ? null : yield* prepareNode(joining, token);
   if (problem !== null) return problem;
@@ -227,7 +225,7 @@ function* prepareNode(joining: Joining, token: string): Generator<Pause, Command
   return null;
 }
 
-function* becomeNode({ at, own, registration, cluster, name, server }: Joining): Kubeadm {
+function* becomeNode({ at, own, registration, cluster, name, server }: Joining): Work {
   const { m, world } = at;
   if (own.controlPlane !== undefined) yield* startComponents(at, cluster, own.patches);
   const there = yield* until(() => {
@@ -250,7 +248,7 @@ function* becomeNode({ at, own, registration, cluster, name, server }: Joining):
 /** Starts the control plane's components, and restarts the kubelet when the API server is ready. */
 function* startComponents(at: Place, cluster: ClusterDocument, patches: Patches | undefined): Generator<number, void> {
   const { m, world } = at;
-  for (const component of COMPONENTS) {
+  for (const component of components) {
     yield 100;
     const pod = patchedPod(componentManifest(component, cluster), patchesFor(at, patches, component));
     put(at, `${MANIFESTS}/${component}.yaml`, pod);
@@ -273,9 +271,4 @@ function* until<T>(look: () => T | null, limitMs = WAIT_MS): Generator<number, T
 
 function preflight(failed: readonly FailedCheck[]): CommandResult {
   return { exitCode: 1, stdout: preflightText(failed), stderr: '' };
-}
-
-/** Returns a failed result with the message in stdout, because the real command redirects stderr to stdout. */
-function said(exitCode: number, text: string): CommandResult {
-  return { ...fail(exitCode), stdout: `${text}\n` };
 }

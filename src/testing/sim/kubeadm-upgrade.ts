@@ -1,7 +1,6 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { minorOf } from '../../model/version.ts';
-import type { CommandResult } from '../../ports/host.ts';
-import { args, type Command, fail, type HandlerWorld, ok, type Pause, seconds } from './handler.ts';
+import { args, type Command, type HandlerWorld, ok, said, seconds, type Work } from './handler.ts';
 import type { KubeStore } from './kube-store.ts';
 import { clusterConfigurationIn, kubeletConfigurationIn } from './kubeadm-phases.ts';
 import { KUBECONFIG, KUBELET_CONFIG } from './kubelet.ts';
@@ -10,7 +9,7 @@ import type { SimMachine } from './machine.ts';
 const ADMIN = '/etc/kubernetes/admin.conf';
 
 /** Runs `kubeadm upgrade apply` or `kubeadm upgrade node` without the phase `control-plane`. */
-export function* runKubeadmUpgrade(m: SimMachine, c: Command, world: HandlerWorld): Generator<Pause, CommandResult> {
+export function* runKubeadmUpgrade(m: SimMachine, c: Command, world: HandlerWorld): Work {
   const [folder = '', verb = '', ...more] = args(c);
   const [first = ''] = more;
   const isProxy = first === 'phase';
@@ -109,9 +108,4 @@ function upgradeDns(store: KubeStore, m: SimMachine, flags: readonly string[]): 
     Reflect.set(parent, names.at(-1) ?? '', value);
   }
   store.put(made, 'kubeadm');
-}
-
-/** Returns a failed result with the message in stdout, because the real command redirects stderr to stdout. */
-function said(exitCode: number, text: string): CommandResult {
-  return { ...fail(exitCode), stdout: `${text}\n` };
 }

@@ -1,21 +1,8 @@
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { remembered } from '../../model/remembered.ts';
+import { flagsOf } from './bootstrap.ts';
+import type { KubeadmDocument } from './kubeadm-config.ts';
 import { mergePatched } from './merge-patch.ts';
-
-interface ClusterConfiguration {
-  kind: string;
-  localAPIEndpoint?: { advertiseAddress: string };
-  nodeRegistration?: { name?: string };
-  imageRepository?: string;
-  etcd?: {
-    local: {
-      dataDir: string;
-      imageTag?: string;
-      imageRepository?: string;
-      extraArgs?: { name: string; value: string }[];
-    };
-  };
-}
 
 /**
  * Returns the etcd static pod that kubeadm would generate from a configuration. `etcdTag` is that kubeadm's default tag for the etcd image. The contract tests
@@ -28,13 +15,13 @@ export function simulateKubeadm(config: string, etcdTag: string): string {
 const makeManifest = remembered((text): string => {
   const end = text.indexOf('\n');
   const [etcdTag, config] = [text.slice(0, end), text.slice(end + 1)];
-  const documents = parseAllDocuments(config).map((d) => d.toJS() as ClusterConfiguration);
+  const documents = parseAllDocuments(config).map((d) => d.toJS() as KubeadmDocument);
   const init = documents.find((d) => d.kind === 'InitConfiguration');
   const address = init?.localAPIEndpoint?.advertiseAddress ?? '';
   const name = init?.nodeRegistration?.name ?? '';
   const cluster = documents.find((d) => d.kind === 'ClusterConfiguration');
   const local = cluster?.etcd?.local;
-  const extra = local?.extraArgs ?? [];
+  const { extraArgs: extra = [], dataDir = '/var/lib/etcd' } = local ?? {};
   const ipv6 = address.includes(':');
   const host = ipv6 ? `[${address}]` : address;
   const loopback = ipv6 ? '[::1]' : '127.0.0.1';
@@ -42,7 +29,7 @@ const makeManifest = remembered((text): string => {
     ['advertise-client-urls', `https://${host}:2379`],
     ['cert-file', '/etc/kubernetes/pki/etcd/server.crt'],
     ['client-cert-auth', 'true'],
-    ['data-dir', local?.dataDir ?? '/var/lib/etcd'],
+    ['data-dir', dataDir],
     ['feature-gates', 'InitialCorruptCheck=true'],
     ['initial-advertise-peer-urls', `https://${host}:2380`],
     ['initial-cluster', `${name}=https://${host}:2380`],
@@ -65,22 +52,9 @@ const makeManifest = remembered((text): string => {
     ...defaults.filter(([name]) => !overridden.has(name)).map(([name, value]) => `--${name}=${value}`),
     ...extra.map(({ name, value }) => `--${name}=${value}`),
   ];
-  const metrics = new URL(
-    (command.find((c) => c.startsWith('--listen-metrics-urls=')) ?? '')
-      .slice('--listen-metrics-urls='.length)
-      .split(',')[0] ?? '',
-  );
-  return stringify(
-    pod(
-      command,
-      address,
-      host,
-      metrics,
-      local?.dataDir ?? '/var/lib/etcd',
-      `${local?.imageRepository ?? cluster?.imageRepository ?? 'registry.k8s.io'}/etcd:${local?.imageTag ?? etcdTag}`,
-    ),
-    { lineWidth: 0, indentSeq: false },
-  );
+  const metrics = new URL(flagsOf(command).get('listen-metrics-urls')?.split(',')[0] ?? '');
+  const image = `${local?.imageRepository ?? cluster?.imageRepository ?? 'registry.k8s.io'}/etcd:${local?.imageTag ?? etcdTag}`;
+  return stringify(pod(command, host, metrics, dataDir, image), { lineWidth: 0, indentSeq: false });
 });
 
 /** Returns the patches for one component. They are appended to the configuration as lines of the form `#patch NAME BASE64`. */
@@ -103,13 +77,15 @@ export function patchedPod(manifest: string, patches: readonly string[]): string
   return stringify(merged, { lineWidth: 0, indentSeq: false });
 }
 
-function pod(command: readonly string[], _address: string, host: string, metrics: URL, dataDir: string, image: string) {
+function pod(command: readonly string[], host: string, metrics: URL, dataDir: string, image: string) {
   const probe = (path: string) => ({
     host: metrics.hostname.replace(/^\[|\]$/g, ''),
     path,
     port: 'probe-port',
     scheme: metrics.protocol === 'https:' ? 'HTTPS' : 'HTTP',
   });
+  const times = { initialDelaySeconds: 10, periodSeconds: 10, timeoutSeconds: 15 };
+  const patient = (failureThreshold: number, path: string) => ({ failureThreshold, httpGet: probe(path), ...times });
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -125,24 +101,12 @@ function pod(command: readonly string[], _address: string, host: string, metrics
           command,
           image,
           imagePullPolicy: 'IfNotPresent',
-          livenessProbe: {
-            failureThreshold: 8,
-            httpGet: probe('/livez'),
-            initialDelaySeconds: 10,
-            periodSeconds: 10,
-            timeoutSeconds: 15,
-          },
+          livenessProbe: patient(8, '/livez'),
           name: 'etcd',
           ports: [{ containerPort: Number(metrics.port), name: 'probe-port', protocol: 'TCP' }],
           readinessProbe: { failureThreshold: 3, httpGet: probe('/readyz'), periodSeconds: 1, timeoutSeconds: 15 },
           resources: { requests: { cpu: '100m', memory: '100Mi' } },
-          startupProbe: {
-            failureThreshold: 24,
-            httpGet: probe('/readyz'),
-            initialDelaySeconds: 10,
-            periodSeconds: 10,
-            timeoutSeconds: 15,
-          },
+          startupProbe: patient(24, '/readyz'),
           volumeMounts: [
             { mountPath: dataDir, name: 'etcd-data' },
             { mountPath: '/etc/kubernetes/pki/etcd', name: 'etcd-certs' },

@@ -170,30 +170,12 @@ export class SimMachine {
   /** Returns a copy of the machine for another simulation. No command may be running on the machine. */
   copy(): SimMachine {
     const twin = new SimMachine(this.id, this.address, this.machineId);
-    twin.boots = this.boots;
-    twin.rebootFor = this.rebootFor;
-    twin.files = new Map(this.files);
-    twin.units = new Map(this.units);
-    twin.images = new Set(this.images);
-    twin.held = new Set(this.held);
-    twin.packaged = new Map(this.packaged);
-    twin.repositoryVersions = this.repositoryVersions;
-    twin.packageManager = this.packageManager;
-    twin.conffiles = new Map(this.conffiles);
-    twin.packageLists = new Set(this.packageLists);
-    twin.brokenRepositories = new Map(this.brokenRepositories);
-    twin.registry = this.registry;
-    twin.stamps = new Map(this.stamps);
-    twin.fence = this.fence;
-    twin.holder = this.holder;
-    twin.last = this.last;
-    twin.founding = this.founding;
-    twin.foundingImage = this.foundingImage;
-    twin.clockSkewMs = this.clockSkewMs;
-    twin.freeBytes = this.freeBytes;
-    twin.foreign = this.foreign;
-    twin.sysctls = new Map(this.sysctls);
-    twin.artefacts = this.artefacts;
+    for (const [name, value] of Object.entries(this)) {
+      const own = value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value;
+      Reflect.set(twin, name, own);
+    }
+    twin.transients = [];
+    twin.kubeadmAt = null;
     twin.#inode = this.#inode;
     twin.#pid = this.#pid;
     return twin;
@@ -342,18 +324,7 @@ export class SimMachine {
   #parents(path: string, now: number): void {
     if (path === '/') return;
     const parent = path.slice(0, path.lastIndexOf('/')) || '/';
-    if (this.files.has(parent)) return;
-    this.#parents(parent, now);
-    this.files.set(parent, {
-      type: 'directory',
-      mode: '755',
-      owner: 'root',
-      content: '',
-      sha256: '',
-      size: 4096,
-      inode: this.#nextInode(),
-      mtime: now,
-    });
+    if (!this.files.has(parent)) this.makeDirectory(parent, '755', now);
   }
 
   #nextInode(): number {

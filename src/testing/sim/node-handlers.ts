@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
+import { urlHost } from '../../desired/members.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './handler.ts';
 import { readKubeadmConfig } from './kubeadm-config.ts';
-import { hostOf, kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
-import { runKubeadm } from './kubeadm-run.ts';
+import { kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
 import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
+import { ofFiles } from './read-handlers.ts';
 import { REFUSED, unitOf } from './systemd.ts';
 
 const KUBECONFIGS = ['admin', 'super-admin', 'kubelet', 'bootstrap-kubelet', 'controller-manager', 'scheduler'];
@@ -67,16 +68,10 @@ export const nodeHandlers = {
     }
     return ok();
   },
-  'certificates-in': (m, c) =>
-    ok(
-      text(
-        args(c).flatMap((path) => {
-          const file = m.files.get(path);
-          const block = file?.type === 'file' ? certificateIn(path, file.content) : undefined;
-          return block === undefined ? [] : [`${path}|${base64(`${block}\n`)}`];
-        }),
-      ),
-    ),
+  'certificates-in': ofFiles((path, content) => {
+    const block = certificateIn(path, content);
+    return block === undefined ? [] : [`${path}|${base64(`${block}\n`)}`];
+  }),
   'node-fitness': (m) =>
     ok(
       text([
@@ -140,7 +135,7 @@ export const nodeHandlers = {
     kubeconfigs(
       at,
       nameOf(at, own.nodeRegistration ?? {}),
-      `${hostOf(advertiseAddress)}:${bindPort}`,
+      `${urlHost(advertiseAddress)}:${bindPort}`,
       false,
       atob(args(c)[0] ?? ''),
     );
@@ -166,11 +161,6 @@ export const nodeHandlers = {
     if (content === undefined) return fail(1, 'No such file or directory');
     m.putFile(KUBELET_CERTIFICATE, content, '600', seconds(world));
     return ok();
-  },
-  /** Runs kubeadm to its end without pauses. Only tests of this handler use it; simulated runs start kubeadm as a transient unit. */
-  kubeadm: (m, c, world) => {
-    const work = runKubeadm(m, c, world);
-    for (let next = work.next(); ; next = work.next()) if (next.done === true) return next.value;
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
 

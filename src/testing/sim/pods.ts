@@ -1,7 +1,8 @@
+import { isReady } from '../../etcd-cluster/facts/conditions.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { selects } from '../../model/label-selector.ts';
 import type { KubeEvicted, KubeEviction, KubePodRef, KubeRef, KubeRemoval, KubeRemoved } from '../../ports/kube-api.ts';
-import { matches } from './kube-selector.ts';
 import type { KubeStore } from './kube-store.ts';
 
 /** The time from when a pod is scheduled until it is ready. */
@@ -16,7 +17,6 @@ interface PodShape {
 
 interface NodeShape {
   spec?: { unschedulable?: boolean; taints?: readonly { key: string; effect: string }[] };
-  status?: { conditions?: readonly { type: string; status: string }[] };
 }
 
 interface SetShape {
@@ -168,9 +168,7 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
   if (shapeOf(pod).status?.phase !== 'Running') return null;
   const budgets = store
     .all('PodDisruptionBudget')
-    .filter(
-      (budget) => budget.metadata.namespace === pod.metadata.namespace && matches(pod, { labels: labelsOf(budget) }),
-    );
+    .filter((budget) => budget.metadata.namespace === pod.metadata.namespace && covers(budget, pod));
   const [budget, ...more] = budgets;
   if (budget === undefined) return null;
   if (more.length > 0)
@@ -186,7 +184,7 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
   const covered = store
     .all('Pod')
     .filter((p) => p.metadata.namespace === namespace && p.metadata.deletionTimestamp === undefined)
-    .filter((p) => matches(p, { labels: labelsOf(budget) }));
+    .filter((p) => covers(budget, p));
   const healthy = covered.filter(isReady).length;
   const minAvailable = spec.minAvailable ?? covered.length - (spec.maxUnavailable ?? covered.length);
   const spare = healthy - minAvailable;
@@ -196,11 +194,8 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
   return { is: 'blocked', message };
 }
 
-function labelsOf(budget: KubeObject): string {
-  const { matchLabels = {} } = (budget as BudgetShape).spec?.selector ?? {};
-  return Object.entries(matchLabels)
-    .map(([name, value]) => `${name}=${value}`)
-    .join(',');
+function covers(budget: KubeObject, { metadata }: KubeObject): boolean {
+  return selects((budget as BudgetShape).spec?.selector ?? {}, metadata.labels ?? {});
 }
 
 function drop(store: KubeStore, { metadata: { name, namespace = 'default' } }: KubeObject): void {
@@ -209,11 +204,6 @@ function drop(store: KubeStore, { metadata: { name, namespace = 'default' } }: K
 
 function shapeOf(pod: KubeObject): PodShape {
   return pod as PodShape;
-}
-
-function isReady(object: KubeObject): boolean {
-  const { conditions = [] } = (object as NodeShape).status ?? {};
-  return conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
 }
 
 function isOutOfService(node: KubeObject): boolean {

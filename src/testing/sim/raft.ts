@@ -101,40 +101,37 @@ export class SimRaft {
 
   /** Writes through a member. Returns true when a quorum has the write, which is then acknowledged. */
   propose(through: HostId, key: string, value: string): boolean {
-    const running = this.#world.running();
-    const data = running.get(through);
-    const leader = data === undefined ? undefined : this.#leaders.get(data.clusterId);
-    const leading = leader === undefined ? undefined : running.get(leader.host);
-    if (data === undefined || leader === undefined || leading === undefined || !this.serves(through)) return false;
+    const { leader, leading } = this.#ledFrom(through);
+    if (leader === undefined || leading === undefined) return false;
     const entry: Entry = { term: leader.term, key, value };
     leading.log.push(entry);
     leader.progress.set(leading.memberId, leading.log.length);
     let holders = 1;
-    for (const [host, follower] of running) {
+    for (const [host, follower] of this.#world.running()) {
       if (host === leader.host || !this.#follows(follower, leading) || !this.#world.connected(leader.host, host))
         continue;
       if (this.#replicate(host, follower, leading, leader) && !isLearner(follower)) holders += 1;
     }
     if (holders < quorum(leading)) return false;
-    const acks = this.#acknowledged.get(data.clusterId) ?? [];
+    const acks = this.#acknowledged.get(leading.clusterId) ?? [];
     acks.push({ index: leading.log.length - 1, entry });
-    this.#acknowledged.set(data.clusterId, acks);
+    this.#acknowledged.set(leading.clusterId, acks);
     return true;
   }
 
   /** Adds a learner. Returns false when there is no quorum, or when the cluster already has a learner. */
   addLearner(through: HostId, member: SimMember): boolean {
-    const leading = this.#leadingFor(through);
-    if (leading === null || leading.members.some((m) => m.learner)) return false;
+    const { leading } = this.#ledFrom(through);
+    if (leading === undefined || leading.members.some((m) => m.learner)) return false;
     leading.members = [...leading.members, { ...member, learner: true }];
     return this.propose(through, ' member', member.id);
   }
 
   /** Promotes a learner to a voter. Returns false unless the learner has caught up with the leader's log. */
   promote(through: HostId, memberId: string): boolean {
-    const leading = this.#leadingFor(through);
+    const { leading } = this.#ledFrom(through);
     const member = leading?.members.find((m) => m.id === memberId);
-    if (leading === null || member?.learner === undefined) return false;
+    if (leading === undefined || member?.learner === undefined) return false;
     const own = [...this.#world.running().values()].find((d) => d.memberId === member.id);
     if (own === undefined || own.log.length < leading.log.length) return false;
     const { learner: _learner, ...voter } = member;
@@ -147,8 +144,8 @@ export class SimRaft {
    * has no vote.
    */
   removeMember(through: HostId, memberId: string): 'removed' | 'unknown' | 'unhealthy' {
-    const leading = this.#leadingFor(through);
-    if (leading === null) return 'unhealthy';
+    const { leading } = this.#ledFrom(through);
+    if (leading === undefined) return 'unhealthy';
     const member = leading.members.find((m) => m.id === memberId);
     if (member === undefined) return 'unknown';
     const rest = leading.members.filter((m) => m !== member);
@@ -167,10 +164,10 @@ export class SimRaft {
 
   /** Changes a member's peer URL. Returns false when the change fails, for example because another member has that URL. */
   updateMember(through: HostId, memberId: string, peerUrl: string): boolean {
-    const leading = this.#leadingFor(through);
+    const { leading } = this.#ledFrom(through);
     const member = leading?.members.find((m) => m.id === memberId);
     const isTaken = leading?.members.some((m) => m !== member && m.peerUrl === peerUrl);
-    if (leading === null || member === undefined || isTaken) return false;
+    if (leading === undefined || member === undefined || isTaken) return false;
     leading.members = leading.members.map((m) => (m === member ? { ...m, peerUrl } : m));
     return this.propose(through, ' updated', member.id);
   }
@@ -184,19 +181,22 @@ export class SimRaft {
   #isExpelled(host: HostId, data: MemberData): boolean {
     const unknownTo = ({ members }: MemberData): boolean =>
       members.length > 0 && !members.some((m) => m.id === data.memberId);
-    const leader = this.#leaders.get(data.clusterId);
-    const leading = leader === undefined ? undefined : this.#world.running().get(leader.host);
+    const { leader, leading } = this.#led(data.clusterId);
     if (unknownTo(data)) return true;
     return leader !== undefined && leading !== undefined && leader.host !== host
       ? unknownTo(leading) && this.#world.connected(leader.host, host)
       : false;
   }
 
-  #leadingFor(through: HostId): MemberData | null {
-    const running = this.#world.running();
-    const leader = this.#leaders.get(running.get(through)?.clusterId ?? '');
-    if (leader === undefined || !this.serves(through)) return null;
-    return running.get(leader.host) ?? null;
+  /** Returns a cluster's leader, and its data while it runs. */
+  #led(clusterId: string): { leader?: Leader | undefined; leading?: MemberData | undefined } {
+    const leader = this.#leaders.get(clusterId);
+    return { leader, leading: leader && this.#world.running().get(leader.host) };
+  }
+
+  /** Returns the leader of a member that serves, and nothing for any other member. */
+  #ledFrom(through: HostId) {
+    return this.#led(this.serves(through) ? (this.#world.running().get(through)?.clusterId ?? '') : '');
   }
 
   /** Transfers the leadership to another member. That member must have the current leader's whole log. */
@@ -208,9 +208,7 @@ export class SimRaft {
     if (leader?.host !== from || target === undefined) return false;
     const [host, data] = target;
     if (isLearner(data) || !this.#world.connected(from, host) || !this.#wouldWin(host, data, running)) return false;
-    data.term = leader.term + 1;
-    this.#leaders.set(clusterId, { host, term: data.term, progress: new Map([[data.memberId, data.log.length]]) });
-    this.#checkComplete(host, data);
+    this.#lead(host, data, leader.term + 1);
     return true;
   }
 
@@ -231,8 +229,7 @@ export class SimRaft {
   }
 
   #settleCluster(clusterId: string, running: ReadonlyMap<HostId, MemberData>): void {
-    const leader = this.#leaders.get(clusterId);
-    const leading = leader === undefined ? undefined : running.get(leader.host);
+    const { leader, leading } = this.#led(clusterId);
     if (
       leader !== undefined &&
       (leading === undefined || leading.clusterId !== clusterId || !this.#hasQuorum(leader.host, leading, running))
@@ -258,11 +255,9 @@ export class SimRaft {
     if (first === undefined) return;
     const [host, data] = this.#world.rng.pick([first, ...others]);
     const term = Math.max(...[...running.values()].filter((d) => d.clusterId === clusterId).map((d) => d.term)) + 1;
-    data.term = term;
     this.#leaderlessSince.delete(clusterId);
     this.elected.add(clusterId);
-    this.#leaders.set(clusterId, { host, term, progress: new Map([[data.memberId, data.log.length]]) });
-    this.#checkComplete(host, data);
+    this.#lead(host, data, term);
   }
 
   /**
@@ -296,8 +291,7 @@ export class SimRaft {
   }
 
   #catchUp(clusterId: string, running: ReadonlyMap<HostId, MemberData>): void {
-    const leader = this.#leaders.get(clusterId);
-    const leading = leader === undefined ? undefined : running.get(leader.host);
+    const { leader, leading } = this.#led(clusterId);
     if (leader === undefined || leading === undefined) return;
     for (const [host, follower] of running) {
       if (!this.#follows(follower, leading) || !(host === leader.host || this.#world.connected(leader.host, host)))
@@ -326,8 +320,10 @@ export class SimRaft {
     return true;
   }
 
-  /** Checks Raft's leader completeness: a leader has all acknowledged writes. */
-  #checkComplete(host: HostId, data: MemberData): void {
+  /** Makes the member the leader, and checks Raft's leader completeness: it has all acknowledged writes. */
+  #lead(host: HostId, data: MemberData, term: number): void {
+    data.term = term;
+    this.#leaders.set(data.clusterId, { host, term, progress: new Map([[data.memberId, data.log.length]]) });
     const last = this.#acknowledged.get(data.clusterId)?.at(-1);
     if (last === undefined || data.log[last.index] === last.entry || this.#lossReported) return;
     this.#lossReported = true;

@@ -106,26 +106,11 @@ export const readHandlers = {
       ]),
     );
   },
-  'read-files': (m, c) =>
-    ok(
-      text(
-        args(c).flatMap((path) => {
-          const f = m.files.get(path);
-          return f?.type === 'file' ? [`${path}|${encoded(f.content)}`] : [];
-        }),
-      ),
-    ),
-  'read-texts': (m, c) =>
-    ok(
-      text(
-        args(c).flatMap((path) => {
-          const f = m.files.get(path);
-          if (f?.type !== 'file' || f.content === '') return [];
-          const lines = f.content.replace(/\n$/, '').split('\n');
-          return [`file|${path}`, ...lines.map((line) => `text|${line}`)];
-        }),
-      ),
-    ),
+  'read-files': ofFiles((path, content) => [`${path}|${encoded(content)}`]),
+  'read-texts': ofFiles((path, content) => {
+    const lines = content.replace(/\n$/, '').split('\n');
+    return content === '' ? [] : [`file|${path}`, ...lines.map((line) => `text|${line}`)];
+  }),
   'inspect-artefacts': (m, c) => {
     const [, ...paths] = args(c);
     const stamps = [...m.stamps].map(([path, stamp]) => `stamp|${path}|${stamp}`);
@@ -156,16 +141,7 @@ export const readHandlers = {
     );
     return ok(text(found));
   },
-  'public-keys': (m, c) =>
-    ok(
-      text(
-        args(c).flatMap((path) => {
-          const f = m.files.get(path);
-          const half = f?.type === 'file' ? publicHalf(f.content) : '';
-          return half === '' ? [] : [`${path}|${half}`];
-        }),
-      ),
-    ),
+  'public-keys': ofFiles((path, content) => (publicHalf(content) === '' ? [] : [`${path}|${publicHalf(content)}`])),
   units: (m, c, world) => {
     const [, ...names] = args(c);
     const uptime = world.nowMs() / 1000 + BOOTED_BEFORE_S;
@@ -243,6 +219,14 @@ export const readHandlers = {
     );
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
+
+/** Returns the lines that `linesOf` makes of each regular file among the command's arguments. */
+export function ofFiles(linesOf: (path: string, content: string) => readonly string[]): Handler {
+  return (m, c) => {
+    const files = args(c).filter((path) => m.files.get(path)?.type === 'file');
+    return ok(text(files.flatMap((path) => linesOf(path, m.files.get(path)?.content ?? ''))));
+  };
+}
 
 function wantedVersion(config: string): string {
   return /^kubernetesVersion: (\S+)$/m.exec(config)?.[1] ?? '';

@@ -1,5 +1,6 @@
 import type { BuilderName } from '../../ports/command.ts';
-import { args, fail, type Handler, ok, text } from './handler.ts';
+import type { CommandResult } from '../../ports/host.ts';
+import { args, type Command, fail, type Handler, type HandlerWorld, ok, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
 import { unitOf } from './systemd.ts';
 
@@ -43,16 +44,8 @@ export const resetHandlers = {
     world.kube.settle();
     return ok();
   },
-  'remove-pod': (m, _c, world) => {
-    m.founding = null;
-    world.etcd.machineDown(m.id);
-    return ok();
-  },
-  'end-pods': (m, _c, world) => {
-    m.founding = null;
-    world.etcd.machineDown(m.id);
-    return ok();
-  },
+  'remove-pod': endEtcd,
+  'end-pods': endEtcd,
   // Nothing to do, because a simulated machine has no pod network interfaces.
   'remove-pod-network': () => ok(),
   // Nothing to do, because a simulated machine has no firewall rules.
@@ -116,6 +109,12 @@ export const resetBeginnings: Partial<Record<BuilderName, Handler>> = {
     return ok();
   },
 };
+
+function endEtcd(m: SimMachine, _c: Command, world: HandlerWorld): CommandResult {
+  m.founding = null;
+  world.etcd.machineDown(m.id);
+  return ok();
+}
 
 /** Removes everything in keelson's own folders except the host record. The simulated lock is not affected, because it is not stored in a file. */
 function forgetMost(m: SimMachine, record: string): void {

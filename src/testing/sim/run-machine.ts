@@ -1,38 +1,23 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
-import type { Clock } from '../../ports/clock.ts';
 import type { WriteCommand } from '../../ports/command.ts';
 import type { CommandResult, WriteHost } from '../../ports/host.ts';
 import { lockHostOver } from '../../ports/lock-host.ts';
 import type { Machine, WriteBinding } from '../../ports/machine.ts';
 import type { Actor } from './etcd.ts';
-import type { Call, Gate } from './gate.ts';
+import type { Call } from './gate.ts';
 import { fail, type HandlerWorld, ok } from './handler.ts';
 import { asTransient, handle } from './handlers.ts';
+import { separateHolders } from './keepalived.ts';
 import type { SimMachine, SimTransient } from './machine.ts';
-
-export interface RunMachineWorld extends HandlerWorld {
-  /** The clock of the keelson process. */
-  clock: Clock;
-  /** Whether the machine is reachable from the operator's computer. */
-  reachable: (machine: SimMachine) => boolean;
-  /** Returns the milliseconds until the machine's lock file is released. */
-  heldMs: (machine: SimMachine) => number;
-  /** Returns the `Actor` to which a write is attributed: the run, and the members that this process has seen healthy so far. */
-  actor: (run: string) => Actor;
-  /** Runs `effect` after `ms`, unless the machine loses power in the meantime. */
-  later: (machine: SimMachine, ms: number, effect: () => void) => void;
-  /** Called when kubeadm has reached its next checkpoint. */
-  kubeadmMoved: (machine: SimMachine) => void;
-  /** Called when a write has passed the machine's fencing check. */
-  received: (machine: SimMachine, binding: WriteBinding, what: string) => void;
-}
+import type { InProcess } from './ports.ts';
 
 /** The exit code of a command whose `flock` has timed out. */
 const BUSY = 75;
 
 /** Returns the ports through which one keelson process accesses one simulated machine. */
-export function runMachine(machine: SimMachine, gate: Gate, world: RunMachineWorld): Machine {
+export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWorld): Machine {
+  const { sim, gate } = own;
   const { id } = machine;
 
   function reached<T>(what: string, effect: (portion: number) => T, more: Partial<Call<T>> = {}): Promise<T> {
@@ -40,7 +25,7 @@ export function runMachine(machine: SimMachine, gate: Gate, world: RunMachineWor
       what,
       host: id,
       effect: (portion) => {
-        if (!machine.up || !world.reachable(machine))
+        if (!machine.up || !sim.links.fromOperator(id))
           throw new KeelsonError('host.unreachable', `${id} does not answer`, { host: id });
         return effect(portion);
       },
@@ -55,47 +40,55 @@ export function runMachine(machine: SimMachine, gate: Gate, world: RunMachineWor
     id,
     (command) => {
       const state = command.builder === 'lock-state' || command.builder === 'lock-mark';
-      const held = state ? {} : { heldMs: () => world.heldMs(machine), onBusy: () => fail(BUSY) };
+      const held = state ? {} : { heldMs: () => sim.heldMs(machine), onBusy: () => fail(BUSY) };
       return reached(command.builder, () => handle(machine, command, world), held);
     },
-    world.clock,
+    own.clock,
   );
 
-  return { id, read: { id, runAll }, lock, bind: (binding) => boundHost(machine, binding, { runAll, reached, world }) };
+  return {
+    id,
+    read: { id, runAll },
+    lock,
+    bind: (binding) => boundHost(machine, binding, { runAll, reached, own, world }),
+  };
 }
 
 interface Access {
   runAll: WriteHost['runAll'];
   reached: <T>(what: string, effect: (portion: number) => T, more?: Partial<Call<T>>) => Promise<T>;
-  world: RunMachineWorld;
+  own: InProcess;
+  world: HandlerWorld;
 }
 
-function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached, world }: Access): WriteHost {
+function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached, own, world }: Access): WriteHost {
   const { id } = machine;
+  const { sim, clock } = own;
   let longCommands = 0;
   const now = (): number => world.wallMs() / 1000;
 
   /** Performs a write under the machine's lock file: checks the fencing number, records the write, runs `act`, and records the exit code. */
-  function fenced<T>(what: string, act: (portion: number) => T, exitCode: (result: T) => number): Promise<T> {
+  function fenced<T>(what: string, act: (portion: number) => T, exitCode = (_result: T) => 0): Promise<T> {
     let actor: Actor | null = null;
     return reached(
       what,
       (portion) => {
         if (machine.fence !== binding.fence)
           throw new KeelsonError('lock.lost', `another run has taken over ${id}`, { host: id });
-        world.received(machine, binding, what);
+        sim.watch.received(id, binding, what);
+        for (const both of separateHolders(sim.machines.values())) sim.violate('one-virtual-ip', both);
         machine.last = { ...binding };
         const result = onAccountOf(actor, () => act(portion));
         machine.last = { ...binding, exitCode: exitCode(result) };
         return result;
       },
       {
-        heldMs: () => world.heldMs(machine),
+        heldMs: () => sim.heldMs(machine),
         onBusy: () => {
           throw new KeelsonError('host.timeout', `another command of keelson kept ${id} busy for 15 s`, { host: id });
         },
         onIssue: () => {
-          actor = world.actor(binding.run);
+          actor = { run: binding.run, issuedAt: clock.monotonicMs(), sawServing: new Map(own.sawServing) };
         },
       },
     );
@@ -127,17 +120,13 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
     const stem = `keelson-${binding.run}-${binding.step}`;
     const name = `${stem}${first ? '' : `-${longCommands}`}.service`;
     let pollMs = 0;
-    await fenced(
-      `start ${command.builder}`,
-      () => {
-        // First stop any unit that an earlier attempt of the same step has left.
-        if (first) machine.stopTransients((t) => t.name.startsWith(stem));
-        pollMs = startTransient(command, name);
-      },
-      () => 0,
-    );
+    await fenced(`start ${command.builder}`, () => {
+      // First stop any unit that an earlier attempt of the same step has left.
+      if (first) machine.stopTransients((t) => t.name.startsWith(stem));
+      pollMs = startTransient(command, name);
+    });
     for (;;) {
-      await world.clock.sleep(pollMs + 200);
+      await clock.sleep(pollMs + 200);
       const ended = await reached(`poll ${command.builder}`, () => machine.transients.find((t) => t.name === name));
       if (ended === undefined)
         throw new KeelsonError('host.unreachable', `${id} was restarted, or somebody stopped ${name}`, { host: id });
@@ -159,9 +148,9 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
       if (!machine.transients.includes(transient) || transient.state === 'ended') return;
       const next = onAccountOf(actor, () => work.next());
       if (next.done !== true) {
-        if (typeof next.value === 'number') world.later(machine, next.value, goOn);
+        if (typeof next.value === 'number') sim.later(machine, next.value, goOn);
         else void next.value.then(goOn);
-        if (command.builder === 'kubeadm') world.kubeadmMoved(machine);
+        if (command.builder === 'kubeadm') sim.kubeadmMoved(machine);
         return;
       }
       transient.result = next.value;
@@ -176,37 +165,29 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
     runAll,
     run,
     putFiles: (files) =>
-      fenced(
-        `put ${files.map((f) => f.path).join(',')}`,
-        (portion) => {
-          // Files are written in order, each atomically and durably. So after a power cut only the first few files exist, and each of them is complete.
-          const done = files.slice(0, Math.ceil(files.length * portion)).map((file) => {
-            const content = file.content instanceof Secret ? Secret.valueOf(file.content) : file.content;
-            const old = machine.files.get(file.path);
-            if (old?.type === 'file' && old.content === content && old.mode === file.mode && old.owner === 'root')
-              return 'unchanged' as const;
-            machine.putFile(file.path, content, file.mode, now());
-            return 'written' as const;
-          });
-          world.etcd.settle();
-          return done;
-        },
-        () => 0,
-      ),
-    putArtefact: (artefact) =>
-      fenced(
-        `artefact ${artefact.path}`,
-        (portion) => {
-          const old = machine.files.get(artefact.path);
-          if (
-            old?.sha256 === artefact.sha256 &&
-            machine.stamps.get(artefact.path) === `${artefact.sha256}|${machine.numbersOf(artefact.path)}`
-          )
+      fenced(`put ${files.map((f) => f.path).join(',')}`, (portion) => {
+        // Files are written in order, each atomically and durably. So after a power cut only the first few files exist, and each of them is complete.
+        const done = files.slice(0, Math.ceil(files.length * portion)).map((file) => {
+          const content = file.content instanceof Secret ? Secret.valueOf(file.content) : file.content;
+          const old = machine.files.get(file.path);
+          if (old?.type === 'file' && old.content === content && old.mode === file.mode && old.owner === 'root')
             return 'unchanged' as const;
-          if (portion > 0.5) machine.placeArtefact(artefact, now());
+          machine.putFile(file.path, content, file.mode, now());
           return 'written' as const;
-        },
-        () => 0,
-      ),
+        });
+        world.etcd.settle();
+        return done;
+      }),
+    putArtefact: (artefact) =>
+      fenced(`artefact ${artefact.path}`, (portion) => {
+        const old = machine.files.get(artefact.path);
+        if (
+          old?.sha256 === artefact.sha256 &&
+          machine.stamps.get(artefact.path) === `${artefact.sha256}|${machine.numbersOf(artefact.path)}`
+        )
+          return 'unchanged' as const;
+        if (portion > 0.5) machine.placeArtefact(artefact, now());
+        return 'written' as const;
+      }),
   };
 }

@@ -1,32 +1,25 @@
 import type { RunEvent } from '../../model/events.ts';
-import type { RunId } from '../../model/ids.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { JournalWriter, RunStore } from '../../ports/run-store.ts';
-import type { Violate } from './invariant.ts';
-
-export interface SimRunStoreWorld {
-  /** The journals, which outlive the process. */
-  journals: Map<RunId, RunEvent[]>;
-  /** Makes one call of the process to its local files. The call may be delayed or get an injected fault. */
-  call: <T>(what: string, effect: () => T) => Promise<T>;
-  opened: (run: RunId) => void;
-  note: (line: string) => void;
-  violate: Violate;
-}
+import type { LocalCall } from './gate.ts';
+import type { InProcess } from './ports.ts';
 
 /** Returns a run store that keeps journals in memory. It reports a violation if a journal or a saved plan contains a private key. */
-export function simRunStore({ journals, call, opened, note, violate }: SimRunStoreWorld): RunStore<RunEvent, Plan> {
+export function simRunStore(own: InProcess, call: LocalCall): RunStore<RunEvent, Plan> {
+  const { sim } = own;
+  const { journals } = sim;
+
   function checkText(where: string, value: unknown): void {
-    if (JSON.stringify(value).includes('PRIVATE KEY')) violate('secrets-kept', `a private key lies in ${where}`);
+    if (JSON.stringify(value).includes('PRIVATE KEY')) sim.violate('secrets-kept', `a private key lies in ${where}`);
   }
 
   function append(events: RunEvent[], event: RunEvent): void {
     events.push(event);
     checkText('a journal', event);
     if (event.type === 'step.finished' && 'error' in event)
-      note(`step ${event.step} ${event.outcome}: ${event.error.code} ${event.error.message}`);
+      sim.note(`step ${event.step} ${event.outcome}: ${event.error.code} ${event.error.message}`);
     if (event.type === 'run.finished')
-      note(
+      sim.note(
         `run ${event.run} ${event.outcome}${event.error === undefined ? '' : `: ${event.error.code} ${event.error.message}`}`,
       );
   }
@@ -36,7 +29,7 @@ export function simRunStore({ journals, call, opened, note, violate }: SimRunSto
       call('journal open', (): JournalWriter<RunEvent> => {
         const events: RunEvent[] = [];
         journals.set(run, events);
-        opened(run);
+        own.run = run;
         return {
           append: (event) => call(`journal ${event.type}`, () => append(events, event)),
           close: () => call('journal close', () => undefined),

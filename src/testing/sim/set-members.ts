@@ -1,6 +1,7 @@
 import type { Speech } from '../../etcd-cluster/render/tls-form.ts';
-import type { EtcdAdmin, EtcdEndpoint, EtcdMember, Reply, ServedCertificate } from '../../ports/etcd-admin.ts';
+import type { EtcdAdmin, EtcdEndpoint, EtcdMember, Reply } from '../../ports/etcd-admin.ts';
 import { portWith } from '../world.ts';
+import { failed, okay } from './etcd-admin.ts';
 
 interface Member {
   id: string;
@@ -119,23 +120,14 @@ export class SetMembers {
   admin(call: Call, look: Call): EtcdAdmin {
     const ask = <T>({ host }: EtcdEndpoint, effect: () => T | string, by = call): Promise<Reply<T>> =>
       by((): Reply<T> => {
-        if (!this.#isUp(host)) return { is: 'failed', reason: 'unreachable', message: `${host} does not answer` };
-        if (!this.#pods.isTrusted(host))
-          return { is: 'failed', reason: 'tls', message: 'unable to get local issuer certificate' };
-        if (!this.#hasQuorum(host)) return { is: 'failed', reason: 'no-leader', message: 'etcdserver: no leader' };
+        if (!this.#isUp(host)) return failed('unreachable', `${host} does not answer`);
+        if (!this.#pods.isTrusted(host)) return failed('tls', 'unable to get local issuer certificate');
+        if (!this.#hasQuorum(host)) return failed('no-leader', 'etcdserver: no leader');
         const value = effect();
-        return typeof value === 'string'
-          ? { is: 'failed', reason: 'other', message: value }
-          : { is: 'ok', value, tookMs: 1 };
+        return typeof value === 'string' ? failed('other', value) : okay(value);
       });
     const shown = (port: 'client' | 'peer') => (endpoint: EtcdEndpoint) =>
-      look(
-        (): Reply<ServedCertificate> => ({
-          is: 'ok',
-          value: { pem: this.#pods.shows(endpoint.host, port), chain: [] },
-          tookMs: 1,
-        }),
-      );
+      look(() => okay({ pem: this.#pods.shows(endpoint.host, port), chain: [] }));
     return portWith<EtcdAdmin>('etcd', {
       servedCertificate: shown('client'),
       servedPeerCertificate: shown('peer'),

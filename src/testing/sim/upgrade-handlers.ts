@@ -1,18 +1,16 @@
 import { componentManifests, components } from '../../desired/components.ts';
 import type { BuilderName } from '../../ports/command.ts';
-import type { CommandResult } from '../../ports/host.ts';
-import { args, type Command, fail, type Handler, type HandlerWorld, ok, type Pause, seconds } from './handler.ts';
+import { args, type Command, fail, type Handler, type HandlerWorld, ok, said, seconds, type Work } from './handler.ts';
 import { runKubeadmUpgrade } from './kubeadm-upgrade.ts';
 import { KUBECONFIG } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 import { control, extraFlags, KUBELET_FLAGS, unitOf } from './systemd.ts';
 import { refusedAtStart, refusedByComponent, refusedByEtcd, refusedByKubelet } from './versions.ts';
+import { placeManifest } from './write-handlers.ts';
 
 const ETCD = '/etc/kubernetes/manifests/etcd.yaml';
 /** How often, and how many times, a control plane upgrade polls for the new API server. */
 const READY = { everyMs: 500, looks: 120 };
-
-type Work = Generator<Pause, CommandResult>;
 
 /** Simulates the commands that upgrade Kubernetes on a machine. */
 export const upgradeHandlers = {
@@ -55,10 +53,6 @@ export const upgradeHandlers = {
     if (refused !== null) return fail(1, `err="failed to parse kubelet flag: unknown flag: --${refused}"`);
     return ok(`Kubernetes v${kubelet.version.replace(/^v/, '')}\n`);
   },
-  'exchange-kubelet': (m, c, world) => whole(exchangeKubelet(m, c, world)),
-  'exchange-control-plane': (m, c, world) => whole(exchangeControlPlane(m, c, world)),
-  'kubeadm-upgrade': (m, c, world) => whole(runKubeadmUpgrade(m, c, world)),
-  'install-fetched': (m, c, world) => whole(installFetched(m, c, world)),
   'remove-upgrade': (m, c) => {
     const [folder = ''] = args(c);
     for (const path of m.files.keys())
@@ -67,18 +61,13 @@ export const upgradeHandlers = {
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
 
-/** The long-running upgrade commands as generators. The machine can lose power at any `yield`. */
+/** The long-running upgrade commands. */
 export const upgradeWork = {
   'exchange-kubelet': exchangeKubelet,
   'exchange-control-plane': exchangeControlPlane,
   'kubeadm-upgrade': runKubeadmUpgrade,
   'install-fetched': installFetched,
-} satisfies Partial<Record<BuilderName, (m: SimMachine, c: Command, world: HandlerWorld) => Work>>;
-
-/** Runs a command to its end without pauses. Only tests of the handlers use this; simulated runs use `upgradeWork`. */
-function whole(work: Work): CommandResult {
-  for (let next = work.next(); ; next = work.next()) if (next.done === true) return next.value;
-}
+};
 
 interface Placed {
   /** The path of the new binary in the folder of its version. */
@@ -123,7 +112,7 @@ function* exchangeControlPlane(m: SimMachine, c: Command, world: HandlerWorld): 
   if (components.some((name) => !m.files.has(next(name)) && !m.files.has(componentManifests[name]))) return fail(66);
   for (const program of placed) copy(m, program.from, program.next, '755');
   const now = (): number => seconds(world);
-  const put = (name: string, path: string): void => placeManifest(m, next(name), path, now());
+  const put = (name: string, path: string): boolean => placeManifest(m, next(name), path, now());
   removeFlags(m, gone.split(' '), now());
   const kubeconfig = m.files.get(KUBECONFIG)?.content ?? '';
   m.putFile(KUBECONFIG, kubeconfig.replace(/^( *server: ).*$/m, `$1https://${server}`), '600', now());
@@ -181,14 +170,6 @@ function copy(m: SimMachine, from: string, to: string, mode: string): void {
   if (file !== undefined) m.putFile(to, file.content, mode, file.mtime, { ...file, mode });
 }
 
-/** Moves a prepared manifest into the kubelet's manifest folder. Does nothing if it has already been moved. */
-function placeManifest(m: SimMachine, from: string, to: string, now: number): void {
-  const content = m.files.get(from)?.content;
-  if (content === undefined) return;
-  m.putFile(to, content, '600', now);
-  m.remove(from);
-}
-
 /** Returns the kubelet's flags without the named ones. */
 function flagsWithout(m: SimMachine, gone: readonly string[]): string {
   const [, flags = ''] = /^KUBELET_KUBEADM_ARGS="?(.*?)"?$/m.exec(m.files.get(KUBELET_FLAGS)?.content ?? '') ?? [];
@@ -202,9 +183,4 @@ function removeFlags(m: SimMachine, gone: readonly string[], now: number): void 
   const file = m.files.get(KUBELET_FLAGS);
   if (file === undefined || gone.every((name) => name === '')) return;
   m.putFile(KUBELET_FLAGS, `KUBELET_KUBEADM_ARGS="${flagsWithout(m, gone)}"\n`, file.mode, now);
-}
-
-/** Returns a failed result with the message in stdout, because the real command redirects stderr to stdout. */
-function said(exitCode: number, text: string): CommandResult {
-  return { ...fail(exitCode), stdout: `${text}\n` };
 }

@@ -35,6 +35,7 @@ import {
   type Vault,
   type VaultState,
 } from '../../ports/vault.ts';
+import type { LocalCall } from './gate.ts';
 
 /** The contents of a simulated vault folder. They outlive the keelson process. */
 export interface VaultStore {
@@ -57,6 +58,11 @@ export function emptyVault(): VaultStore {
   return { identity: null, ca: null, clusterKeys: new Map(), inventory: null, joining: [], told: null };
 }
 
+export function clearVault(store: VaultStore): void {
+  for (const name of ['backupAccess', 'rotation', 'keyRotation', 'encryption'] as const) delete store[name];
+  Object.assign(store, emptyVault());
+}
+
 /** Returns the machines that are recorded in the vault. */
 export function recordedIn({ inventory, joining }: VaultStore): readonly InventoryHost[] {
   return recordedHosts({ ...(inventory === null ? {} : { inventory }), joining });
@@ -68,16 +74,14 @@ const PHASES: readonly EtcdPhase[] = ['new', 'founding', 'founded', 'handed-over
  * Returns an in-memory vault that enforces the same rules as the real one. `current` returns its contents. Every operation goes through `call`, which may
  * inject a fault.
  */
-export function simVault(
-  current: () => VaultStore,
-  call: <T>(what: string, effect: () => T) => Promise<T>,
-  now = () => new Date(0),
-): Vault {
-  const identity = (): ClusterIdentity => {
-    const known = current().identity;
-    if (known === null) throw new KeelsonError('vault.absent', 'there is no vault');
-    return known;
-  };
+export function simVault(current: () => VaultStore, call: LocalCall, now = () => new Date(0)): Vault {
+  const identity = (): ClusterIdentity => held(current().identity, 'vault');
+  /** Changes a vault that exists. */
+  const store = (what: string, change: () => Partial<VaultStore>): Promise<void> =>
+    call(what, () => {
+      identity();
+      Object.assign(current(), change());
+    });
   const rotate = (rotation: RotationRecord): void => {
     const ca = authoritiesIn(rotation).signs;
     const { inventory } = current();
@@ -95,32 +99,34 @@ export function simVault(
     });
   };
   const mustBeIdle = (): void => {
-    if (current().rotation || current().keyRotation)
-      throw new KeelsonError('vault.conflict', 'a rotation is in progress');
+    conflictIf(Boolean(current().rotation ?? current().keyRotation), 'a rotation is in progress');
   };
   return {
     read: () => call('read', () => stateOf(current())),
     create: (wanted) =>
       call('create', () => {
-        const store = current();
-        if (store.identity !== null && store.identity.clusterUid !== wanted.clusterUid)
-          throw new KeelsonError('vault.conflict', 'the vault is another cluster’s');
-        store.identity ??= wanted;
+        const vault = current();
+        conflictIf(
+          vault.identity !== null && vault.identity.clusterUid !== wanted.clusterUid,
+          'the vault is another cluster’s',
+        );
+        vault.identity ??= wanted;
         return { identityMade: null };
       }),
     updateEtcd: (etcd) =>
       call(`etcd ${etcd.phase}`, () => {
         const old = identity();
-        if (PHASES.indexOf(etcd.phase) < PHASES.indexOf(old.etcd.phase))
-          throw new KeelsonError('vault.conflict', `the vault records ${old.etcd.phase}`);
-        if (old.etcd.clusterId !== undefined && etcd.clusterId !== old.etcd.clusterId)
-          throw new KeelsonError('vault.conflict', 'the vault records another etcd cluster id');
+        conflictIf(PHASES.indexOf(etcd.phase) < PHASES.indexOf(old.etcd.phase), `the vault records ${old.etcd.phase}`);
+        conflictIf(
+          old.etcd.clusterId !== undefined && etcd.clusterId !== old.etcd.clusterId,
+          'the vault records another etcd cluster id',
+        );
         current().identity = { ...old, etcd };
       }),
     etcdRestored: (clusterId, restoredOn) =>
       call('etcd restored', () => {
         const old = identity();
-        if (!isFounded(old.etcd.phase)) throw new KeelsonError('vault.conflict', 'the cluster was never founded');
+        conflictIf(!isFounded(old.etcd.phase), 'the cluster was never founded');
         current().identity = { ...old, etcd: { ...old.etcd, clusterId, restoredOn } };
       }),
     beginAnew: (seed, clusterToken) =>
@@ -142,31 +148,22 @@ export function simVault(
     seal: (text) => call('seal', () => `sealed ${Buffer.from(Secret.valueOf(text)).toString('base64')}`),
     unseal: (sealed) => call('unseal', () => new Secret(Buffer.from(sealed.slice(7), 'base64').toString())),
     storeBackupAccess: (name, text) =>
-      call(`store backup access ${name}`, () => {
-        identity();
-        current().backupAccess = new Map([...(current().backupAccess ?? []), [name, text]]);
-      }),
+      store(`store backup access ${name}`, () => ({ backupAccess: new Map(current().backupAccess).set(name, text) })),
     restartFounding: (clusterToken) =>
       call('restart founding', () => {
         const old = identity();
-        if (isFounded(old.etcd.phase)) throw new KeelsonError('vault.conflict', 'the cluster was founded');
+        conflictIf(isFounded(old.etcd.phase), 'the cluster was founded');
         current().identity = { ...old, clusterToken, etcd: { phase: 'founding' } };
       }),
     storeEtcdCa: (ca) =>
       call('store CA', () => {
-        const store = current();
+        const vault = current();
         const { etcd } = identity();
-        const other = store.ca !== null && store.ca.certificate !== ca.certificate;
-        if (other && !mayChangeCa(etcd, store.inventory))
-          throw new KeelsonError('vault.conflict', 'the vault holds another CA');
-        if (other || store.ca === null) store.ca = ca;
+        const other = vault.ca !== null && vault.ca.certificate !== ca.certificate;
+        conflictIf(other && !mayChangeCa(etcd, vault.inventory), 'the vault holds another CA');
+        if (other || vault.ca === null) vault.ca = ca;
       }),
-    etcdCa: () =>
-      call('read CA', () => {
-        const { ca } = current();
-        if (ca === null) throw new KeelsonError('vault.absent', 'there is no CA');
-        return ca;
-      }),
+    etcdCa: () => call('read CA', () => held(current().ca, 'CA')),
     beginRotation: (next, cross) =>
       call('begin rotation', () => {
         mustBeIdle();
@@ -184,15 +181,13 @@ export function simVault(
       call(`rotation ${to.pass}`, () => {
         const rotation = current().rotation ?? null;
         if (rotation === null) throw new KeelsonError('vault.conflict', 'no rotation is in progress');
-        if (!isSameState(rotation, to) && !mayFollow(rotation, to))
-          throw new KeelsonError('vault.conflict', `the rotation is at ${rotation.pass}`);
+        conflictIf(!isSameState(rotation, to) && !mayFollow(rotation, to), `the rotation is at ${rotation.pass}`);
         rotate({ ...rotation, ...to });
       }),
     endRotation: () =>
       call('end rotation', () => {
         const rotation = current().rotation ?? null;
-        if (rotation !== null && rotation.pass !== 'drop')
-          throw new KeelsonError('vault.conflict', 'both CAs are trusted');
+        conflictIf(rotation !== null && rotation.pass !== 'drop', 'both CAs are trusted');
         if (rotation !== null) current().ca = rotation.back === true ? rotation.former : rotation.next;
         current().rotation = null;
       }),
@@ -203,19 +198,12 @@ export function simVault(
       }),
     lentClient: () => call('read lent client', () => lentIn(current().rotation)),
     storeClusterKey: (name, pair) =>
-      call(`store ${name}`, () => {
-        identity();
-        const held = current().clusterKeys.get(name);
-        if (held !== undefined && held.public !== pair.public)
-          throw new KeelsonError('vault.conflict', `the vault holds another ${name}`);
-        if (held === undefined) current().clusterKeys = new Map([...current().clusterKeys, [name, pair]]);
+      store(`store ${name}`, () => {
+        const known = current().clusterKeys.get(name) ?? pair;
+        conflictIf(known.public !== pair.public, `the vault holds another ${name}`);
+        return { clusterKeys: new Map(current().clusterKeys).set(name, known) };
       }),
-    clusterKey: (name) =>
-      call(`read ${name}`, () => {
-        const held = current().clusterKeys.get(name);
-        if (held === undefined) throw new KeelsonError('vault.absent', `there is no ${name}`);
-        return held;
-      }),
+    clusterKey: (name) => call(`read ${name}`, () => held(current().clusterKeys.get(name), name)),
     otherClusterKey: (name) => call(`read other ${name}`, () => otherIn(current().keyRotation, name)),
     beginKeyRotation: (next) =>
       call('begin key rotation', () => {
@@ -225,16 +213,12 @@ export function simVault(
     moveKeyRotation: (to) => call(`key rotation ${to.pass}`, () => rotateKeys(movedRecord(current().keyRotation, to))),
     endKeyRotation: () =>
       call('end key rotation', () => {
-        if ((current().keyRotation?.pass ?? 'drop') !== 'drop')
-          throw new KeelsonError('vault.conflict', 'both keys are trusted');
+        conflictIf((current().keyRotation?.pass ?? 'drop') !== 'drop', 'both keys are trusted');
         current().keyRotation = null;
       }),
     encryptionKeys: () => call('read encryption keys', () => current().encryption?.keys ?? new Map()),
     storeEncryption: (state, added) =>
-      call('store encryption', () => {
-        identity();
-        current().encryption = changedRecord(current().encryption, state, added);
-      }),
+      store('store encryption', () => ({ encryption: changedRecord(current().encryption, state, added) })),
     saveInventory: (inventory) =>
       call('inventory', () => {
         const { seed: _seed, etcd, ...known } = identity();
@@ -242,16 +226,8 @@ export function simVault(
         if (current().inventory?.appliedAt !== inventory.appliedAt) current().identity = { ...known, etcd: rest };
         current().inventory = inventory;
       }),
-    saveJoining: (hosts) =>
-      call('joining', () => {
-        identity();
-        current().joining = hosts;
-      }),
-    saveTold: (told) =>
-      call('told', () => {
-        identity();
-        current().told = told;
-      }),
+    saveJoining: (joining) => store('joining', () => ({ joining })),
+    saveTold: (told) => store('told', () => ({ told })),
     forgetHostKeys: () => call('forget host keys', () => undefined),
     reseal: () =>
       call('reseal', () => {
@@ -260,14 +236,19 @@ export function simVault(
       }),
     retire: () =>
       call('retire', () => {
-        delete current().backupAccess;
-        delete current().rotation;
-        delete current().keyRotation;
-        delete current().encryption;
-        Object.assign(current(), emptyVault());
+        clearVault(current());
         return '';
       }),
   };
+}
+
+function held<T>(value: T | null | undefined, what: string): T {
+  if (value === null || value === undefined) throw new KeelsonError('vault.absent', `there is no ${what}`);
+  return value;
+}
+
+function conflictIf(is: boolean, why: string): void {
+  if (is) throw new KeelsonError('vault.conflict', why);
 }
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}

@@ -1,14 +1,10 @@
+import { paths } from '../../desired/paths.ts';
 import type { BuilderName } from '../../ports/command.ts';
-import type { CommandResult } from '../../ports/host.ts';
-import { args, type Command, fail, type Handler, type HandlerWorld, ok, type Pause, seconds } from './handler.ts';
-import { API_SERVER_MANIFEST } from './kube.ts';
-import { runKubeadm } from './kubeadm-run.ts';
+import { args, type Command, fail, type Handler, type HandlerWorld, ok, seconds, type Work } from './handler.ts';
 import type { SimMachine } from './machine.ts';
-import { resetBeginnings } from './reset-handlers.ts';
 import { control, unitOf } from './systemd.ts';
-import { upgradeWork } from './upgrade-handlers.ts';
 
-/** Simulates the commands that change a machine. These handlers run a command to its end; `longCommand` simulates the interruptible form. */
+/** Simulates the commands that change a machine. */
 export const writeHandlers = {
   'make-directory': (m, c, world) => {
     const mode = c.argv[c.argv.indexOf('-m') + 1] ?? '755';
@@ -45,14 +41,6 @@ export const writeHandlers = {
     world.etcd.settle();
     return ok();
   },
-  'swap-manifest': (m, c, world) => {
-    const begun = beginSwap(m, c, world);
-    return begun.exitCode === 0 ? endSwap(m, c, world) : begun;
-  },
-  'exchange-component': (m, c, world) => {
-    const begun = beginSwap(m, c, world);
-    return begun.exitCode === 0 ? endSwap(m, c, world) : begun;
-  },
   systemctl: (m, c, world) => {
     const [verb = '', ...names] = c.argv.slice(1).filter((word) => !word.startsWith('--'));
     const codes = (names.length === 0 ? [''] : names).map((name) => control(m, verb, name, world.wallMs()));
@@ -75,65 +63,36 @@ export const writeHandlers = {
   },
 } satisfies Partial<Record<BuilderName, Handler>>;
 
-/** A command that runs in the background as a transient unit. */
-export interface LongCommand {
-  /** The interval at which keelson polls for the command's end. */
-  pollMs: number;
-  /** The command as a generator. It runs up to its first `yield` at once, and continues after each pause. */
-  work: Generator<Pause, CommandResult>;
-}
-
-export function longCommand(machine: SimMachine, command: Command, world: HandlerWorld, whole: Handler): LongCommand {
-  if (command.builder === 'swap-manifest' || command.builder === 'exchange-component') {
-    const begin = (): CommandResult => beginSwap(machine, command, world);
-    return { pollMs: 2_000, work: inTwo(2_000, begin, () => endSwap(machine, command, world)) };
+/** Replaces a static pod: removes the old manifest, and installs the new one after the kubelet has removed the old pod. */
+export function* swapManifest(m: SimMachine, c: Command, world: HandlerWorld): Work {
+  const [prepared = '', target = '', , beside, , , , kubelet = ''] = args(c);
+  const isEtcd = c.builder === 'swap-manifest';
+  const isPrepared = m.files.has(prepared);
+  if (isPrepared) {
+    if (target === paths.apiServerManifest) world.kube.replaces(m);
+    if (target === paths.apiServerManifest) world.kube.ends(m);
+    m.remove(target);
+    m.unfinished.set(target, () => m.files.has(target) || placeManifest(m, prepared, target, seconds(world)));
+    if (isEtcd) m.founding = null;
+    world.etcd.settle();
   }
-  const upgrades = Object.entries(upgradeWork).find(([name]) => name === command.builder)?.[1];
-  if (upgrades !== undefined) return { pollMs: 2_000, work: upgrades(machine, command, world) };
-  if (command.builder === 'kubeadm') return { pollMs: 2_000, work: runKubeadm(machine, command, world) };
-  const ms = command.builder === 'apt' ? 15_000 : 2_500;
-  const begin = resetBeginnings[command.builder];
-  const beginning = (): CommandResult => begin?.(machine, command, world) ?? ok();
-  return { pollMs: ms, work: inTwo(ms, beginning, () => whole(machine, command, world)) };
-}
-
-function* inTwo(ms: number, begin: () => CommandResult, end: () => CommandResult): LongCommand['work'] {
-  const begun = begin();
-  yield ms;
-  return begun.exitCode === 0 ? end() : begun;
-}
-
-/** Runs the first half of a manifest swap: removes the old manifest, which stops the pod. */
-function beginSwap(m: SimMachine, c: Command, world: HandlerWorld): CommandResult {
-  const [prepared = '', target = ''] = args(c);
-  if (!m.files.has(prepared)) return fail(66);
-  if (target === API_SERVER_MANIFEST) world.kube.replaces(m);
-  if (target === API_SERVER_MANIFEST) world.kube.ends(m);
-  m.remove(target);
-  m.unfinished.set(target, () => m.files.has(target) || place(m, prepared, target, seconds(world)));
-  if (c.builder === 'swap-manifest') m.founding = null;
+  yield 2_000;
+  if (!isPrepared) return fail(66);
+  m.unfinished.delete(target);
+  if (isEtcd && kubelet !== '') control(m, 'restart', kubelet, world.wallMs());
+  if (!placeManifest(m, prepared, target, seconds(world))) return fail(1, 'cp: cannot stat');
+  if (isEtcd && beside !== '') world.kube.restartsBeside(m);
   world.etcd.settle();
   return ok();
 }
 
-function place(m: SimMachine, prepared: string, target: string, now: number): boolean {
+/** Moves a prepared manifest into the kubelet's manifest folder. Returns false if it has already been moved. */
+export function placeManifest(m: SimMachine, prepared: string, target: string, now: number): boolean {
   const content = m.files.get(prepared)?.content;
   if (content === undefined) return false;
   m.putFile(target, content, '600', now);
   m.remove(prepared);
   return true;
-}
-
-/** Runs the second half of a manifest swap: installs the new manifest after the kubelet has removed the old pod. */
-function endSwap(m: SimMachine, c: Command, world: HandlerWorld): CommandResult {
-  const [prepared = '', target = ''] = args(c);
-  m.unfinished.delete(target);
-  const kubelet = c.builder === 'swap-manifest' ? args(c)[7] : '';
-  if (kubelet !== undefined && kubelet !== '') control(m, 'restart', kubelet, world.wallMs());
-  if (!place(m, prepared, target, seconds(world))) return fail(1, 'cp: cannot stat');
-  if (c.builder === 'swap-manifest' && args(c)[3] !== '') world.kube.restartsBeside(m);
-  world.etcd.settle();
-  return ok();
 }
 
 const SERVICES: readonly string[] = ['kubelet', 'containerd', 'haproxy', 'keepalived'];
