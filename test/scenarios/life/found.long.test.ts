@@ -229,7 +229,11 @@ const found: readonly Found[] = [
   {
     what: 'a control plane that renews its certificates by itself joins again in the second plan after a restore',
     shape: { ...shapeOf('external-3+2+1', 'preinstalled'), changed: ['renewal and maintenance by the machines'] },
-    events: [{ is: 'split', near: ['cp-1', 'etcd-0', 'etcd-1'], ms: HOURS }, reset('cp-0'), { is: 'from-member' }],
+    events: [
+      { is: 'split', near: ['cp-1', 'etcd-0', 'etcd-1'], ms: HOURS },
+      reset('cp-0'),
+      { is: 'restore', cuts: [], events: [] },
+    ],
   },
   {
     what: 'the only member that is left dies, and those that have left keep a higher fencing number',
@@ -241,6 +245,11 @@ const found: readonly Found[] = [
       destroy('etcd-0'),
     ],
   },
+  ...(['hosts:2', 'services', 'kube-vip'] as const).map((balancer) => ({
+    what: `kubeadm was reset on the first control plane, behind keelson’s load balancer ${balancer}`,
+    shape: shapeOf(`stacked-3+1@${balancer}`, 'preinstalled'),
+    events: [reset('cp-0')],
+  })),
 ];
 
 it('restore --from-member takes the data of the last machine while the others are gone for good', async () => {

@@ -172,6 +172,8 @@ function besideLeaving(
 export function endpointAnswers(view: View, first: HostId, after: readonly string[], add: Add): readonly string[] {
   if (view.desired.endpoint === null) return after;
   const moved = carryEndpoint(view, [first], after, add);
+  // Only watchers probe the endpoint. If the watcher itself has to join, it tests the endpoint afterwards.
+  if (!endpointWatchers(view.desired).includes(first)) return [...after, ...moved];
   const why = 'the others join through it';
   return [add(controlPlaneEndpoint, first, [...after, ...moved], why, { state: 'answers' })];
 }
