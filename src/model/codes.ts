@@ -1470,7 +1470,7 @@ export const errorCodes = {
     exit: 5,
     when: 'The list of etcd members in cluster.yaml was changed before the first keelson apply had finished. Some members have already started with the original list.',
     action:
-      'List the original members again and run keelson apply until it succeeds. Then you can change them. To start with other members instead, run keelson reset first.',
+      'List the original members again and run keelson apply until it succeeds. Then you can change them. To start with other members instead, or if one of the machines is gone for good, run keelson reset first.',
   },
   'safety.founding-quorum': {
     exit: 5,

@@ -1,11 +1,13 @@
 import type { Member } from '../../desired/types.ts';
+import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { lossOf } from '../../state/lost-member.ts';
-import { holdsData, presentMembers, voters } from '../../state/new-member.ts';
+import { currentLists } from '../../state/member-lists.ts';
+import { holdsData, isMember, presentMembers, voters } from '../../state/new-member.ts';
 import { isBetween, isHalfRestored } from '../../state/set-aside-data.ts';
 import type { IntentOf } from '../types.ts';
 import { foundingMembers, isBeginning } from './founding-members.ts';
@@ -16,7 +18,7 @@ import type { PlanRefusal } from './types.ts';
  * replaces it only while the other members have a quorum.
  */
 export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
-  if (!isFounded(view.desired.cluster.phase)) return [];
+  if (!isFounded(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
   // A machine that has never been a member has lost nothing. Another refusal reports such a machine.
   if (foundingMembers(view, intent).length > 0) return [];
   const members = presentMembers(view);
@@ -47,11 +49,33 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const able = all.filter(({ host }) => lossOf(view, host) !== 'data');
   if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
+  if (isBeginning(view)) return gone.map(lostTooEarly);
   return gone.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
     return refusal('safety.data-gone', message, host);
   });
 };
+
+/** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
+function lostFounders(view: View): Finding[] {
+  if (view.desired.cluster.phase !== 'founding') return [];
+  // A member gets its name in the list when it has started.
+  const started = currentLists(view).flatMap((list) => list.filter(({ name }) => name !== ''));
+  const lost = view.desired.members.filter((member) => {
+    const { etcdData, etcdProcess } = view.facts.hosts.get(member.host) ?? {};
+    const isDown = etcdProcess?.is === 'known' && etcdProcess.value.is === 'absent';
+    const isEmpty = etcdData?.is === 'known' && etcdData.value.is !== 'data';
+    return isDown && isEmpty && started.some((entry) => isMember(entry, member));
+  });
+  return lost.map(lostTooEarly);
+}
+
+function lostTooEarly({ host }: Member): Finding {
+  const message = `${host} has lost etcd’s data before the first apply has ended, and keelson cannot replace a member until then`;
+  const action =
+    'First check whether the disk is simply not mounted. If the data is lost, start over: run keelson reset, which deletes the data of the other members, and then keelson apply.';
+  return { ...refusal('safety.data-gone', message, host), action };
+}
 
 /** Returns the finding for an unfinished restore that has moved the members' data aside. The data is not lost in this case. */
 function unfinished(code: ErrorCode, aside: readonly Member[]): Finding {
