@@ -6,6 +6,8 @@ import { isMap, parseJson } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
 import { factOf } from './fact.ts';
+import { isSilent } from './leaving-machine.ts';
+import { startsFirst } from './stopped-members.ts';
 
 /** What a node lacks when Kubernetes' keys are being replaced, or were replaced earlier. */
 export interface KubeletLacks {
@@ -50,6 +52,13 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
     tokens,
     left: hasTwoCas(desired) ? [] : [paths.signingCa, paths.trustedCas].filter((path) => text.has(path)),
   };
+}
+
+/** Whether a control plane that leaves may still hand out tokens and CAs of the pass before. Kubelets and pods then get theirs in the next plan. */
+export function formerKeyStillSigns(view: View): boolean {
+  const { keyRotation, leaving } = view.desired;
+  if (keyRotation?.pass !== 'issue' || startsFirst(view)) return false;
+  return leaving.some(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
 }
 
 export function needsRestart({ kubeconfig, certificate, restart, tokens }: KubeletLacks): boolean {

@@ -7,6 +7,7 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { Inventory, InventoryHost, InventorySettings, ToldSettings } from '../../ports/vault.ts';
+import { formerKeyStillSigns } from '../../state/kubelet-keys.ts';
 import { toldBefore, toldSince } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/leaving-machine.ts';
 import { startsFirst } from '../../state/stopped-members.ts';
@@ -27,6 +28,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     later: (view) => {
       if (startsFirst(view))
         return { when: 'etcd runs again', hosts: view.desired.leaving.map(({ host }): HostId => host) };
+      if (formerKeyStillSigns(view)) return { when: 'no control plane signs with the former keys', hosts: [] };
       const unlisted = unlistedIn(view);
       if (unlisted.length > 0) return { when: 'the first apply has ended', hosts: unlisted };
       // After a restore, a second plan compares the restored cluster's settings with cluster.yaml. These settings can be read only when an API server runs.

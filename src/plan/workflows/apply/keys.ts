@@ -2,12 +2,12 @@ import { rotates } from '../../../desired/key-rotation.ts';
 import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { lastRotationOf } from '../../../state/cluster-trust.ts';
+import { formerKeyStillSigns } from '../../../state/kubelet-keys.ts';
 import { formerKeysCleared } from '../../../steps/rotation/former-keys-cleared.ts';
 import { kubeletKeys } from '../../../steps/rotation/kubelet-keys.ts';
 import { trustPublished } from '../../../steps/rotation/trust-published.ts';
 import { workersAtOnce } from '../../budget.ts';
 import type { Add } from '../../candidate.ts';
-import { goingMachines } from './leaving.ts';
 
 /**
  * Lists the steps that bring kubelets to the vault's keys during and after a rotation: those of control planes one by one, then as many workers at a time as
@@ -38,9 +38,4 @@ export function publishKeys(view: View, after: readonly string[], add: Add): rea
       : [...after, add(formerKeysCleared, OPERATOR, after, 'extension API servers would trust them')];
   const waits = formerKeyStillSigns(view) || (desired.away.length > 0 && rotates(desired, 'kubernetes-ca'));
   return waits ? after : [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')];
-}
-
-/** Whether a control plane that leaves may still hand out tokens and CAs of the pass before. Kubelets and pods then get theirs in the next plan. */
-function formerKeyStillSigns(view: View): boolean {
-  return view.desired.keyRotation?.pass === 'issue' && goingMachines(view).some(({ role }) => role === 'control-plane');
 }
