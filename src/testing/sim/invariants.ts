@@ -7,6 +7,7 @@ import { separateHolders } from './keepalived.ts';
 import { expiryOf } from './kube.ts';
 import { BOOTSTRAP } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
+import { fragmentOf } from './systemd.ts';
 import { recordedIn } from './vault.ts';
 
 const KEYS = '/etc/kubernetes/pki/';
@@ -138,8 +139,9 @@ export function checkMade(sim: SimCluster): string[] {
         found.push(`${path} on ${id} has mode ${file.mode}`);
     }
     for (const [name, unit] of machine.units) {
-      // The haproxy and keepalived services may remain, disabled and stopped, when these programs run in pods instead.
-      const isLeft = !unit.enabled && /^(?:haproxy|keepalived)\./.test(name);
+      // The haproxy and keepalived services may remain, disabled and stopped, when these programs run in pods instead. So may a timer whose file is gone.
+      const isGone = name.endsWith('.timer') && fragmentOf(machine, name) === null;
+      const isLeft = !unit.enabled && (isGone || /^(?:haproxy|keepalived)\./.test(name));
       // The services of keelson's timers run only while their job does.
       const idle = isLeft || /^keelson-.*\.service$/.test(name) || (name === 'kubelet.service' && balancers.has(id));
       if (unit.state !== 'active' && !idle) found.push(`${name} on ${id} is ${unit.state}`);

@@ -21,7 +21,7 @@ import { allListed, type Edit, edited, editLine } from './edits.ts';
 import { always, type Kind, type Kinds, seconds } from './kind.ts';
 import type { Life } from './life.ts';
 import { checkStatus } from './status.ts';
-import { goneMachines, knownMachines } from './take-away.ts';
+import { beginTakingAway, goneMachines } from './take-away.ts';
 import { type WorldEvent, worldKinds } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
@@ -144,8 +144,7 @@ const kinds: Kinds<LifeEvent> = {
     fits: ({ sim }) => sim.handedOver,
     happens: async (life, act) => {
       const { sim, shape, mutation } = life;
-      life.knownAtReset = knownMachines(life.checkout);
-      sim.ending = true;
+      beginTakingAway(life);
       const command = underFire(sim, act, mutation, (process) => {
         const work = reset(process, subjectOf(shape), { hosts: [], except: goneMachines(life) });
         return noted(sim, process, 'reset', work);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
+import { clusterKeyNames } from '../../../src/ports/vault.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { age, oldCertificates } from '../sim/ageing.ts';
 import { describeApplied, planOf } from '../sim/apply.ts';
@@ -19,7 +20,12 @@ const wipe = (host: string): LifeEvent => strikes({ is: 'wipe', host });
 const destroy = (host: string): LifeEvent => strikes({ is: 'destroy', host });
 const days = (count: number): LifeEvent => ({ is: 'age', days: count });
 const reset = (host: string): LifeEvent => ({ is: 'kubeadm-reset', host });
-const applies: LifeEvent = { is: 'apply', cuts: [], events: [] };
+const applies = { is: 'apply', cuts: [], events: [] } satisfies LifeEvent;
+const rotates = {
+  ...applies,
+  is: 'run',
+  intent: { kind: 'rotate', keys: clusterKeyNames, stolen: true },
+} satisfies LifeEvent;
 
 const HOURS = 6 * 3_600_000;
 const three = shapeOf('3', 'preinstalled');
@@ -250,6 +256,26 @@ const found: readonly Found[] = [
     shape: shapeOf(`stacked-3+1@${balancer}`, 'preinstalled'),
     events: [reset('cp-0')],
   })),
+  ...(
+    [
+      ['stacked-3+1', 'cp-1', 300],
+      ['3', 'etcd-1', 180],
+    ] as const
+  ).map(([text, host, at]) => ({
+    what: `${host} burns down before the first apply has come to its end`,
+    shape: shapeOf(text, 'preinstalled'),
+    isNew: true,
+    events: [{ ...applies, cuts: [{ at, form: 'reply-lost' as const }] }, destroy(host)],
+  })),
+  {
+    what: 'a control plane leaves after the new keys of a rotation have begun to sign',
+    shape: shapeOf('stacked-3+1', 'preinstalled'),
+    events: [
+      rotates,
+      { ...rotates, cuts: [{ at: 499, form: 'reply-lost' }] },
+      { is: 'edit', edit: { removes: 'cp-1' } },
+    ],
+  },
 ];
 
 it('restore --from-member takes the data of the last machine while the others are gone for good', async () => {

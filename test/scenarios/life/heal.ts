@@ -10,6 +10,7 @@ import { policy } from '../sim/world.ts';
 import { allListed, edited, membersOf } from './edits.ts';
 import { type Life, records } from './life.ts';
 import { checkStatus } from './status.ts';
+import { beginTakingAway } from './take-away.ts';
 import { setRight } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
@@ -58,6 +59,11 @@ export async function heal(life: Life): Promise<void> {
     await sim.clock.advance(30_000);
     // A command that failed is given again first, as its message says.
     if ((seen.get(code) ?? 0) < 2 && !/^(?:lock|change|safety|dead)/.test(code)) continue;
+    // Some messages have their own advice.
+    const advice = last.is === 'failed' ? last.error.toJSON().action : '';
+    if (/start over: run keelson reset/.test(advice)) return beginTakingAway(life);
+    if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(advice) && life.dead.length === 0 && takeBack(life))
+      continue;
     for (const [pattern, way] of ways) if (pattern.test(code) && (await way(life))) break;
   }
   if (sim.violations.length > 0) return;

@@ -53,7 +53,8 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
       // Whoever makes a cluster makes a backup.
       if (sim.handedOver && !life.restores.hasBackup) await happens(life, { is: 'back-up' });
     }
-    if (sim.violations.length === 0) await (life.isOver ? takeAway(life) : keepingData(sim, () => heal(life)));
+    if (sim.violations.length === 0 && !life.isOver) await keepingData(sim, () => heal(life));
+    if (sim.violations.length === 0 && life.isOver) await takeAway(life);
   } catch (error) {
     sim.violate('comes-to-its-end', `the simulation ended: ${error instanceof Error ? error.stack : String(error)}`);
   }

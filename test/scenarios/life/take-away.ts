@@ -13,13 +13,19 @@ const HOURS = 12 * 3_600_000;
 const MOST_COMMANDS = 8;
 
 /** Returns the machines that a checkout's cluster.yaml lists, or that its vault has recorded. */
-export function knownMachines({ shape, vault }: Checkout): readonly HostId[] {
+function knownMachines({ shape, vault }: Checkout): readonly HostId[] {
   return [...new Set([...allListed(shape).map(hostId), ...recordedIn(vault).map(({ name }) => name)])];
 }
 
 /** Returns what `keelson reset` of the whole cluster leaves out: the machines that are gone for good. */
 export function goneMachines({ sim, checkout }: Life): readonly HostId[] {
   return knownMachines(checkout).filter((id) => sim.destroyed.has(id));
+}
+
+/** Says that the operator is going to reset the whole cluster, with which the life ends. */
+export function beginTakingAway(life: Life): void {
+  life.knownAtReset = knownMachines(life.checkout);
+  life.sim.ending = true;
 }
 
 /** Ends all faults, and resets the cluster until nothing of it is left on any machine. */

@@ -1,7 +1,6 @@
 import type { Ports } from '../../../src/engine/types.ts';
 import type { BuilderName } from '../../../src/ports/command.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import { handlers } from '../../../src/testing/sim/handlers.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { commandFaults } from '../../../src/testing/sim/machine.ts';
 import { oldCertificates } from './ageing.ts';
@@ -9,8 +8,6 @@ import { type Applied, describeApplied, planOf } from './apply.ts';
 import type { Mutation } from './commands.ts';
 import { otherVersions } from './versions.ts';
 import type { Shape } from './world.ts';
-
-const builders = Object.keys(handlers) as BuilderName[];
 
 /** Checks that the command has nothing left to do, and that everything is as cluster.yaml says. */
 export async function checkConverged(
@@ -25,13 +22,14 @@ export async function checkConverged(
     sim.violate('comes-to-its-end', wrong);
   const before = sim.fingerprint();
   const changed = (own: Ports): Ports => mutation.ports?.(own, sim) ?? own;
-  const shown = await planOf(sim, shape, undefined, undefined, changed);
+  const asked = new Set<BuilderName>();
+  const shown = await planOf(sim, shape, undefined, undefined, (own) => noting(changed(own), asked));
   if (!('plan' in shown))
     sim.violate('comes-to-its-end', `the plan is refused: ${shown.refusals.map((f) => f.code).join(', ')}`);
   else if (shown.plan.steps.length > 0)
     sim.violate('comes-to-its-end', `the plan is not empty: ${shown.plan.steps.map((s) => s.title).join('; ')}`);
   if (sim.fingerprint() !== before) sim.violate('asking-is-free', 'planning changed a machine');
-  if (sim.violations.length === 0) await checkFailedRead(sim, shape, changed);
+  if (sim.violations.length === 0) await checkFailedRead(sim, shape, changed, [...asked].toSorted());
 }
 
 /** The machines of an upgrade have a version that cluster.yaml decides, and not the software's first one. */
@@ -39,8 +37,25 @@ function versionsIn(sim: SimCluster, { version }: Shape): readonly string[] {
   return version === undefined ? [] : otherVersions(sim);
 }
 
-/** Plans while a command fails on one machine. There was nothing to do before, so the plan must have no step. */
-async function checkFailedRead(sim: SimCluster, shape: Shape, changed: (ports: Ports) => Ports): Promise<void> {
+/** Returns ports that note which commands they are asked to run. */
+function noting(ports: Ports, asked: Set<BuilderName>): Ports {
+  const machines = [...ports.machines].map(([id, machine]) => {
+    const runAll: typeof machine.read.runAll = (commands, ...rest) => {
+      for (const { builder } of commands) asked.add(builder);
+      return machine.read.runAll(commands, ...rest);
+    };
+    return [id, { ...machine, read: { ...machine.read, runAll } }] as const;
+  });
+  return { ...ports, machines: new Map(machines) };
+}
+
+/** Plans while one of the plan's commands fails on one machine. There was nothing to do before, so the plan must have no step. */
+async function checkFailedRead(
+  sim: SimCluster,
+  shape: Shape,
+  changed: (ports: Ports) => Ports,
+  builders: readonly BuilderName[],
+): Promise<void> {
   const machines = [...sim.machines.values()].filter(({ id }) => sim.lists(id));
   const machine = machines[sim.rng.below(machines.length)];
   const builder = builders[sim.rng.below(builders.length)];
