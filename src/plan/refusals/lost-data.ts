@@ -46,7 +46,8 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   }
   // A safety rule checks the quorum right before a member is replaced. Here it is enough that a quorum is possible.
   const all = voters(view);
-  const able = all.filter(({ host }) => lossOf(view, host) !== 'data');
+  const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);
+  const able = all.filter(({ host }) => lossOf(view, host) !== 'data' && !emptied.includes(host));
   if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
   if (isBeginning(view)) return gone.map(lostTooEarly);
@@ -56,16 +57,20 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   });
 };
 
+function isEmpty({ facts }: View, host: HostId): boolean {
+  const data = facts.hosts.get(host)?.etcdData;
+  return data?.is === 'known' && data.value.is !== 'data';
+}
+
 /** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
   // A member gets its name in the list when it has started.
   const started = currentLists(view).flatMap((list) => list.filter(({ name }) => name !== ''));
   const lost = view.desired.members.filter((member) => {
-    const { etcdData, etcdProcess } = view.facts.hosts.get(member.host) ?? {};
+    const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;
     const isDown = etcdProcess?.is === 'known' && etcdProcess.value.is === 'absent';
-    const isEmpty = etcdData?.is === 'known' && etcdData.value.is !== 'data';
-    return isDown && isEmpty && started.some((entry) => isMember(entry, member));
+    return isDown && isEmpty(view, member.host) && started.some((entry) => isMember(entry, member));
   });
   return lost.map(lostTooEarly);
 }
