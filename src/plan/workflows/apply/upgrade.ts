@@ -4,6 +4,7 @@ import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
 import { awaitedOn, isAwaited } from '../../../state/awaited-programs.ts';
 import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-runtime.ts';
+import { mendable } from '../../../state/certificates.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { componentProblem, notAtWork } from '../../../state/components-at-work.ts';
 import { isKnown } from '../../../state/last-applied.ts';
@@ -19,6 +20,7 @@ import {
   standingControlPlanes,
   type VersionChange,
 } from '../../../state/upgrade.ts';
+import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { isClosed } from '../../../steps/kubernetes/node/cordon.ts';
@@ -70,6 +72,9 @@ export function upgradeCandidates(view: View, change: VersionChange): readonly C
 
   // The preparation of workers is left out here: with a thousand workers, the `needs` of each later step would list all of them.
   let last: readonly string[] = servers.flatMap((on) => prepared.get(on) ?? []);
+  // A member that runs with a damaged certificate would not start again after its upgrade.
+  const damaged = servers.filter((on) => mendable(view, on));
+  last = [...last, ...damaged.map((on) => add(etcdCertificates, on, cleared, 'etcd would not start again'))];
   // Members with lost or damaged data are replaced first, because no other member may restart while they are unhealthy.
   if (view.desired.config.spec.etcd.topology === 'stacked')
     for (const on of servers.filter((host) => lossOf(view, host) !== null))
