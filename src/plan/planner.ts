@@ -6,9 +6,11 @@ import { isFounded } from '../ports/vault.ts';
 import { mendable } from '../state/certificates.ts';
 import { isSilent } from '../state/leaving-machine.ts';
 import { quorumMargin } from '../state/quorum.ts';
+import { mendsFirst, startsFirst } from '../state/stopped-members.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
 import type { BoundStep, Later, Step } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
+import { inventory } from '../steps/vault/inventory.ts';
 import { awayFinding, awayWorkers, withoutAway } from './away.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate } from './candidate.ts';
@@ -58,13 +60,17 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
   if (!beginsRefused(judged)) refusals.push(...ruleFindings(steps, view, policy));
   if (refusals.length > 0) return { ok: false, refusals: unique(refusals), warnings: leftOut, wanted: steps };
   const warnings = [...leftOut, ...(workflow.warnings?.(view, intent) ?? [])];
-  const besides = { leaving: leavingIn(steps, view), later: laterOf(steps, view) };
+  const besides = { leaving: leavingIn(steps, view), later: laterOf(steps, view, intent) };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
 }
 
 /** Returns the work that is left for a follow-up plan. The first step that reports such work determines the result. */
-function laterOf(steps: readonly PlannedStep[], view: View): Later | undefined {
-  for (const step of steps) {
+function laterOf(steps: readonly PlannedStep[], view: View, intent: Intent): Later | undefined {
+  const isApply = intent.kind === 'apply' && steps.length > 0;
+  if (isApply && mendsFirst(view)) return { when: 'etcd answers again', hosts: [] };
+  // Machines wait to leave even if the inventory has nothing new to record, as after an earlier plan of this kind.
+  const waits = isApply && startsFirst(view);
+  for (const step of waits ? [...steps, inventory] : steps) {
     const later = traitsOf(step).later?.(view);
     if (later) return later;
   }

@@ -1,7 +1,9 @@
 import type { View } from '../facts/types.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { mendable } from './certificates.ts';
-import { memberLists } from './member-lists.ts';
+import { clusterOf } from './cluster-view.ts';
+import { lossOf } from './lost-member.ts';
+import { currentLists, memberLists } from './member-lists.ts';
 import { holdsData, presentMembers } from './new-member.ts';
 
 /**
@@ -20,4 +22,15 @@ export function startsFirst(view: View): boolean {
   const able = present.filter(({ host }) => holdsData(view, host));
   const all = new Set([...present, ...former].map(({ host }) => host));
   return able.length >= quorumOf(all.size);
+}
+
+/**
+ * Whether the plan only replaces the certificates of a stacked etcd. API servers work over connections that are open, but keelson cannot ask etcd, and so cannot
+ * replace a lost member. No other member may restart before that, so everything else waits for the next plan.
+ */
+export function mendsFirst(view: View): boolean {
+  const { config, members, rotation, keyRotation } = view.desired;
+  if (config.spec.etcd.topology !== 'stacked' || rotation !== undefined || keyRotation !== undefined) return false;
+  if (clusterOf(view) === null || currentLists(view).length > 0) return false;
+  return members.some(({ host }) => lossOf(view, host) !== null) && members.some(({ host }) => mendable(view, host));
 }

@@ -3,7 +3,7 @@ import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isMade } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
-import { startsFirst } from '../../../state/stopped-members.ts';
+import { mendsFirst, startsFirst } from '../../../state/stopped-members.ts';
 import { versionChangeOf } from '../../../state/upgrade.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
@@ -20,12 +20,14 @@ import { completePass } from './encryption.ts';
 import { defragment, letWrite } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
 import { leaveMachines } from './leaving.ts';
+import { claims, mendCertificates } from './machines.ts';
 import { closeMetrics, openMetrics } from './monitoring.ts';
 import { upgradeCandidates } from './upgrade.ts';
 import { scheduleUpkeep } from './upkeep-schedule.ts';
 
 /** Lists all steps that create a cluster or update it to match cluster.yaml, in order. `after` has the keys of steps that come before all of them. */
 export function applyCandidates(view: View, after: readonly string[] = []): readonly Candidate[] {
+  if (mendsFirst(view)) return onlyCertificates(view, after);
   const change = versionChangeOf(view);
   if (change !== null) return upgradeCandidates(view, change);
   const { found, add } = candidateList();
@@ -57,6 +59,13 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);
   if (nodes.length > 0 && !unseen)
     add(addonsApplied, OPERATOR, [recorded, ...spaces], 'they need a cluster that works');
+  return found;
+}
+
+function onlyCertificates(view: View, after: readonly string[]): readonly Candidate[] {
+  const { found, add } = candidateList();
+  const members = view.desired.members.map(({ host }) => host);
+  mendCertificates(view, members, claims(after, add), add);
   return found;
 }
 
