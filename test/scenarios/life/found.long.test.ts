@@ -276,6 +276,40 @@ const found: readonly Found[] = [
       { is: 'edit', edit: { removes: 'cp-1' } },
     ],
   },
+  {
+    what: 'two of three members have lost their data, and one of them is to leave',
+    shape: shapeOf('stacked-3+1', 'preinstalled'),
+    events: [wipe('cp-1'), wipe('cp-2'), { is: 'edit', edit: { removes: 'cp-2' } }],
+  },
+  {
+    what: 'a member runs without its certificate when Kubernetes should get another version',
+    shape: { ...shapeOf('stacked-3+1', 'packages'), version: 'v1.35.4' },
+    events: [
+      strikes({ is: 'drift', host: 'cp-2', drift: 'remove peer.crt' }),
+      { is: 'edit', edit: { version: 'v1.36.3' } },
+    ],
+  },
+  {
+    what: 'certificates end for the second time while two members wait to leave',
+    shape: three,
+    events: [
+      { is: 'edit', edit: { removes: 'etcd-1' } },
+      { is: 'edit', edit: { removes: 'etcd-0' } },
+      days(366),
+      applies,
+      days(366),
+    ],
+  },
+  {
+    what: 'a member has lost its data, the others need new arguments, and all certificates have ended',
+    shape: shapeOf('stacked-3+1', 'preinstalled'),
+    events: [
+      { is: 'edit', edit: { changes: 'an argument of etcd' } },
+      wipe('cp-2'),
+      { is: 'wait', ms: 10_000 },
+      days(400),
+    ],
+  },
 ];
 
 it('restore --from-member takes the data of the last machine while the others are gone for good', async () => {

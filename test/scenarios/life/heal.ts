@@ -27,8 +27,10 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
     /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
     takeBack,
   ],
+  [/^change\.kubernetes-version$/, newerVersion],
   [/^(?:leave\.not-dead|safety\.founding-members)$/, sameNames],
   [/./, withoutDead],
+  [/^safety\.quorum$/, withLeavers],
   [/^safety\.quorum$/, withThird],
   [
     /^(?:safety\.(?:(?:all-)?data-gone|cluster-id)|step\.not-settled|safety\.(?:quorum|others-unhealthy|unknown-fact))$/,
@@ -61,7 +63,8 @@ export async function heal(life: Life): Promise<void> {
     if ((seen.get(code) ?? 0) < 2 && !/^(?:lock|change|safety|dead)/.test(code)) continue;
     // Some messages have their own advice.
     const advice = last.is === 'failed' ? last.error.toJSON().action : '';
-    if (/start over: run keelson reset/.test(advice)) return beginTakingAway(life);
+    const cannotFound = code === 'safety.founding-members' && (seen.get(code) ?? 0) > 1;
+    if (cannotFound || /start over: run keelson reset/.test(advice)) return beginTakingAway(life);
     if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(advice) && life.dead.length === 0 && takeBack(life))
       continue;
     for (const [pattern, way] of ways) if (pattern.test(code) && (await way(life))) break;
@@ -134,6 +137,20 @@ function newMachine({ sim }: Life, host: string): void {
   sim.replace(hostId(host));
   sim.destroyed.delete(hostId(host));
   sim.powerOn(hostId(host));
+}
+
+/** An upgrade that all control planes have begun goes on. */
+function newerVersion(life: Life): boolean {
+  const newer = edited(life.shape, { version: 'v1.36.3' });
+  if (newer !== null) life.write(newer);
+  return newer !== null;
+}
+
+/** Lists the members again that were to leave, if all of them exist and the quorum needs them. */
+function withLeavers(life: Life): boolean {
+  const { applied, shape, sim } = life;
+  const leavers = membersOf(applied).filter((host) => !membersOf(shape).includes(host));
+  return leavers.length > 0 && leavers.every((host) => !sim.destroyed.has(hostId(host))) && takeBack(life);
 }
 
 /** Two members need a third one before either can restart. */

@@ -69,7 +69,9 @@ export class Life {
 
   /** Says that `apply` has come to its end. */
   applies(): void {
-    this.applied = this.shape;
+    // Machines that are to leave may wait for a second plan.
+    const waits = this.sim.vault.inventory?.hosts.some(({ name }) => !this.sim.lists(name)) === true;
+    if (!waits) this.applied = this.shape;
     this.restores.over();
     const backsUp = subjectOf(this.shape).config.spec.backup !== undefined;
     this.backsUpSince = backsUp ? (this.backsUpSince ?? this.sim.clock.monotonicMs()) : null;

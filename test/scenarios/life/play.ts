@@ -51,7 +51,8 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
         life.newest = life.checkout;
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.
-      if (sim.handedOver && !life.restores.hasBackup) await happens(life, { is: 'back-up' });
+      if (sim.vault.identity?.etcd.phase === 'handed-over' && !life.isOver && !life.restores.hasBackup)
+        await happens(life, { is: 'back-up' });
     }
     if (sim.violations.length === 0 && !life.isOver) await keepingData(sim, () => heal(life));
     if (sim.violations.length === 0 && life.isOver) await takeAway(life);

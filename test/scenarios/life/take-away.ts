@@ -34,12 +34,17 @@ export async function takeAway(life: Life): Promise<void> {
   sim.note('the faults end');
   setRight(life);
   await sim.rest();
-  await resetAll(life);
-  // An old checkout cannot reach the machines that were added since. The colleague who has added them resets them.
-  if (knownMachines(newest).some((id) => !life.knownAtReset?.includes(id))) {
+  let last = await resetAll(life);
+  // An old checkout does not know of a restore, and cannot reach the machines that were added since. The colleague with the newest one goes on.
+  if (
+    codeOf(last)?.startsWith('safety.') === true ||
+    knownMachines(newest).some((id) => !life.knownAtReset?.includes(id))
+  ) {
     life.take(newest);
-    await resetAll(life);
+    last = await resetAll(life);
   }
+  if (sim.vault.identity !== null && last.is !== 'nothing-to-do')
+    sim.violate('comes-to-its-end', `the cluster is not taken away: ${describeApplied(last)}`);
   for (const { id, files } of sim.machines.values()) {
     if (sim.destroyed.has(id)) continue;
     const left = [...files].filter(
@@ -50,9 +55,9 @@ export async function takeAway(life: Life): Promise<void> {
   }
 }
 
-async function resetAll(life: Life): Promise<void> {
+async function resetAll(life: Life): Promise<Applied> {
   const { sim, shape, mutation } = life;
-  if (goneMachines(life).length === knownMachines(life.checkout).length) return;
+  if (goneMachines(life).length === knownMachines(life.checkout).length) return { is: 'nothing-to-do' };
   let last: Applied = { is: 'died' };
   for (let n = 0; n < MOST_COMMANDS && last.is !== 'nothing-to-do' && sim.vault.identity !== null; n += 1) {
     const process = fresh(sim, sim.desk, mutation);
@@ -61,6 +66,5 @@ async function resetAll(life: Life): Promise<void> {
     if (codeOf(last) === 'lock.held') await sim.clock.drive(releaseLock(sim, sim.desk));
     await sim.clock.advance(30_000);
   }
-  if (sim.vault.identity !== null && last.is !== 'nothing-to-do')
-    sim.violate('comes-to-its-end', `the cluster is not taken away: ${describeApplied(last)}`);
+  return last;
 }
