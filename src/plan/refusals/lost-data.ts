@@ -9,6 +9,7 @@ import { lossOf } from '../../state/lost-member.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { holdsData, isMember, presentMembers, voters } from '../../state/new-member.ts';
 import { isBetween, isHalfRestored } from '../../state/set-aside-data.ts';
+import { mendsFirst } from '../../state/stopped-members.ts';
 import type { IntentOf } from '../types.ts';
 import { foundingMembers, isBeginning } from './founding-members.ts';
 import type { PlanRefusal } from './types.ts';
@@ -44,6 +45,8 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
       ),
     ];
   }
+  // API servers work, so etcd has a quorum. Its member list can be read after the plan.
+  if (mendsFirst(view)) return [];
   // A safety rule checks the quorum right before a member is replaced. Here it is enough that a quorum is possible.
   const all = voters(view);
   const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);

@@ -310,6 +310,11 @@ const found: readonly Found[] = [
       days(400),
     ],
   },
+  {
+    what: 'kubeadm has taken two members out of etcd, and the certificates of the last one end',
+    shape: shapeOf('stacked-3+1', 'preinstalled'),
+    events: [reset('cp-2'), applies, reset('cp-2'), reset('cp-1'), days(366)],
+  },
 ];
 
 it('restore --from-member takes the data of the last machine while the others are gone for good', async () => {

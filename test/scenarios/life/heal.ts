@@ -65,8 +65,7 @@ export async function heal(life: Life): Promise<void> {
     const advice = last.is === 'failed' ? last.error.toJSON().action : '';
     const cannotFound = code === 'safety.founding-members' && (seen.get(code) ?? 0) > 1;
     if (cannotFound || /start over: run keelson reset/.test(advice)) return beginTakingAway(life);
-    if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(advice) && life.dead.length === 0 && takeBack(life))
-      continue;
+    if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(advice) && withLeavers(life)) continue;
     for (const [pattern, way] of ways) if (pattern.test(code) && (await way(life))) break;
   }
   if (sim.violations.length > 0) return;
@@ -146,11 +145,11 @@ function newerVersion(life: Life): boolean {
   return newer !== null;
 }
 
-/** Lists the members again that were to leave, if all of them exist and the quorum needs them. */
+/** Lists the machines again that were to leave, if any of them still exists. */
 function withLeavers(life: Life): boolean {
   const { applied, shape, sim } = life;
-  const leavers = membersOf(applied).filter((host) => !membersOf(shape).includes(host));
-  return leavers.length > 0 && leavers.every((host) => !sim.destroyed.has(hostId(host))) && takeBack(life);
+  const leavers = allListed(applied).filter((host) => !host.startsWith('worker') && !allListed(shape).includes(host));
+  return leavers.some((host) => !sim.destroyed.has(hostId(host))) && takeBack(life);
 }
 
 /** Two members need a third one before either can restart. */
