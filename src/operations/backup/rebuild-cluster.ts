@@ -5,6 +5,8 @@ import { beginAnewRefusals } from '../../plan/refusals/begin-anew.ts';
 import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane.ts';
 import { givenUpBy, tokenInstead } from '../../state/given-up.ts';
+import { isKnownMachine } from '../../state/known-machine.ts';
+import { holdsData } from '../../state/new-member.ts';
 import { bumpOf } from '../../steps/etcd/bring-data.ts';
 import { type MadePlan, makePlan, refused } from '../run.ts';
 import type { BackupContext } from './create.ts';
@@ -27,6 +29,8 @@ export interface Rebirth {
 export function isGone(view: View): boolean {
   return view.desired.members.every(({ host }) => {
     const record = view.facts.hosts.get(host)?.record;
+    // A member that has only lost its record still belongs to the cluster.
+    if (isKnownMachine(view, host) && holdsData(view, host)) return false;
     return record?.is === 'known' && (record.value.is === 'absent' || wasCleared(view, host));
   });
 }

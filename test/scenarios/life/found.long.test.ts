@@ -315,6 +315,11 @@ const found: readonly Found[] = [
     shape: shapeOf('stacked-3+1', 'preinstalled'),
     events: [reset('cp-2'), applies, reset('cp-2'), reset('cp-1'), days(366)],
   },
+  {
+    what: 'a backup is restored, and the only member with data has lost its record',
+    shape: shapeOf('stacked-3+1', 'preinstalled'),
+    events: [strikes({ is: 'drift', host: 'cp-2', drift: 'remove host record' }), destroy('cp-1'), reset('cp-0')],
+  },
 ];
 
 it('restore --from-member takes the data of the last machine while the others are gone for good', async () => {
