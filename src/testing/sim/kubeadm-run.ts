@@ -12,7 +12,6 @@ import {
   type ClusterDocument,
   type JoinDocument,
   type KubeadmConfig,
-  type Patches,
   type Registration,
   readKubeadmConfig,
 } from './kubeadm-config.ts';
@@ -227,7 +226,7 @@ function* prepareNode(joining: Joining, token: string): Generator<Pause, Command
 
 function* becomeNode({ at, own, registration, cluster, name, server }: Joining): Work {
   const { m, world } = at;
-  if (own.controlPlane !== undefined) yield* startComponents(at, cluster, own.patches);
+  if (own.controlPlane !== undefined) yield* startComponents(at, cluster, own);
   const there = yield* until(() => {
     const store = world.kube.reach(m, server);
     return m.files.has(KUBECONFIG) && store !== null && registered(store, name) ? store : null;
@@ -246,11 +245,12 @@ function* becomeNode({ at, own, registration, cluster, name, server }: Joining):
 }
 
 /** Starts the control plane's components, and restarts the kubelet when the API server is ready. */
-function* startComponents(at: Place, cluster: ClusterDocument, patches: Patches | undefined): Generator<number, void> {
+function* startComponents(at: Place, cluster: ClusterDocument, own: JoinDocument): Generator<number, void> {
   const { m, world } = at;
+  const port = own.controlPlane?.localAPIEndpoint?.bindPort;
   for (const component of components) {
     yield 100;
-    const pod = patchedPod(componentManifest(component, cluster), patchesFor(at, patches, component));
+    const pod = patchedPod(componentManifest(component, cluster, port), patchesFor(at, own.patches, component));
     put(at, `${MANIFESTS}/${component}.yaml`, pod);
   }
   yield after(at, 'manifests', 100);
