@@ -7,7 +7,7 @@ import { CONTAINERD, HAPROXY, KEEPALIVED, KUBELET } from '../desired/units.ts';
 import { notEtcds } from '../facts/files.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { chainsTo, verifyPair } from '../model/x509.ts';
+import { chainsTo, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { factOf, isThere } from './fact.ts';
 import { isMarked, type NodeRemains, nodeRemainsOf } from './node-remains.ts';
 import { registryFiles } from './registry-files.ts';
@@ -152,7 +152,7 @@ function isListedNode({ desired }: View, on: HostId): boolean {
 }
 
 /**
- * Returns the etcd certificates and keys that keelson has issued. A certificate is keelson's when the cluster's CA has signed it. A key is keelson's when its
+ * Returns the etcd certificates and keys that keelson has issued. A certificate is keelson's when the cluster's CA has signed it, or when it is unreadable and lies beside that CA. A key is keelson's when its
  * certificate is, or when its certificate was not written yet.
  */
 function pkiFiles(view: View, files: FilesFact): string[] {
@@ -165,7 +165,7 @@ function pkiFiles(view: View, files: FilesFact): string[] {
   const found: string[] = [];
   for (const { certPath, keyPath } of certificateFiles) {
     const pem = files.text.get(certPath);
-    const issued = pem !== undefined && chainsTo(pem, ca);
+    const issued = pem !== undefined && (chainsTo(pem, ca) || (caIsOurs && tryParseCertificate(pem) === null));
     if (isThere(files, keyPath) && (issued || (pem === undefined && caIsOurs))) found.push(keyPath);
     if (issued) found.push(certPath);
   }

@@ -584,3 +584,10 @@ it('a load balancer that cluster.yaml names no longer is removed with the cluste
   expect([...files.keys()].filter((path) => /^\/etc\/(?:haproxy|keepalived)\//.test(path))).toEqual([]);
   for (const name of ['haproxy.service', 'keepalived.service']) expect(units.get(name)?.state, name).toBe('inactive');
 });
+
+it('a reset removes a key whose certificate is damaged', async () => {
+  const sim = await running(three);
+  machine(sim, 'etcd-1').alter(`${paths.etcdPkiDirectory}/peer.crt`, { content: 'no certificate\n' });
+  expect(describeApplied(await sim.clock.drive(reset(sim.process(), subjectOf(three))))).toBe('done');
+  expect(differencesFromNew(sim, three)).toEqual([]);
+});
