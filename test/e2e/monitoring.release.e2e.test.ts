@@ -150,6 +150,9 @@ describe('three control planes and a worker with all fields for production', { t
   });
 
   it('raise one alert for each of several faults, and end them when they are mended', async () => {
+    for (const name of ['cp-0', 'cp-1', 'cp-2'])
+      await on(name, `find /var/lib/keelson -name last.json -exec sed -i 's/"ended":[0-9]*/"ended":1000/' {} +`);
+    await alertsBecome('KeelsonBackupLate');
     await on('cp-1', `mv ${MANIFESTS}/kube-scheduler.yaml /root`);
     await on('cp-2', `mv ${MANIFESTS}/kube-controller-manager.yaml /root; systemctl stop haproxy`);
     await applyObjects(cluster.machine('cp-0'), TOO_LARGE);
@@ -160,8 +163,6 @@ describe('three control planes and a worker with all fields for production', { t
       `cp ${leaf}.crt /root/leaf.crt; openssl x509 -in /root/leaf.crt -signkey ${leaf}.key -days -1 -out ${leaf}.crt`,
     );
     await on('cp-0', 'umount /srv/backups; ! systemctl start keelson-backup');
-    for (const name of ['cp-0', 'cp-1', 'cp-2'])
-      await on(name, `find /var/lib/keelson -name last.json -exec sed -i 's/"ended":[0-9]*/"ended":1000/' {} +`);
     await on('cp-2', 'systemctl stop keelson-metrics-keelson.socket');
     await alertsBecome(
       'KubeSchedulerDown cp-1',
