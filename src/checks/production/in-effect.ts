@@ -1,39 +1,30 @@
-import { backupSchedule } from '../../steps/backup/backup-schedule.ts';
-import { encryptionMoved } from '../../steps/encryption/encryption-moved.ts';
-import { objectsRewritten } from '../../steps/encryption/objects-rewritten.ts';
-import { etcdMemberJoin } from '../../steps/etcd/etcd-member-join.ts';
-import { controlPlaneComponent } from '../../steps/kubernetes/control-plane/control-plane-component.ts';
-import { controlPlaneJoin } from '../../steps/kubernetes/kubeadm/control-plane-join.ts';
-import { metricsPorts } from '../../steps/monitoring/metrics-ports.ts';
-import { rightsGiven } from '../../steps/objects/rights-given.ts';
-import { upkeepSchedule } from '../../steps/upkeep/upkeep-schedule.ts';
 import type { Verdict, WaitingStep } from './types.ts';
 
 type Concerns = (step: WaitingStep) => boolean;
 
 const ofKind =
-  (...kinds: readonly { kind: string }[]): Concerns =>
+  (...kinds: readonly string[]): Concerns =>
   (step) =>
-    kinds.some(({ kind }) => kind === step.kind);
+    kinds.includes(step.kind);
 
 /** Finds a step that adds this flag to a component. */
 const adds =
   (flag: string): Concerns =>
   ({ kind, changes }) =>
-    kind === controlPlaneComponent.kind &&
+    kind === 'control-plane-component' &&
     changes.some(({ diff = [] }) => diff.some((line) => line.startsWith('+') && line.includes(`--${flag}=`)));
 
-/** The demands that are judged by cluster.yaml, with the steps that bring them into effect. */
+/** The demands that are judged by cluster.yaml, with the steps that bring them into effect. A kind of step never changes its name. */
 const stepsOf: Readonly<Record<string, Concerns>> = {
-  'control-plane.replicated': ofKind(controlPlaneJoin),
-  'control-plane.etcd': ofKind(controlPlaneJoin, etcdMemberJoin),
-  'control-plane.backups': ofKind(backupSchedule),
-  'control-plane.certificates': ofKind(upkeepSchedule),
-  'control-plane.secrets': ofKind(encryptionMoved, objectsRewritten),
+  'control-plane.replicated': ofKind('control-plane-join'),
+  'control-plane.etcd': ofKind('control-plane-join', 'etcd-member-join'),
+  'control-plane.backups': ofKind('backup-schedule'),
+  'control-plane.certificates': ofKind('upkeep-schedule'),
+  'control-plane.secrets': ofKind('encryption-moved', 'objects-rewritten'),
   'control-plane.audit': adds('audit-policy-file'),
-  'control-plane.monitoring': ofKind(metricsPorts),
+  'control-plane.monitoring': ofKind('metrics-ports'),
   'people.authentication': adds('oidc-issuer-url'),
-  'people.authorization': ofKind(rightsGiven),
+  'people.authorization': ofKind('rights-given'),
   'people.admission': adds('admission-control-config-file'),
 };
 
