@@ -33,6 +33,8 @@ const ofNodes = new Set([
   'access',
   'namespaces',
   'encryption',
+  'monitoring',
+  'addons',
   'labels',
   'taints',
   'zone',
