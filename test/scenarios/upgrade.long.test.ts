@@ -232,3 +232,14 @@ it('the version may be put back while not all machines have the new one', async 
   expect(wrongIn(sim)).toEqual([]);
   expect(await stepsOf(sim, from)).toEqual([]);
 });
+
+it.each([
+  ['stacked-1+1', 'stacked-3+1'],
+  ['stacked-3+1', 'stacked-4+1'],
+  ['external-3+1+1', 'external-3+2+1'],
+])('control planes that are added with the new version join after the upgrade: %s becomes %s', async (from, to) => {
+  const sim = await runningCluster(at(from, FROM), 1);
+  const ends = [];
+  for (let n = 0; n < 3; n += 1) ends.push(await applyOnce(sim, at(to, TO)));
+  expect([ends[0], ends[2], wrongIn(sim)]).toEqual(['done', 'nothing-to-do', []]);
+});

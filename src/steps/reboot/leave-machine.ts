@@ -12,6 +12,7 @@ import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
+import { notJoined } from '../../state/new-member.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
 import { cordon, uncordon } from '../kubernetes/node/cordon.ts';
 import { evictPods } from '../kubernetes/node/evict-pods.ts';
@@ -77,12 +78,15 @@ function serverBeside(view: View, on: HostId): HostId | null {
 /** Returns why the machine must not be stopped now: another etcd member or API server is unhealthy. Returns null when it can be stopped. */
 export function whyNeeded(view: View, on: HostId): string | null {
   const { members, controlPlanes } = view.desired;
+  // Nothing depends on a machine that is new in cluster.yaml: it joins after the upgrade.
+  const ignored = [on, ...notJoined(view)];
+  const counts = ({ host }: { host: HostId }): boolean => !ignored.includes(host);
   if (members.some(({ host }) => host === on))
-    for (const { host } of members) {
-      const ill = host === on ? null : memberHealth(view, host);
+    for (const { host } of members.filter(counts)) {
+      const ill = memberHealth(view, host);
       if (ill !== null) return `the member of etcd on ${host} is not healthy: ${ill}`;
     }
-  const [down] = controlPlanes.has(on) ? notAtWork(view, 'kube-apiserver').filter(({ host }) => host !== on) : [];
+  const [down] = controlPlanes.has(on) ? notAtWork(view, 'kube-apiserver').filter(counts) : [];
   return down === undefined ? null : `the API server on ${down.host} is not ready: ${down.why}`;
 }
 

@@ -12,6 +12,7 @@ import { isAwaited } from '../../state/awaited-programs.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
+import { notJoined } from '../../state/new-member.ts';
 import {
   isControlPlaneAt,
   isDrained,
@@ -72,7 +73,8 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     const { to } = hop;
     const [present = 'unknown'] = versionsOfManifests(view, on);
     const stacked = view.desired.config.spec.etcd.topology === 'stacked';
-    const alone = view.desired.controlPlanes.size === 1;
+    const toJoin = notJoined(view);
+    const alone = [...view.desired.controlPlanes.keys()].every((host) => host === on || toJoin.includes(host));
     return {
       is: 'needed',
       changes: [
