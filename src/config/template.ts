@@ -1,6 +1,7 @@
 import { addressFamily, urlHost } from './fields/address.ts';
 import { ipv6Networks } from './fields/network.ts';
 import { clusterJsonSchema, type JsonSchema } from './json-schema.ts';
+import { ofControlPlanes } from './rules/topology.ts';
 import { API_VERSION, defaults, type Role } from './schema.ts';
 import { fieldLines, type Given, wrapped } from './yaml/commented.ts';
 import { flow } from './yaml/flow.ts';
@@ -93,17 +94,8 @@ function hasOwnBalancers(hosts: ClusterAnswers['hosts']): boolean {
   return hosts.some(({ role }) => role === 'load-balancer');
 }
 
-/** Sections that an etcd without Kubernetes does not use. */
-const OF_CONTROL_PLANES = [
-  'controlPlane',
-  'kubeProxy',
-  'kubeadm',
-  'network',
-  'access',
-  'namespaces',
-  'monitoring',
-  'addons',
-];
+/** The template of an etcd without Kubernetes leaves these sections out. The example of `monitoring` names a ServiceAccount, which such an etcd refuses. */
+const OF_CONTROL_PLANES: readonly string[] = [...ofControlPlanes, 'monitoring'];
 
 /**
  * Returns the schema of `spec` without the fields that do not apply to the chosen software source or to the machines' roles. `hosts` is removed too, because it

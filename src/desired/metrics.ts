@@ -1,4 +1,4 @@
-import { metricsPorts } from '../config/fields/monitoring.ts';
+import { METRICS_PORTS } from '../config/fields/monitoring.ts';
 import type { HostId } from '../model/ids.ts';
 import { paths } from './paths.ts';
 import type { Desired } from './types.ts';
@@ -42,7 +42,7 @@ export function metricsOn(desired: Desired, on: HostId): readonly MetricsPort[] 
     haproxy: loadBalancer?.kind === 'haproxy-keepalived' && loadBalancer.hosts.some(({ host }) => host === on),
     keelson: isControlPlane || hosts.has(on),
   };
-  const ports = { ...metricsPorts, etcd: etcd.ports.metrics };
+  const ports = { ...METRICS_PORTS, etcd: etcd.ports.metrics };
   return metricsUnits
     .filter(({ source }) => runs[source])
     .map((units) => ({ ...units, address: machine.address, port: ports[units.source] }));

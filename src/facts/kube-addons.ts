@@ -7,7 +7,7 @@ import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { NAMESPACE } from '../render/addons/parts.ts';
 import { askFor, digestsOf, foundIn } from './kube-applied.ts';
-import { keyOf, refOf } from './kube-refs.ts';
+import { keyOf } from './kube-refs.ts';
 import { workloadFact } from './kube-workloads.ts';
 import type { KubeWorkloadFact } from './types.ts';
 
@@ -18,7 +18,7 @@ export interface KubeAddonsFact {
   takenOver: ReadonlySet<string>;
   /** The API server's message for each object that it has refused to return. Such an object may exist, and may be taken over. */
   unread: ReadonlyMap<string, string>;
-  /** What is left of named add-ons that cluster.yaml no longer lists, in the order of deletion. */
+  /** The remaining objects of named add-ons that cluster.yaml no longer lists, in the order of deletion. */
   left: readonly KubeObject[];
 }
 
@@ -65,11 +65,10 @@ async function readLeft(desired: Desired, kube: KubeApi, call: KubeCall): Promis
   const kept = new Set(wanted.map(({ object }) => identityOf(object)));
   const left: KubeObject[] = [];
   for (const name of ended) {
-    const objects = addonManifests(desired.config, name, {}).map(({ object }) => object);
-    const answers = await Promise.all(objects.map((object) => kube.get(call, refOf(object))));
-    const found = answers.flatMap((got) => (got.is === 'ok' ? [got.object] : []));
+    const answers = await askFor(addonManifests(desired.config, name, {}), kube, call);
+    const found = foundIn(answers).map((one) => one.found);
     // The whole add-on stays if a GitOps program has any part of it, or may have.
-    if (found.some(isTakenOver) || answers.some(({ is }) => is === 'refused')) continue;
+    if (found.some(isTakenOver) || answers.some(({ got }) => got.is === 'refused')) continue;
     const isLeft = (one: KubeObject): boolean => one.metadata.labels?.[ADDON] === name && !kept.has(identityOf(one));
     left.push(...found.filter(isLeft).toReversed());
   }

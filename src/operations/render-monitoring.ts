@@ -65,11 +65,14 @@ function jobsOf(config: ClusterConfig): readonly ScrapeJob[] {
   const ports = desired.machines.flatMap(({ id }) => metricsOn(desired, id).map((port) => ({ ...port, name: id })));
   const of = (source: MetricsSource) => ports.filter((port) => port.source === source);
   const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
+  const servers = desired.nodes.flatMap(({ name, address, role }) =>
+    role === 'control-plane' ? { name, address, port } : [],
+  );
   const kubelets = desired.nodes.map(({ name, address }) => ({ name, address, port: kubeletPort(config) }));
   const isSigned = signsKubelets(config) || (kubeletsHaveOwn(config) && config.spec.kubelet.tlsCertFile === undefined);
   const jobs: readonly ScrapeJob[] = [
     { name: 'etcd', targets: of('etcd'), access: 'open' },
-    { name: 'apiserver', targets: of('scheduler').map((one) => ({ ...one, port })), access: 'verified' },
+    { name: 'apiserver', targets: servers, access: 'verified' },
     { name: 'kube-controller-manager', targets: of('controller-manager'), access: 'unverified' },
     { name: 'kube-scheduler', targets: of('scheduler'), access: 'unverified' },
     { name: 'kubelet', targets: kubelets, access: isSigned ? 'verified' : 'unverified' },

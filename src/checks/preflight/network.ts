@@ -1,4 +1,4 @@
-import { metricsPorts } from '../../config/fields/monitoring.ts';
+import { METRICS_PORTS } from '../../config/fields/monitoring.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { metricsUnits } from '../../desired/metrics.ts';
@@ -75,7 +75,7 @@ function balancerPorts({ view, id }: Subject): NeededPort[] {
   if (loadBalancer?.kind !== 'haproxy-keepalived' || !loadBalancer.hosts.some(({ host }) => host === id)) return [];
   const own = { address: '*', port: loadBalancer.port, program: 'haproxy', what: 'the load balancer' };
   if (view.desired.config.spec.monitoring === undefined) return [own];
-  return [own, { address: '127.0.0.1', port: metricsPorts.haproxy, program: 'haproxy', what: 'haproxy’s metrics' }];
+  return [own, { address: '127.0.0.1', port: METRICS_PORTS.haproxy, program: 'haproxy', what: 'haproxy’s metrics' }];
 }
 
 /** Whether the listener prevents another program from listening on the needed address and port. */

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { serviceAccount } from './grammar.ts';
 
 /** The ports of the metrics. etcd's is in `spec.etcd.ports`. */
-export const metricsPorts = {
+export const METRICS_PORTS = {
   'controller-manager': 10_257,
   scheduler: 10_259,
   'kube-proxy': 10_249,

@@ -1,6 +1,6 @@
 import { type ConfigDraft, valueOr } from '../draft.ts';
 import { parseEndpoint } from '../fields/address.ts';
-import { metricsPorts } from '../fields/monitoring.ts';
+import { METRICS_PORTS } from '../fields/monitoring.ts';
 import { memberRole } from '../members.ts';
 import { defaults, type Role } from '../schema.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
@@ -29,7 +29,10 @@ const controlPlanePorts: readonly Taken[] = [
 
 function monitoringPorts({ spec }: ConfigDraft): readonly Taken[] {
   if (spec?.monitoring === undefined) return [];
-  return (['haproxy', 'keelson'] as const).map((name) => ({ port: metricsPorts[name], use: `the metrics of ${name}` }));
+  return (['haproxy', 'keelson'] as const).map((name) => ({
+    port: METRICS_PORTS[name],
+    use: `the metrics of ${name}`,
+  }));
 }
 
 const names = ['client', 'peer', 'metrics'] as const;

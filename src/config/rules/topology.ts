@@ -39,7 +39,7 @@ export const topology: ConfigRule = (draft) => {
 };
 
 /** Sections that apply only to control planes. */
-const ofControlPlanes = [
+export const ofControlPlanes = [
   'controlPlane',
   'kubeProxy',
   'kubeadm',

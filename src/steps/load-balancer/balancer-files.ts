@@ -1,5 +1,5 @@
 import { addressFamily } from '../../config/fields/address.ts';
-import { metricsPorts } from '../../config/fields/monitoring.ts';
+import { METRICS_PORTS } from '../../config/fields/monitoring.ts';
 import type { BalancerHost, HaproxyKeepalived } from '../../desired/load-balancer.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Program } from '../../desired/units.ts';
@@ -59,7 +59,7 @@ export function balancerFiles(
       balance: 'roundrobin',
       maxConnections: MAX_CONNECTIONS,
       runsAs: balancer.runs.as,
-      ...(view.desired.config.spec.monitoring === undefined ? {} : { metricsPort: metricsPorts.haproxy }),
+      ...(view.desired.config.spec.monitoring === undefined ? {} : { metricsPort: METRICS_PORTS.haproxy }),
     });
     return [{ path: paths.haproxyConfig, mode: '644', content }];
   }

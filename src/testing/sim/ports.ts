@@ -12,7 +12,7 @@ import { runMachine } from './run-machine.ts';
 import { simRunStore } from './run-store.ts';
 import { simVault } from './vault.ts';
 
-/** One keelson process in the simulated cluster, as its ports share it. */
+/** The state of one simulated keelson process. All of its ports share this state. */
 export interface InProcess {
   sim: SimCluster;
   /** Every call goes through the gate, which may delay it or inject a fault. */
