@@ -10,6 +10,11 @@ export function kubeadmBegan(state: NodeFact | null): boolean {
   return STATIC_PODS.some((name) => state?.manifests.has(name));
 }
 
+/** Whether a restart may disturb clients. A restore that makes etcd anew has founded it before any component restarts. */
+export function isInUse({ desired: { cluster } }: View): boolean {
+  return isFounded(cluster.phase) || cluster.seed !== null;
+}
+
 /** Whether the cluster has been complete at least once. If so, any missing part was lost later, and keelson repairs it instead of creating the cluster again. */
 export function isMade({ desired, facts }: View): boolean {
   if (desired.config.spec.etcd.topology === 'stacked') return isFounded(desired.cluster.phase);

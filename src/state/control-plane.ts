@@ -5,6 +5,7 @@ import { isMade, kubeadmBegan } from './cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
 import { factOf } from './fact.ts';
 import { isKnownMachine } from './known-machine.ts';
+import { trustsOurs } from './node-remains.ts';
 
 export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
 
@@ -13,7 +14,7 @@ export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
  * result is based only on the machine's files.
  */
 export function isControlPlane(view: View, on: HostId): boolean {
-  if (!isMade(view)) return false;
+  if (!isMade(view)) return hasOutlivedEtcd(view, on);
   const state = factOf(view, on, 'node');
   if (state === null || !state.kubeletConfigured || state.kubeadmPids.length > 0) return false;
   const begun = components.some((name) => state.manifests.has(name));
@@ -23,6 +24,15 @@ export function isControlPlane(view: View, on: HostId): boolean {
     return begun || alone || isKnownMachine(view, on);
   }
   return isMarked(view, on) && (begun || state.kubeconfigs.has('kubelet'));
+}
+
+/** Whether the control plane is left of a cluster whose external etcd a restore makes anew. Its API server may still name the lost members. */
+export function hasOutlivedEtcd(view: View, on: HostId): boolean {
+  const { cluster, config } = view.desired;
+  if (cluster.seed === null || config.spec.etcd.topology !== 'external') return false;
+  const state = factOf(view, on, 'node');
+  if (state === null || !state.kubeletCertificate || state.kubeadmPids.length > 0) return false;
+  return components.every((name) => state.manifests.has(name)) && trustsOurs(view, on);
 }
 
 /**

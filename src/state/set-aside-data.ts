@@ -83,7 +83,7 @@ export function isHalfRestored(view: View, host: HostId): boolean {
 }
 
 /** Whether a machine has restored data that no etcd has used yet. */
-function isUnused(view: View): boolean {
+export function isUnused(view: View): boolean {
   return view.desired.members.some(({ host }) => dataOn(view, host)?.restored !== undefined);
 }
 

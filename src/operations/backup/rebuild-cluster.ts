@@ -57,12 +57,16 @@ export async function planRebirth(
   const former = vault.identity.etcd.clusterId ?? givenUpBy(vault.identity.clusterToken);
   const token = tokenInstead(`${name}-${ports.random.hex(8)}`, former);
   const plan = await makePlan(subject, withVault(ports, reborn(vault, seed, token)), { kind: 'apply' }, signal);
-  return {
-    plan,
-    seed,
-    former: vault.inventory?.hosts ?? [],
-    begin: () => ports.vault.beginAnew(seed, token),
+  const hosts = vault.inventory?.hosts ?? [];
+  const staying = hosts.filter(
+    ({ name: host }) => view.desired.machines.some(({ id }) => id === host) && isKnownMachine(view, host),
+  );
+  const begin = async (): Promise<void> => {
+    await ports.vault.beginAnew(seed, token);
+    // These machines still have files of the cluster. If cluster.yaml loses one before `apply` has recorded it, it must leave like any other.
+    if (staying.length > 0) await ports.vault.saveJoining(staying);
   };
+  return { plan, seed, former: hosts, begin };
 }
 
 type OpenVault = Extract<VaultState, { is: 'open' }>;

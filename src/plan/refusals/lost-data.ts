@@ -4,10 +4,14 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
+import { list } from '../../model/text.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
 import { lossOf } from '../../state/lost-member.ts';
-import { currentLists } from '../../state/member-lists.ts';
+import { memberHealth } from '../../state/member-health.ts';
+import { memberLists } from '../../state/member-lists.ts';
 import { holdsData, isMember, presentMembers, voters } from '../../state/new-member.ts';
+import { restoredOn } from '../../state/restored-on.ts';
 import { isBetween, isHalfRestored } from '../../state/set-aside-data.ts';
 import { mendsFirst } from '../../state/stopped-members.ts';
 import type { IntentOf } from '../types.ts';
@@ -34,8 +38,8 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const formerAside = former.filter(({ host }) => isBetween(view, host));
   if (members.length === 0 && !isHeld && formerAside.length > 0)
     return [unfinished('safety.all-data-gone', formerAside)];
-  // Whether every member's machine was replaced by a new machine.
-  const isReplaced = members.length === 0 && former.length === 0;
+  // Whether cluster.yaml lists only new machines, and the former ones are gone or empty.
+  const isReplaced = members.length === 0 && former.every(({ host }) => isEmpty(view, host) && !isSilent(view, host));
   if ((gone.length > 0 || isReplaced) && gone.length === members.length && !isHeld) {
     if (aside.length > 0) return [unfinished('safety.all-data-gone', aside)];
     return [
@@ -54,9 +58,17 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
   if (isBeginning(view)) return gone.map(lostTooEarly);
-  return gone.map(({ host }) => {
+  // keelson repairs nothing on leaving machines, so their members may be down for a reason that it could end.
+  const held = former.filter(({ host }) => holdsData(view, host) && memberHealth(view, host) !== null);
+  const kept = members.length - gone.length;
+  const isRestored = held.some(({ host }) => host === restoredOn(view));
+  const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
+  const listAgain = `Add ${list(held.map(({ host }) => host))} to cluster.yaml again, and run keelson apply. When etcd works, keelson apply can remove machines.`;
+  // A leaving member without data counts against the quorum, too.
+  const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
+  return lost.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
-    return refusal('safety.data-gone', message, host);
+    return { ...refusal('safety.data-gone', message, host), ...(helps ? { action: listAgain } : {}) };
   });
 };
 
@@ -68,8 +80,8 @@ function isEmpty({ facts }: View, host: HostId): boolean {
 /** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
-  // A member gets its name in the list when it has started.
-  const started = currentLists(view).flatMap((list) => list.filter(({ name }) => name !== ''));
+  // A member gets its client URLs in the list when it has started; a first member has its name from the beginning. A list without a quorum counts, too: etcd asks any member.
+  const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
     const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;
     const isDown = etcdProcess?.is === 'known' && etcdProcess.value.is === 'absent';

@@ -2,7 +2,7 @@ import { memberRole } from '../../config/members.ts';
 import type { Member } from '../../desired/types.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
-import { refusal } from '../../model/finding.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { recordedHosts } from '../../ports/vault.ts';
@@ -11,6 +11,7 @@ import { isSilent } from '../../state/leaving-machine.ts';
 import { memberLists } from '../../state/member-lists.ts';
 import { isMember } from '../../state/new-member.ts';
 import { restoredOn } from '../../state/restored-on.ts';
+import { isBetween, isHalfRestored, isUnused } from '../../state/set-aside-data.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -34,13 +35,32 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
     return able.length > 0 && able.length >= quorumOf(voters.length) ? [{ able, of: voters.length }] : [];
   });
   const [first] = found;
-  if (first === undefined) return [];
+  if (first === undefined) return hasLostTrack(view, known) ? alive.map(mayRunRestored) : [];
   const { able, of } = first;
   return able.map((name) => {
-    const message = `${name} does not answer, and may still run etcd with ${able.length - 1} more: ${able.length} of ${of} members can continue without the others`;
+    const how =
+      of === 1
+        ? 'as its only member'
+        : `with ${able.length - 1} more: ${able.length} of ${of} members can continue without the others`;
+    const message = `${name} does not answer, and may still run etcd ${how}`;
     return refusal('restore.may-live', message, name as HostId);
   });
 };
+
+/**
+ * Whether a restore that the vault does not record has stopped members, and no reachable machine has its data. That restore was interrupted, or was made with
+ * another copy of the vault. Its member may run on any unreachable machine, and is a quorum by itself.
+ */
+function hasLostTrack(view: View, known: readonly HostId[]): boolean {
+  return (
+    known.some((host) => isBetween(view, host)) && !isUnused(view) && !known.some((host) => isHalfRestored(view, host))
+  );
+}
+
+function mayRunRestored(host: HostId): Finding {
+  const message = `${host} does not answer, and may run etcd alone, with the data of an earlier restore that this vault does not record`;
+  return refusal('restore.may-live', message, host);
+}
 
 /** Returns the machines that may be etcd members: the members in cluster.yaml, and the members that the vault has recorded. */
 function knownMembers({ desired, facts }: View): readonly HostId[] {

@@ -1,6 +1,10 @@
-import { refusal } from '../../model/finding.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { wasCleared } from '../../state/control-plane.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
+import { isToJoin } from '../../state/new-member.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -22,5 +26,18 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
     const message = `etcd’s data on ${host} is in ${former}; cluster.yaml says ${config.spec.etcd.dataDir}`;
     return former === null ? [] : [refusal('change.data-dir', message, host)];
   });
-  return moved;
+  return [...moved, ...noFormerMember(view)];
 };
+
+/** Refuses while only new or cleared machines answer. They cannot run a member yet, and keelson makes a cluster anew only if it sees that all machines are empty. */
+function noFormerMember(view: View): Finding[] {
+  const hosts = view.desired.members.map(({ host }) => host);
+  // A replaced machine counts as silent, but its successor answers.
+  const silent = hosts.filter((host) => isSilent(view, host) && view.facts.hosts.get(host)?.machine.is !== 'known');
+  const there = hosts.filter((host) => !silent.includes(host));
+  if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];
+  return silent.map((host) => ({
+    ...refusal('host.unreachable', `${host} does not answer, and the machines that do cannot run etcd yet`, host),
+    action: `Bring ${host} back. If it is gone for good, take it out of cluster.yaml, and run the same command again.`,
+  }));
+}

@@ -19,6 +19,7 @@ import { twins } from '../refusals/twins.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
 import { missedVoters } from '../refusals/unknown-members.ts';
 import { unreached } from '../refusals/unreached.ts';
+import { upgradeAfterRestore } from '../refusals/upgrade-members.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
@@ -69,6 +70,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       clusterChanges,
       settingChanges,
       encryptionChanges,
+      upgradeAfterRestore,
     ],
     stages: (view, intent) => [{ view, candidates: restoreCandidates(view, intent) }],
     warnings: restoreWarnings,

@@ -4,7 +4,6 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { mendable } from '../../state/certificates.ts';
 import { wasCleared } from '../../state/control-plane.ts';
-import { factOf } from '../../state/fact.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { canPutBack, keptOn } from '../../state/set-aside-data.ts';
@@ -57,8 +56,10 @@ export function restoreCandidates(
 
 /** Lists the step that starts the kubelet if it is stopped. Otherwise the restore would stop all members, and the restored member would never start. */
 function startKubelet(view: View, on: HostId, add: Add): readonly string[] {
-  if (wasCleared(view, on) || isToJoin(view, on) || factOf(view, on, 'units').get(KUBELET)?.active === 'active')
-    return [];
+  const units = view.facts.hosts.get(on)?.units;
+  // If the units are unknown, the step is listed, and the planner reports why it cannot judge the step.
+  const runs = units?.is === 'known' && units.value.get(KUBELET)?.active === 'active';
+  if (runs || wasCleared(view, on) || isToJoin(view, on)) return [];
   const { topology } = view.desired.config.spec.etcd;
   return [add(topology === 'stacked' ? nodeKubelet : kubeletService, on, [], 'it has to run the restored member')];
 }

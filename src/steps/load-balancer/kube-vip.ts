@@ -12,6 +12,7 @@ import type { World } from '../../ports/world.ts';
 import { kubeVipPod } from '../../render/kube-vip.ts';
 import { isMade } from '../../state/cluster-complete.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { hasOutlivedEtcd } from '../../state/control-plane.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -42,7 +43,8 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
   judge: ({ config }, view, on) => {
     // `super-admin.conf` is needed only during the first init. Once the cluster was complete, `admin.conf` has its permissions, even if an object is missing
     // now or no API server answers.
-    const begins = config === 'super-admin' && !isMade(view) && clusterOf(view)?.lacking.length !== 0;
+    const isNew = !isMade(view) && !hasOutlivedEtcd(view, on);
+    const begins = config === 'super-admin' && isNew && clusterOf(view)?.lacking.length !== 0;
     if (config === 'super-admin' && !begins) return { is: 'satisfied' };
     const lacking = foreignPods(view, on, [paths.kubeVipManifest]) ?? lackingImages(view, on);
     if (lacking !== null) return { is: 'blocked', finding: lacking };

@@ -250,7 +250,7 @@ function revisionOf(data: MemberData): string {
   return String(data.log.length + 1);
 }
 
-/** Returns the member list as etcd reports it. A member's name and client URLs are empty until it has started and published them. */
+/** Returns the member list as etcd reports it. A member has no client URLs until it has started. One that was added later has no name until then either. */
 function memberList(data: MemberData): EtcdMembers {
   return {
     clusterId: data.clusterId,
@@ -258,7 +258,7 @@ function memberList(data: MemberData): EtcdMembers {
       const known = data.published.has(m.id);
       return {
         id: m.id,
-        name: known ? m.name : '',
+        name: known || m.learner !== true ? m.name : '',
         peerUrls: [m.peerUrl],
         clientUrls: known ? [m.clientUrl] : [],
         isLearner: m.learner === true,

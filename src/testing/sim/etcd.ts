@@ -170,7 +170,9 @@ export class SimEtcd {
     const marker = `wal ${this.#generation}`;
     machine.putFile(`${folder}/wal/0.wal`, marker, '600', this.#options.wallMs() / 1000);
     const entries = [...firstEntries(clusterId, members), ...log.filter(({ key }) => !key.startsWith(' '))];
-    const data = { clusterId, memberId: id, members, term: 1, log: entries, published: new Set<string>() };
+    // The entries keep their terms, so the new cluster must go on after them.
+    const term = entries.at(-1)?.term ?? 1;
+    const data = { clusterId, memberId: id, members, term, log: entries, published: new Set<string>() };
     this.#beside.set(marker, data);
     this.settle();
     return clusterId;

@@ -2,6 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { wasCleared } from '../../../state/control-plane.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { needed } from '../../lib/compare.ts';
@@ -54,13 +55,14 @@ function waitingHosts(view: View): readonly HostId[] {
 }
 
 /**
- * Returns special advice when all control planes in cluster.yaml are new and the old ones are down. apply cannot repair the old API servers in this case,
+ * Returns special advice when all control planes in cluster.yaml are new or cleared, and the old ones are down. apply cannot repair the old API servers in this case,
  * because it repairs only machines that cluster.yaml lists.
  */
 function formerAdvice(view: View): { action?: string } {
   const { leaving, controlPlanes } = view.desired;
   const former = leaving.flatMap(({ host, role, replaced }) => (role === 'control-plane' && !replaced ? [host] : []));
-  if (former.length === 0 || [...controlPlanes.keys()].some((host) => isKnown(view, host))) return {};
-  const action = `All control planes in cluster.yaml are new, and the old ones are down. Add ${former.join(', ')} to cluster.yaml again, and run keelson apply. When it has succeeded, another keelson apply can remove the old ones.`;
+  if (former.length === 0 || [...controlPlanes.keys()].some((host) => isKnown(view, host) && !wasCleared(view, host)))
+    return {};
+  const action = `All control planes in cluster.yaml are new or were reset, and the old ones are down. Add ${former.join(', ')} to cluster.yaml again, and run keelson apply. When it has succeeded, another keelson apply can remove the old ones.`;
   return { action };
 }

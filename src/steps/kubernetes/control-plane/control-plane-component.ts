@@ -12,9 +12,9 @@ import type { HostId } from '../../../model/ids.ts';
 import { ask, ifTold } from '../../../ports/answer.ts';
 import { removePaths } from '../../../ports/commands/files.ts';
 import { exchangeComponent } from '../../../ports/commands/replace-static-pod.ts';
-import { isFounded } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { argumentsDigest } from '../../../state/arguments-digest.ts';
+import { isInUse } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/key-files.ts';
@@ -78,7 +78,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     else if (left) changes.push({ summary: `remove ${nextManifest(component)}, left by an interrupted run` });
     // The kubelet keeps trying to start a stopped component. The component may therefore be running again when this step runs, and would then be restarted.
     const mayStart = edited && isThere(files, componentManifests[component]);
-    const disturbs = (restarts || mayStart) && isFounded(view.desired.cluster.phase);
+    const disturbs = (restarts || mayStart) && isInUse(view);
     const effect = disturbs ? effectOf(component, view, restarts) : undefined;
     return {
       is: 'needed',

@@ -2,8 +2,8 @@ import { componentKubeconfigs } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { isFounded } from '../../../ports/vault.ts';
 import { readAt } from '../../../state/certificates.ts';
+import { isInUse } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { endsSoon } from '../../../state/renewal.ts';
@@ -37,7 +37,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
         ...(component === null ? [] : [{ summary: `restart ${component}, which reads it` }]),
         ...kubeVipRestart(view, on, [name]),
       ],
-      risk: component !== null && isFounded(view.desired.cluster.phase) ? 'disruptive' : 'safe',
+      risk: component !== null && isInUse(view) ? 'disruptive' : 'safe',
     };
   },
   apply: async ({ name }, world, view, on) => {
