@@ -191,7 +191,12 @@ export async function runReset(
   policy: Policy = standardPolicy,
 ): Promise<Ran | 'nothing-to-do'> {
   const reached = resetPorts(ports, request.intent);
-  return runPlan(subject, reached, operator, { ...request, lockOn: lockedBy(subject, reached) }, policy);
+  const listed = lockedBy(subject, reached);
+  // If cluster.yaml lists only new machines, the former ones have the cluster's lock and its fencing number.
+  const isElsewhere =
+    request.intent.scope === 'cluster' && !request.approved.steps.some(({ on }) => listed.includes(on));
+  const lockOn = isElsewhere ? [...reached.machines.keys()] : listed;
+  return runPlan(subject, reached, operator, { ...request, lockOn }, policy);
 }
 
 /** Returns the machines that take part in the lock during a reset. */

@@ -1,8 +1,11 @@
+import { etcdCa } from '../desired/certificates.ts';
+import { paths } from '../desired/paths.ts';
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
-import { trustsAnother } from './node-remains.ts';
+import { factOf } from './fact.ts';
+import { isMarked, trustsAnother, trustsOurs, wasNode } from './node-remains.ts';
 
 /**
  * Whether this machine, identified by its machine-id, was part of the last finished apply, and has joined no other cluster since. If so, its files belong to
@@ -14,6 +17,20 @@ export function isKnownMachine(view: View, host: HostId): boolean {
   if (before === undefined || before.replaced === true || facts?.machine.is !== 'known' || facts.files.is !== 'known')
     return false;
   return facts.machine.value.machineId === before.machineId && !trustsAnother(view, host);
+}
+
+/**
+ * Whether somebody has deleted the record of a machine that is still this cluster's. The machine must have a file that keelson has written, and a CA certificate
+ * of the cluster. The CA alone proves nothing, because a company's CA may serve several clusters. A reset removes both, so the result is false afterwards.
+ */
+export function hasLostRecord(view: View, host: HostId): boolean {
+  const record = view.facts.hosts.get(host)?.record;
+  const { cluster, caCertificate } = view.desired;
+  if (record?.is !== 'known' || record.value.is !== 'absent' || cluster.uid === null || !isKnownMachine(view, host))
+    return false;
+  const files = factOf(view, host, 'files');
+  const wasMember = isMarked(files, paths.kubeletDropIn) && files.text.get(etcdCa.certPath) === caCertificate;
+  return wasMember || (wasNode(view, host) && trustsOurs(view, host));
 }
 
 /** Whether the machine was a node after the last finished apply, but its Node has been deleted since. */

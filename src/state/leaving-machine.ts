@@ -5,6 +5,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import type { EtcdMember } from '../ports/etcd-admin.ts';
 import { clusterOf, isNodeOf } from './cluster-view.ts';
+import { hasLostRecord } from './known-machine.ts';
 import { memberLists } from './member-lists.ts';
 import { holdsData, isMember } from './new-member.ts';
 
@@ -64,5 +65,5 @@ export function hasLeft(view: View, leaving: Leaving): boolean {
   if (listedAs(view, leaving) !== null) return false;
   if (isSilent(view, host)) return true;
   const record = view.facts.hosts.get(host)?.record;
-  return record?.is === 'known' && record.value.is === 'absent';
+  return record?.is === 'known' && record.value.is === 'absent' && !hasLostRecord(view, host);
 }

@@ -102,7 +102,8 @@ export function remainsOf(view: View, on: HostId): Remains {
     member: reached ? member : null,
     node,
     kubelet: {
-      ...service(KUBELET, configured),
+      // A package starts its kubelet before keelson has configured it.
+      ...service(KUBELET, configured || made(paths.aptSource) || made(paths.dnfSource)),
       ran: configured,
       state: made(paths.kubeletUnit) || made(paths.aptSource) || made(paths.dnfSource) || node !== null,
     },

@@ -7,10 +7,10 @@ import { OPERATOR } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { recordedHosts } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { factOf } from '../../state/fact.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { remainsOf } from '../../state/reset-inventory.ts';
 import { resetHost } from '../../steps/machine/reset-host.ts';
+import { isLeftAlone } from '../../steps/machine/reset-problem.ts';
 import { vaultRetire } from '../../steps/vault/vault-retire.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Intent } from '../types.ts';
@@ -63,15 +63,15 @@ export function resetWarnings(view: View, intent: ResetIntent): Finding[] {
   const { hosts, except } = intent;
   const retires = resetCandidates(view, intent).some((c) => c.kind === vaultRetire.kind);
   return [
-    ...hosts.flatMap((on) => hostWarnings(view, on)),
+    ...hosts.flatMap((on) => hostWarnings(view, on, intent)),
     ...except.map(leftOut),
     ...(intent.scope === 'cluster' ? unknownMachines(view) : []),
     ...(retires ? vaultWarnings(view) : []),
   ];
 }
 
-function hostWarnings(view: View, on: HostId): Finding[] {
-  if (factOf(view, on, 'record').is === 'absent')
+function hostWarnings(view: View, on: HostId, { scope }: ResetIntent): Finding[] {
+  if (isLeftAlone(view, on, scope === 'hosts' ? 'host' : scope))
     return [
       finding('reset.nothing-there', 'info', `${on} carries no record of keelson: there is nothing to do`, {
         host: on,

@@ -5,6 +5,7 @@ import { type HostRecord, hostRecordText } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
 import { factOf } from '../../state/fact.ts';
+import { holdsData } from '../../state/new-member.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { wordParam } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
@@ -66,6 +67,15 @@ export const hostRecord = defineStep<Params, Params>({
 /** Records the id of the etcd cluster that a restore has created. A copy of the vault from before the restore can then be recognised as outdated. */
 export async function recordRestored(world: World, view: View, on: HostId, etcdClusterId: string): Promise<void> {
   const content = hostRecordText({ ...recordFor(view, on, 'founded'), etcdClusterId });
+  await placeFiles(world, view, on, [{ path: paths.record, content, mode: '644' }]);
+}
+
+/** Writes a deleted record again before a reset, so that the reset can continue after an interruption. cluster.yaml need not list the machine. */
+export async function recordAgain(world: World, view: View, on: HostId): Promise<void> {
+  const { uid, name: clusterName, etcdClusterId } = view.desired.cluster;
+  const { machineId } = factOf(view, on, 'machine');
+  const ofEtcd = etcdClusterId !== null && holdsData(view, on) ? { etcdClusterId } : {};
+  const content = hostRecordText({ clusterUid: uid ?? '', clusterName, host: on, machineId, ...ofEtcd });
   await placeFiles(world, view, on, [{ path: paths.record, content, mode: '644' }]);
 }
 

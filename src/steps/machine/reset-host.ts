@@ -17,7 +17,7 @@ import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/comm
 import { systemctl } from '../../ports/commands/services.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
-import { factOf } from '../../state/fact.ts';
+import { hasLostRecord } from '../../state/known-machine.ts';
 import type { NodeRemains } from '../../state/node-remains.ts';
 import { registryFolders } from '../../state/registry-files.ts';
 import { type Remains, remainsOf } from '../../state/reset-inventory.ts';
@@ -28,15 +28,16 @@ import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from '../load-balancer/balancer-owner.ts';
 import { closeSockets } from '../monitoring/metrics-ports.ts';
 import { markPackages } from './apt.ts';
+import { recordAgain } from './host-record.ts';
 import { othersContainers } from './other-containers.ts';
 import { dataLines, endData } from './reset-data.ts';
-import { type ResetScope, resetProblem } from './reset-problem.ts';
+import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
 
 type Params = { scope: ResetScope };
 
 /**
  * Removes what keelson has created on a machine, and nothing else. The machine's record is removed last, so that keelson can recognise an interrupted reset and
- * continue it. If a machine has no record, nothing on it belongs to keelson. `kubeadm reset` is not used, because it also removes what others have created, and
+ * continue it. If a machine has no record, nothing on it belongs to keelson, unless the vault knows the machine and it still has the cluster's CA. `kubeadm reset` is not used, because it also removes what others have created, and
  * leaves the pod network behind.
  */
 export const resetHost = defineStep<Params, Params>({
@@ -61,7 +62,7 @@ export const resetHost = defineStep<Params, Params>({
     ...(scope === 'host' ? (['etcd', 'kube'] as const) : []),
   ],
   judge: ({ scope }, view, on) => {
-    if (factOf(view, on, 'record').is === 'absent') return { is: 'satisfied' };
+    if (isLeftAlone(view, on, scope)) return { is: 'satisfied' };
     const remains = remainsOf(view, on);
     const stopped = remains.balancer.filter(({ stop, disable }) => stop || disable).map(({ program }) => program);
     const finding = resetProblem(view, on, scope) ?? servesOthers(view, on, stopped);
@@ -71,6 +72,7 @@ export const resetHost = defineStep<Params, Params>({
   apply: async ({ scope }, world, view, on) => {
     const remains = remainsOf(view, on);
     const clear = () => endData(world, view, on, scope);
+    if (hasLostRecord(view, on)) await recordAgain(world, view, on);
     await endTimers(world, remains.timers);
     await closeSockets(world, remains.sockets);
     await endBalancer(world, remains);

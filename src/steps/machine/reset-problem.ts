@@ -4,6 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { factOf } from '../../state/fact.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
+import { hasLostRecord } from '../../state/known-machine.ts';
 import { trustsAnother, wasNode } from '../../state/node-remains.ts';
 
 /**
@@ -14,10 +15,15 @@ import { trustsAnother, wasNode } from '../../state/node-remains.ts';
  */
 export type ResetScope = 'cluster' | 'host' | 'leaving';
 
+/** Whether a reset has nothing to do on the machine, because it has no record. A machine of the cluster that has only lost its record is reset all the same. */
+export function isLeftAlone(view: View, on: HostId, scope: ResetScope): boolean {
+  return factOf(view, on, 'record').is === 'absent' && (scope === 'host' || !hasLostRecord(view, on));
+}
+
 /** Returns why a machine must not be reset; null when it may be. */
 export function resetProblem(view: View, on: HostId, scope: ResetScope): Finding | null {
   const record = factOf(view, on, 'record');
-  if (record.is === 'absent') return scope === 'host' ? listedProblem(view, on) : null;
+  if (isLeftAlone(view, on, scope)) return scope === 'host' ? listedProblem(view, on) : null;
   return (
     whoseProblem(view, on, record) ??
     otherClusterProblem(view, on) ??
