@@ -1,5 +1,9 @@
 import { paths } from '../../desired/paths.ts';
-import { refusal } from '../../model/finding.ts';
+import { inventoryIn } from '../../facts/inventory.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
+import { list } from '../../model/text.ts';
+import { recordedHosts } from '../../ports/vault.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -10,7 +14,7 @@ import type { PlanRefusal } from './types.ts';
  */
 export const unknownPeers: PlanRefusal = ({ desired, facts }) => {
   const { loadBalancer, machines, leaving } = desired;
-  if (loadBalancer?.kind !== 'haproxy-keepalived') return [];
+  if (loadBalancer?.kind !== 'haproxy-keepalived') return abandoned({ desired, facts });
   const known = new Set([...machines, ...leaving].map(({ address }) => address));
   const found = loadBalancer.hosts.flatMap(({ host }) => {
     const files = facts.hosts.get(host)?.files;
@@ -20,8 +24,24 @@ export const unknownPeers: PlanRefusal = ({ desired, facts }) => {
       .map((address) => ({ host, address }));
   });
   const [first] = found;
-  if (first === undefined) return [];
+  if (first === undefined) return abandoned({ desired, facts });
   const { host, address } = first;
-  const message = `${host} shares the virtual IP with ${address}, which cluster.yaml does not list and no finished apply has recorded`;
+  const message = `${host} shares the virtual IP with ${address}, which cluster.yaml does not list`;
   return [refusal('load-balancer.unknown-peer', message, host)];
 };
+
+/**
+ * Refuses when cluster.yaml has lost all machines on which an unfinished first apply, or a restore, has begun the load balancer. keelson does not ask these machines until
+ * the cluster is complete, so they would hold the virtual IP beside the new load balancer.
+ */
+function abandoned(view: View): Finding[] {
+  const { desired, facts } = view;
+  if (desired.loadBalancer === null || inventoryIn(view) !== undefined) return [];
+  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
+  const begun = recordedHosts(vault).filter(({ roles }) => roles.includes('load-balancer'));
+  if (begun.length === 0 || begun.some(({ name }) => desired.machines.some(({ id }) => id === name))) return [];
+  const names = list(begun.map(({ name }) => name));
+  const message = `${names}, which cluster.yaml no longer lists, may hold the virtual IP, and cannot leave before an apply has finished`;
+  const action = `Add ${names} to cluster.yaml again, and run keelson apply. Afterwards you can change the load balancer. If a machine is gone for good, list a new one under its name.`;
+  return [{ ...refusal('load-balancer.unknown-peer', message), action }];
+}

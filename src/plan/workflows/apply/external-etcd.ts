@@ -124,12 +124,17 @@ function joinMembers(
  * Lists the steps that install the new version's software on dedicated etcd machines. The next plan generates etcd's manifests with the new kubeadm, and
  * restarts the members one at a time. Replacements for lost members join first, because otherwise a restart could cost the quorum.
  */
-export function upgradeMembers(view: View, after: readonly string[], add: Add): readonly string[] {
+export function upgradeMembers(
+  view: View,
+  after: readonly string[],
+  mended: BeforeJoin['mended'],
+  add: Add,
+): readonly string[] {
   const hosts = view.desired.members.map(({ host }) => host).filter((host) => !view.desired.controlPlanes.has(host));
   if (hosts.length === 0) return after;
   const cleared = forgetDeadMembers(view, 'etcd', after, add);
   const joining = joiningMembers(view, hosts);
-  let last = joinMembers(view, joining, { claimOf: claims(cleared, add), mended: new Map(), after: cleared }, add);
+  let last = joinMembers(view, joining, { claimOf: claims(cleared, add), mended, after: cleared }, add);
   for (const host of hosts) if (!joining.includes(host)) last = bringSoftware(view, host, last, add);
   return last;
 }

@@ -1,7 +1,7 @@
 import { endpointWatchers, type HaproxyKeepalived } from '../../../desired/load-balancer.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { isFounded } from '../../../ports/vault.ts';
+import { isInUse } from '../../../state/cluster-complete.ts';
 import { appliedLast, isKnown } from '../../../state/last-applied.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { controlPlaneEndpoint } from '../../../steps/kubernetes/control-plane/control-plane-endpoint.ts';
@@ -47,13 +47,13 @@ function balance(
   add: Add,
   why = 'it leads to whichever API server is alive',
 ): readonly string[] {
-  const { loadBalancer: balancer, cluster } = view.desired;
+  const { loadBalancer: balancer } = view.desired;
   if (balancer?.kind !== 'haproxy-keepalived') return [];
   const placed: string[] = [];
   for (const host of knownFirst(view, balancer)) {
     // A new load balancer is set up on all machines at once. Later changes are made on one machine after the other, so that a wrong setting stops only one of
     // them.
-    const before = isFounded(cluster.phase) ? placed.slice(-1) : [];
+    const before = isInUse(view) ? placed.slice(-1) : [];
     const needs = [...begin(host), ...before];
     const forgets = placed.length === 0 && servingOnes(view).length === 0;
     placed.push(
@@ -65,17 +65,23 @@ function balance(
   return placed;
 }
 
-/** Lists the steps that bring the load balancer's own settings up to date. */
-export function keepBalancer(view: View, after: readonly string[], add: Add): readonly string[] {
-  return balance(view, () => after, add, 'requests leave an API server before it ends');
+/** Lists the steps that bring the load balancer's own settings up to date. `claimOf` gives a new machine its record first. */
+export function keepBalancer(
+  view: View,
+  after: readonly string[],
+  claimOf: (on: HostId) => string,
+  add: Add,
+): readonly string[] {
+  const begin = (on: HostId): readonly string[] => (isKnown(view, on) ? after : [...after, claimOf(on)]);
+  return balance(view, begin, add, 'requests leave an API server before it ends');
 }
 
 /**
- * Returns the load balancer's machines, with new machines last. The existing machines must list a new machine as a peer before it starts. Otherwise it would
+ * Returns the load balancer's machines, with those first on which it runs, and new ones last. The existing machines must list a new machine as a peer before it starts. Otherwise it would
  * take the virtual IP while another machine still holds it.
  */
 function knownFirst(view: View, { hosts }: HaproxyKeepalived): readonly HostId[] {
-  const rank = (host: HostId): number => (isKnown(view, host) ? 0 : 1);
+  const rank = (host: HostId): number => (balances(view, host) ? 0 : isKnown(view, host) ? 1 : 2);
   return hosts.map(({ host }) => host).toSorted((a, b) => rank(a) - rank(b));
 }
 

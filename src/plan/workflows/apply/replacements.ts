@@ -26,7 +26,7 @@ export function joinReplacements(
   add: Add,
 ): readonly string[] {
   const hosts = replacements(view);
-  if (hosts.length === 0) return [...after, ...keepBalancer(view, after, add)];
+  if (hosts.length === 0) return [...after, ...keepBalancer(view, after, claims(after, add), add)];
   const keys = add(clusterKeys, OPERATOR, after, 'all control planes have the same');
   const claimOf = claims([keys], add);
   const prepared = new Map<HostId, readonly string[]>();
@@ -46,7 +46,7 @@ export function joinReplacements(
     encryption: encryptionKeys(view, ready, add),
   };
   const begin = [...after, ...[...prepared.values()].flat()];
-  const balanced = keepBalancer(view, begin, add);
+  const balanced = keepBalancer(view, begin, claimOf, add);
   const told = tellKubeadm([...begin, ...balanced], add);
   const version = add(joinsWithVersion, OPERATOR, told, 'they have only the programs of this version', hop);
   const { joined, carried } = joinOneByOne(site, hosts, [version]);

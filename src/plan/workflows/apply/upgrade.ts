@@ -54,7 +54,11 @@ export function upgradeCandidates(view: View, change: VersionChange): readonly C
   const { found, add } = candidateList();
   const hops = hopsOf(view, change);
   const hop = hops.at(-1) ?? change;
-  const cleared = clusterOf(view) === null ? [] : forgetDead(view, [], add);
+  // A member with a damaged or expired certificate counts as unhealthy, and would not start again after its upgrade.
+  const damaged = view.desired.members.map(({ host }) => host).filter((on) => mendable(view, on));
+  const mended = new Map(damaged.map((on) => [on, add(etcdCertificates, on, [], 'etcd would not start again')]));
+  const repaired = [...mended.values()];
+  const cleared = clusterOf(view) === null ? repaired : forgetDead(view, repaired, add);
   const servers = inOrder(view);
   // Machines that have yet to join are not included, because they join later with the new version.
   const workers = view.desired.nodes
@@ -71,10 +75,7 @@ export function upgradeCandidates(view: View, change: VersionChange): readonly C
   ]);
 
   // The preparation of workers is left out here: with a thousand workers, the `needs` of each later step would list all of them.
-  let last: readonly string[] = servers.flatMap((on) => prepared.get(on) ?? []);
-  // A member that runs with a damaged certificate would not start again after its upgrade.
-  const damaged = servers.filter((on) => mendable(view, on));
-  last = [...last, ...damaged.map((on) => add(etcdCertificates, on, cleared, 'etcd would not start again'))];
+  let last: readonly string[] = [...repaired, ...servers.flatMap((on) => prepared.get(on) ?? [])];
   // Members with lost or damaged data are replaced first, because no other member may restart while they are unhealthy.
   if (view.desired.config.spec.etcd.topology === 'stacked')
     for (const on of servers.filter((host) => lossOf(view, host) !== null))
@@ -126,7 +127,7 @@ export function upgradeCandidates(view: View, change: VersionChange): readonly C
         add(packagesUpgraded, on, [key], 'the machine runs their programs by then', hop),
       ),
     ];
-  last = upgradeMembers(view, last, add);
+  last = upgradeMembers(view, last, mended, add);
   if (awaitedOn(view, 'kubelet').length === 0) {
     const recorded = add(versionRecorded, OPERATOR, last, 'later changes are measured against it', hop);
     for (const on of [...servers, ...workers]) add(upgradeRemoved, on, [recorded], 'the disk may need the room');
