@@ -56,11 +56,22 @@ export async function readSecrets(
  * these certificates by itself.
  */
 export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
-  const { ca, peerCertificate, clientCertificate } = namesOf(config);
-  const key = publicKeySha256(secrets.get(ca.secret)?.certificate ?? '');
-  const signers = [peerCertificate, clientCertificate].map(({ secret }) =>
-    publicKeySha256(secrets.get(secret)?.ca ?? ''),
-  );
+  const { peerCertificate, clientCertificate } = namesOf(config);
+  return hasOtherSigner(config, secrets, [peerCertificate, clientCertificate]);
+}
+
+/** Whether keelson's CA in cert-manager has got another key since it issued the certificate that prepares a change to this issuer. */
+export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
+  return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);
+}
+
+function hasOtherSigner(
+  config: EtcdClusterConfig,
+  secrets: SecretFacts,
+  leaves: readonly { secret: string }[],
+): boolean {
+  const key = publicKeySha256(secrets.get(namesOf(config).ca.secret)?.certificate ?? '');
+  const signers = leaves.map(({ secret }) => publicKeySha256(secrets.get(secret)?.ca ?? ''));
   return key !== null && signers.some((signer) => signer !== null && signer !== key);
 }
 
