@@ -769,6 +769,11 @@ export const errorCodes = {
     action:
       'Correct what the message names, such as a field of spec.kubelet, then run keelson apply again. journalctl -u kubelet on the machine shows more.',
   },
+  'kubeadm.expired': {
+    exit: 5,
+    when: 'The setup of a control plane was interrupted, and the certificates that kubeadm had issued for it have expired since.',
+    action: 'Renew the certificates on the machine, or reset it, as the message says. Then run the same command again.',
+  },
   'kubeadm.failed': {
     exit: 1,
     when: 'A kubeadm command, such as kubeadm init or kubeadm join, failed on a machine.',

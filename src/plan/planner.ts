@@ -7,6 +7,7 @@ import { mendable } from '../state/certificates.ts';
 import { isSilent } from '../state/leaving-machine.ts';
 import { quorumMargin } from '../state/quorum.ts';
 import { mendsFirst, startsFirst } from '../state/stopped-members.ts';
+import { whenEtcdAnswers } from '../steps/encryption/later.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
 import type { BoundStep, Later, Step } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
@@ -74,7 +75,7 @@ function laterOf(steps: readonly PlannedStep[], view: View, intent: Intent): Lat
     const later = traitsOf(step).later?.(view);
     if (later) return later;
   }
-  return undefined;
+  return isApply ? whenEtcdAnswers(view) : undefined;
 }
 
 /** Whether the refusal concerns only one machine. If so, the steps on all other machines can still be shown. */

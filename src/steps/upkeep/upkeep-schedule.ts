@@ -14,6 +14,7 @@ import { jobService, jobTimer } from '../../render/timer.ts';
 import { upkeepSettings } from '../../render/upkeep-files.ts';
 import { upkeepJob } from '../../render/upkeep-job.ts';
 import { leafProblems, readAt } from '../../state/certificates.ts';
+import { recordedEncryption } from '../../state/encryption.ts';
 import { spaceBounds } from '../../state/etcd-space.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { renewalWindow } from '../../state/renewal.ts';
@@ -61,8 +62,8 @@ export const upkeepSchedule = defineStep({
         ];
       }),
     ];
-    // The settings and the successors follow from the certificates, which an earlier step of the plan replaces.
-    const follows = changes.length === 0 && awaitsCertificates(view, on);
+    // The settings and the successors follow from certificates and keys that an earlier step of the plan replaces.
+    const follows = changes.length === 0 && (awaitsCertificates(view, on) || awaitsKeyFile(view, on));
     return needed(follows ? [{ summary: 'prepare the renewal of the new certificates' }] : changes);
   },
   apply: async (_params, world, view, on) => {
@@ -109,6 +110,13 @@ export function endedTimers(view: View, on: HostId): readonly OwnTimer[] {
 /** Whether a certificate for which the machine keeps a successor has to be issued. */
 export function awaitsCertificates(view: View, on: HostId): boolean {
   return certificatesOfVault(view.desired, on).some((spec) => leafProblems(view, on, spec).length > 0);
+}
+
+/** Whether the plan begins a pass of the encryption. The renewal's copy of kubeadm's configuration names the file of that pass. */
+function awaitsKeyFile(view: View, on: HostId): boolean {
+  const { desired } = view;
+  const hasCopy = desired.controlPlanes.has(on) && dutiesOf(desired, on).includes('renewal');
+  return hasCopy && desired.encryption?.serial !== recordedEncryption(view)?.serial;
 }
 
 interface Successor {

@@ -7,6 +7,7 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { Inventory, InventoryHost, InventorySettings, ToldSettings } from '../../ports/vault.ts';
+import { isMade, kubeadmBegan } from '../../state/cluster-complete.ts';
 import { formerKeyStillSigns } from '../../state/kubelet-keys.ts';
 import { toldBefore, toldSince } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/leaving-machine.ts';
@@ -33,7 +34,8 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
       if (unlisted.length > 0) return { when: 'the first apply has ended', hosts: unlisted };
       // After a restore, a second plan compares the restored cluster's settings with cluster.yaml. These settings can be read only when an API server runs.
       const isReborn = view.desired.cluster.seed !== null && view.desired.nodes.length > 0;
-      return isReborn ? { when: 'the restored cluster answers', hosts: [] } : null;
+      if (isReborn) return { when: 'the restored cluster answers', hosts: [] };
+      return isResumed(view) ? { when: 'the first apply has ended', hosts: [] } : null;
     },
   },
   risk: 'safe',
@@ -103,6 +105,15 @@ function unlistedIn(view: View): readonly HostId[] {
   return joiningBefore(view)
     .map(({ name }) => name)
     .filter((name) => !view.desired.machines.some(({ id }) => id === name));
+}
+
+/** Whether kubeadm has begun in an earlier run of the first apply. What has changed on these control planes since is repaired only in a complete cluster. */
+function isResumed(view: View): boolean {
+  const hasBegun = (host: HostId): boolean => {
+    const node = view.facts.hosts.get(host)?.node;
+    return node?.is === 'known' && kubeadmBegan(node.value);
+  };
+  return !isMade(view) && [...view.desired.controlPlanes.keys()].some(hasBegun);
 }
 
 /** Whether a machine in cluster.yaml has this address, or is reached through it. */

@@ -42,15 +42,25 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   removeFormerFiles(view, [...control.joined, ...control.hardened], add);
   const joined = joinNodes(site, open, control);
   const seen = seeNodes(site, [...joined.settings, ...control.carried, ...joined.kept]);
-  const away = add(superAdminRemoved, first.host, [seen.ready], 'nothing needs it any more');
+  const away = initHosts(view, first).map((on) =>
+    add(superAdminRemoved, on, [seen.ready], 'nothing needs it any more'),
+  );
   const moved = willMove(view) ? moveBalancer(site, seen.reached) : [];
-  const left = leaveMachines(view, [...publishKeys(view, seen.reached, add), ...moved, away], add);
+  const left = leaveMachines(view, [...publishKeys(view, seen.reached, add), ...moved, ...away], add);
   const last = control.hardensLast ? hardenMembers(site, view.desired.members, left) : left;
   // No other step waits for this step, because it can fail for hours: a namespace that is being deleted refuses new objects.
   add(rightsGiven, OPERATOR, seen.reached, 'the cluster is there for its people then');
   if (!site.stacked || view.desired.cluster.phase === 'handed-over') return [...last, ...spreadDns(site, left)];
   const handed = add(etcdHandover, OPERATOR, seen.reached, 'from here on an empty data directory is a loss');
-  return [handed, ...spreadDns(site, [handed]), away];
+  return [handed, ...spreadDns(site, [handed]), ...away];
+}
+
+/** Returns the machines on which `kubeadm init` may have run. If the first control plane in cluster.yaml is damaged, another one comes first in the plan. */
+function initHosts({ desired, facts }: View, first: Node): readonly HostId[] {
+  const [listed = first.host] = desired.controlPlanes.keys();
+  const node = facts.hosts.get(listed)?.node;
+  const hasFile = node?.is === 'known' && node.value?.kubeconfigs.has('super-admin') === true;
+  return hasFile && listed !== first.host ? [first.host, listed] : [first.host];
 }
 
 /**

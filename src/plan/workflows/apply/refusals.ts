@@ -5,6 +5,7 @@ import { clusterChanges } from '../../refusals/cluster-changes.ts';
 import { encryptionChanges } from '../../refusals/encryption.ts';
 import { endpointOfOne } from '../../refusals/endpoint-of-one.ts';
 import { etcdVersion } from '../../refusals/etcd-version.ts';
+import { expiredRemains } from '../../refusals/expired-remains.ts';
 import { foreignNodes } from '../../refusals/foreign-nodes.ts';
 import { founding } from '../../refusals/founding.ts';
 import { foundingMembers } from '../../refusals/founding-members.ts';
@@ -39,6 +40,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   authority,
   founding,
   foundingMembers,
+  expiredRemains,
   endpointOfOne,
   restartFounding,
   lostData,

@@ -25,6 +25,7 @@ import { type Change, defineStep } from '../../lib/types.ts';
  */
 export const nodeRuntime = defineStep({
   kind: 'node-runtime',
+  traits: { sparesEtcd: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 60_000,
