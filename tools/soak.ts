@@ -1,98 +1,116 @@
-import { once } from 'node:events';
-import { availableParallelism } from 'node:os';
-import { parseArgs } from 'node:util';
-import { Worker } from 'node:worker_threads';
-import { plantedFaults } from '../test/scenarios/life/hunt.ts';
-import type { Played, Task } from './soak/player.ts';
+import { formerFaults } from '../test/scenarios/life/former-faults.ts';
+import { type Arguments, readArguments, USAGE, withWords } from './soak/arguments.ts';
+import { CRASH, Player } from './soak/player.ts';
 
-const USAGE = `Plays simulated lives of clusters, and prints each one that fails as the shortest sequence of events.
+const PROGRESS_MS = 60_000;
 
-  node tools/soak.ts --life --seeds 2000 [--from 1]   plays these lives
-  node tools/soak.ts --life --minutes 60 [--from 1]   plays lives for this long
-  node tools/soak.ts --life --seed 7                  plays one life, with its whole trace
-  node tools/soak.ts --planted 600 [WORDS]            plants each known fault, or those with these words, and gives lives 600 s to find it
-
-  --etcd-cluster   plays the lives of an etcd on Kubernetes
-  --jobs N         uses N processors (default: all)`;
-
-/** A thread remembers certificates and rendered files, so it is replaced after this many lives. */
-const MOST_TASKS = 1_000;
-
-const flag = { type: 'boolean', default: false } as const;
-const text = { type: 'string' } as const;
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    life: flag,
-    'etcd-cluster': flag,
-    help: flag,
-    seed: text,
-    seeds: text,
-    from: text,
-    minutes: text,
-    planted: text,
-    jobs: text,
-  },
-});
-if (values.help) end(USAGE, 0);
+const given = argumentsOrEnd();
+if (given.help) end(USAGE, 0);
+if (given.list) end((await faults()).join('\n'), 0);
 
 const began = performance.now();
 const seen = { tasks: 0, failed: 0, days: 0, kinds: new Set<string>() };
-const tasks = values.planted === undefined ? lives() : hunts();
-await Promise.all(Array.from({ length: numberOf('jobs') ?? availableParallelism() }, work));
+const interrupted = new AbortController();
+process.once('SIGINT', () => {
+  console.error('The present lives are played to their end. A second Ctrl-C ends at once.');
+  interrupted.abort();
+});
+const work = given.planted === undefined ? await playing() : await hunting(given.planted);
+if (given.seed === undefined) console.error(`Playing ${given.jobs} at a time. Ctrl-C ends with the totals.`);
+setInterval(() => console.error(`so far: ${totals()}`), PROGRESS_MS);
+await Promise.all(Array.from({ length: given.jobs }, work));
 
-const seconds = (performance.now() - began) / 1000;
 const years = seen.days / 365;
 const { user, system } = process.cpuUsage();
-const busy = (user + system) / 1e6;
-const hourly = (spent: number): number => Math.round((years * 3600) / spent);
-if (years > 0)
-  console.log(`${years.toFixed(1)} years of clusters, ${hourly(seconds)} an hour, ${hourly(busy)} a processor hour`);
-const [what, wrong] = values.planted === undefined ? ['seeds', 'failed'] : ['planted faults', 'not found'];
-end(`${seen.tasks} ${what} in ${Math.round(seconds)} s, ${seen.failed} ${wrong}`, seen.failed === 0 ? 0 : 1);
+const hourly = (seconds: number): number => Math.round((years * 3600) / seconds);
+const rates = `${hourly((performance.now() - began) / 1000)} an hour, or ${hourly((user + system) / 1e6)} in an hour of processor time`;
+if (years >= 10) console.log(`${Math.round(years)} simulated years of clusters: ${rates}`);
+end(`${totals()}${interrupted.signal.aborted ? ' (interrupted)' : ''}`, seen.failed === 0 ? 0 : 1);
 
-function* lives(): Generator<Task> {
-  const [one, minutes] = [numberOf('seed'), numberOf('minutes') ?? Number.POSITIVE_INFINITY];
-  const first = one ?? numberOf('from') ?? 1;
-  const usual = values.minutes === undefined ? 2000 : Number.POSITIVE_INFINITY;
-  const count = one === undefined ? (numberOf('seeds') ?? usual) : 1;
-  const is = values['etcd-cluster'] ? 'etcd-cluster' : 'life';
-  for (let seed = first; seed < first + count && performance.now() - began < minutes * 60_000; seed += 1)
-    yield { is, seed, known: [...seen.kinds], traces: one !== undefined };
+function totals(): string {
+  const { tasks, failed } = seen;
+  const [what, wrong] =
+    given.planted === undefined
+      ? [tasks === 1 ? 'life' : 'lives', 'failed']
+      : [tasks === 1 ? 'fault' : 'faults', 'not found'];
+  return `${tasks} ${what} in ${Math.round((performance.now() - began) / 1000)} s, ${failed} ${wrong}`;
 }
 
-function* hunts(): Generator<Task> {
-  for (const fault of Object.keys(plantedFaults).filter((name) => name.includes(positionals.join(' '))))
-    yield { is: 'planted', fault, seconds: numberOf('planted') ?? 0 };
+function* seeds(): Generator<number> {
+  const { seed: one, from = 1, minutes = Number.POSITIVE_INFINITY } = given;
+  const usual = given.minutes === undefined ? 2000 : Number.POSITIVE_INFINITY;
+  const [first, count] = one === undefined ? [from, given.seeds ?? usual] : [one, 1];
+  const goesOn = (): boolean => performance.now() - began < minutes * 60_000 && !interrupted.signal.aborted;
+  for (let seed = first; seed < first + count && goesOn(); seed += 1) yield seed;
 }
 
-/** Gives one task after the other to a thread, until none is left. */
-async function work(): Promise<void> {
-  let [player, played] = [undefined as Worker | undefined, 0];
-  for (let next = tasks.next(); next.done !== true; next = tasks.next()) {
-    player ??= new Worker(new URL('./soak/player.ts', import.meta.url));
-    player.postMessage(next.value);
-    const [{ lines, failure, days }] = (await once(player, 'message')) as [Played];
-    for (const line of lines) console.log(line);
-    if (failure !== undefined) seen.kinds.add(failure);
-    Object.assign(seen, {
-      tasks: seen.tasks + 1,
-      failed: seen.failed + Number(failure !== undefined),
-      days: seen.days + days,
-    });
-    played += next.value.is === 'planted' ? MOST_TASKS : 1;
-    if (played % MOST_TASKS !== 0) continue;
-    await player.terminate();
-    player = undefined;
+/** Returns the work of one processor. All processors share the seeds. */
+async function playing(): Promise<() => Promise<void>> {
+  const [fault, ...others] = given.words.length === 0 ? [] : await faults();
+  if (others.length > 0) end(`Several faults have these words:\n  ${[fault, ...others].join('\n  ')}`, 2);
+  const is = formerFaults[fault ?? '']?.lives ?? (given['etcd-cluster'] ? 'etcd-cluster' : 'life');
+  const left = seeds();
+  return async () => {
+    await using player = new Player(fault);
+    for (const seed of left) {
+      const task = { is, seed, known: [...seen.kinds], traces: given.seed !== undefined } as const;
+      const { lines, failure, days } = await player.play(task);
+      if (failure !== undefined) seen.kinds.add(failure);
+      seen.days += days;
+      report(lines, failure !== undefined);
+    }
+  };
+}
+
+/** Returns the faults that have the given words. */
+async function faults(): Promise<readonly string[]> {
+  const { portFaults } = await import('./soak/lives.ts');
+  const named = withWords(Object.keys({ ...portFaults, ...formerFaults }), given.words);
+  return named.length > 0 ? named : end(`No fault has the words "${given.words.join(' ')}". --list shows all.`, 2);
+}
+
+/** Returns the work of one processor. All processors share the faults. */
+async function hunting(within: number): Promise<() => Promise<void>> {
+  const left = (await faults()).values();
+  return async () => {
+    await using sound = new Player();
+    for (const fault of left) {
+      const { said, isFound } = await hunt(fault, sound, within);
+      if (!isFound && interrupted.signal.aborted) return;
+      report([fault, `  ${said}`], !isFound);
+    }
+  };
+}
+
+/** Plays lives until one fails with the fault, and not without it. */
+async function hunt(fault: string, sound: Player, within: number): Promise<{ said: string; isFound: boolean }> {
+  await using faulty = new Player(fault);
+  const [is, first] = [formerFaults[fault]?.lives ?? 'life', given.from ?? 1];
+  const spent = (): string => `${Math.round(faulty.seconds)} s of one processor`;
+  let seed = first;
+  for (; faulty.seconds < within && !interrupted.signal.aborted; seed += 1) {
+    const task = { is, seed, known: 'all', traces: false } as const;
+    const { failure, lines } = await faulty.play(task);
+    // A keelson that does not load shows nothing about the lives.
+    if (failure === CRASH) return { said: lines.join('\n'), isFound: false };
+    if (failure !== undefined && (await sound.play(task)).failure === undefined)
+      return { said: `--seed ${seed} breaks ${failure.split(':')[0]}, after ${spent()}`, isFound: true };
   }
-  await player?.terminate();
+  return { said: `NOT FOUND by ${seed - first} lives, in ${spent()}`, isFound: false };
 }
 
-function numberOf(name: 'seed' | 'seeds' | 'from' | 'minutes' | 'planted' | 'jobs'): number | undefined {
-  const given = values[name];
-  if (given !== undefined && !/^[1-9]\d*$/.test(given))
-    end(`--${name} is "${given}"; it must be a whole number above 0\n\n${USAGE}`, 2);
-  return given === undefined ? undefined : Number(given);
+function report(lines: readonly string[], hasFailed: boolean): void {
+  for (const line of lines) console.log(line);
+  seen.tasks += 1;
+  seen.failed += Number(hasFailed);
+}
+
+function argumentsOrEnd(): Arguments {
+  try {
+    return readArguments(process.argv.slice(2));
+  } catch (error) {
+    return end(`${error instanceof Error ? error.message.split('. ')[0] : String(error)}\n\n${USAGE}`, 2);
+  }
 }
 
 function end(last: string, code: number): never {

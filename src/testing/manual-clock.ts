@@ -33,7 +33,8 @@ export function manualClock(start = '2026-01-01T00:00:00.000Z', turns = 3): Manu
   function sleep(ms: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       // Node's own timers reject with the same error.
-      const aborted = () => new Error('The operation was aborted', { cause: signal?.reason });
+      const aborted = () =>
+        Object.assign(new Error('The operation was aborted', { cause: signal?.reason }), { name: 'AbortError' });
       if (signal?.aborted) return reject(aborted());
       const sleeper: Sleeper = { at: now + Math.max(0, ms), wake };
       const onAbort = () => {

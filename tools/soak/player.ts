@@ -1,68 +1,56 @@
-import { parentPort } from 'node:worker_threads';
-import { fileText, setLineOf } from '../../test/scenarios/life/etcd-set-events.ts';
-import { liveSetSeed } from '../../test/scenarios/life/etcd-set-play.ts';
-import { lineOf } from '../../test/scenarios/life/events.ts';
-import { hunt, plantedFaults } from '../../test/scenarios/life/hunt.ts';
-import { liveSeed } from '../../test/scenarios/life/play.ts';
-import { kindOf, shrink, shrinkSet } from '../../test/scenarios/life/shrink.ts';
-import { shapeText } from '../../test/scenarios/sim/world.ts';
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import type { Played, Task } from './lives.ts';
 
-// A thread of `tools/soak.ts`, which plays one life or one hunt at a time.
+/** A thread remembers certificates and rendered files, so it is replaced after this many lives. */
+const MOST_LIVES = 1_000;
 
-export type Task =
-  /** `known` lists the kinds of failure that have been made short already. With `traces` the whole trace is printed. */
-  | { is: 'life' | 'etcd-cluster'; seed: number; known: readonly string[]; traces: boolean }
-  | { is: 'planted'; fault: string; seconds: number };
+export const CRASH = 'the simulation has crashed';
 
-export interface Played {
-  lines: readonly string[];
-  /** The kind of failure; absent when all went well. */
-  failure?: string;
-  /** The simulated time that has passed. */
-  days: number;
+/** Plays lives in a thread of its own, one at a time. */
+export class Player {
+  /** The processor time that its threads have used. */
+  seconds = 0;
+  readonly #planted: string | undefined;
+  #thread: Worker | undefined;
+  #lives = 0;
+  /** The processor time of the threads that have ended. */
+  #before = 0;
+
+  /** `planted` names a fault that keelson has in these lives. */
+  constructor(planted?: string) {
+    this.#planted = planted;
+  }
+
+  async play(task: Task): Promise<Played> {
+    this.#thread ??= new Worker(new URL('./thread.ts', import.meta.url), { workerData: this.#planted });
+    this.#thread.postMessage(task);
+    const [played] = (await once(this.#thread, 'message').catch((error: unknown) => [crashed(task, error)])) as [
+      Played,
+    ];
+    if (played.failure === CRASH) {
+      await this[Symbol.asyncDispose]();
+      return played;
+    }
+    const { user, system } = await this.#thread.cpuUsage();
+    this.seconds = this.#before + (user + system) / 1e6;
+    this.#lives += 1;
+    if (this.#lives % MOST_LIVES === 0) await this[Symbol.asyncDispose]();
+    return played;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#thread?.terminate();
+    this.#thread = undefined;
+    this.#before = this.seconds;
+  }
 }
 
-type LifeTask = Exclude<Task, { is: 'planted' }>;
-
-async function playLife({ seed, known, traces }: LifeTask): Promise<Played> {
-  const lived = await liveSeed(seed);
-  const played = { lines: traces ? lived.trace : [], days: lived.days };
-  if (lived.violations.length === 0) return played;
-  const failure = kindOf(lived);
-  const { shape, isNew, events, violations } = known.includes(failure) ? lived : await shrink(lived);
-  const born = [isNew === true ? 'bare machines' : [], shapeText(shape), shape.source, shape.version ?? []];
-  const first = [...born.flat(), ...(shape.changed ?? [])].join(', ');
-  const story = known.includes(failure) ? [] : told(first, events.map(lineOf));
-  return { ...played, failure, lines: [...played.lines, `--life --seed ${seed}: ${violations.join('; ')}`, ...story] };
+function crashed({ is, seed }: Task, error: unknown): Played {
+  const why = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  return {
+    failure: CRASH,
+    days: 0,
+    lines: [`FAILED: node tools/soak.ts --${is} --seed ${seed}`, `  ${CRASH}: ${why}`],
+  };
 }
-
-async function playSet({ seed, known, traces }: LifeTask): Promise<Played> {
-  const lived = await liveSetSeed(seed);
-  if (lived.violations.length === 0) return { lines: traces ? lived.trace : [], days: 0 };
-  const failure = kindOf(lived);
-  const { first, events, violations, trace } = known.includes(failure) ? lived : await shrinkSet(lived);
-  const born = fileText(first).trim().split('\n').at(-1) ?? '';
-  const story = known.includes(failure) ? [] : told(born, events.map(setLineOf));
-  const lines = [...(traces ? trace : []), `--etcd-cluster --seed ${seed}: ${violations.join('; ')}`, ...story];
-  return { failure, lines, days: 0 };
-}
-
-function told(born: string, events: readonly string[]): readonly string[] {
-  return [`  ${born}`, ...events.map((event, n) => `  ${n + 1}. ${event}`)];
-}
-
-async function huntFor(name: string, seconds: number): Promise<Played> {
-  const start = performance.now();
-  const fault = plantedFaults[name as keyof typeof plantedFaults];
-  const found = await hunt(fault, () => performance.now() - start < seconds * 1000);
-  const took = `${Math.round((performance.now() - start) / 1000)} s`;
-  if (found === null) return { lines: [`${name}: NOT FOUND in ${took}`], failure: name, days: 0 };
-  return { lines: [`${name}: life ${found.seed} breaks ${found.violations[0]?.split(':')[0]} after ${took}`], days: 0 };
-}
-
-function play(task: Task): Promise<Played> {
-  if (task.is === 'planted') return huntFor(task.fault, task.seconds);
-  return task.is === 'life' ? playLife(task) : playSet(task);
-}
-
-parentPort?.on('message', (task: Task) => void play(task).then((played) => parentPort?.postMessage(played)));

@@ -438,7 +438,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
     /** Starts a keelson process. If `killedAt` is given, the process is killed at its write call with that number: the write takes effect, but never returns. */
     start: begun,
     /** The safety violations that have occurred. Tests expect this list to stay empty. */
-    wrong: members.wrong as readonly string[],
+    wrong: members.wrong,
     /** The policies of the namespace: what is injected into pods, and what pods must satisfy. */
     rules,
     /** Patches `spec` into the StatefulSet every second, as a GitOps controller would. Pass null to stop. */

@@ -221,7 +221,8 @@ export class SimKube {
     for (const store of living) this.#control(store);
     this.#compareVersions();
     for (const found of distrust(machines, this.tokenKeys())) this.distrusts.add(found);
-    for (const found of unreadable(this.#servers)) this.distrusts.add(found);
+    const ready = [...this.#servers].filter(([id]) => this.#server(id).is === 'ready');
+    for (const found of unreadable(new Map(ready))) this.distrusts.add(found);
     for (const id of this.#replaced.keys()) if (this.#server(id).is !== 'down') this.#replaced.delete(id);
   }
 

@@ -187,14 +187,14 @@ export function componentManifest(name: string, cluster: ClusterDocument, port =
  */
 export function etcdManifest(
   { m }: Place,
-  { etcd }: ClusterDocument,
+  { etcd, imageRepository }: ClusterDocument,
   name: string,
   address: string,
   patches: readonly string[],
 ): string {
   const documents = [
     { kind: 'InitConfiguration', localAPIEndpoint: { advertiseAddress: address }, nodeRegistration: { name } },
-    { kind: 'ClusterConfiguration', etcd: { local: { dataDir: '/var/lib/etcd', ...etcd?.local } } },
+    { kind: 'ClusterConfiguration', imageRepository, etcd: { local: { dataDir: '/var/lib/etcd', ...etcd?.local } } },
   ];
   const config = documents.map((document) => stringify(document)).join('---\n');
   return patchedPod(simulateKubeadm(config, etcdTagOf(m.program('kubeadm')?.version ?? '')), patches);

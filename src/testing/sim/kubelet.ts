@@ -31,7 +31,7 @@ interface Kubeconfig {
 }
 
 const configured = remembered((text): { nodeName: string; server: string; token: string } => {
-  const { clusters, users } = parse(text) as Kubeconfig;
+  const { clusters, users } = (parse(text) ?? {}) as Kubeconfig;
   return {
     token: users?.[0].user?.token ?? '',
     nodeName: (users?.[0].name ?? '').replace(/^system:node:/, ''),

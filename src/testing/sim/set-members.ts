@@ -68,7 +68,8 @@ export class SetMembers {
   /** Replaces the data on a pod's volume with a backup. All members that are restored with the same token form one new cluster. */
   replace(pod: string, urls: ReadonlyMap<string, string>, token: string): void {
     const running = this.#pods.running();
-    if (running.length > 0) this.wrong.push(`${pod} gets other data while ${running.join(' and ')} may write`);
+    if (running.length > 0)
+      this.wrong.push(`one-writer: ${pod} gets other data while ${running.join(' and ')} may write`);
     if (this.#token !== token) this.#members.clear();
     this.#token = token;
     const known = [...this.#members.values()].map(({ name }) => name);
@@ -103,7 +104,7 @@ export class SetMembers {
     if (settings.INITIAL_CLUSTER_STATE === 'new') {
       if (known !== undefined && known.name === '') return this.#begin(pod, known);
       if (known !== undefined && this.#anyQuorum()) return 'member has already been bootstrapped';
-      if (this.#hadQuorum) this.wrong.push(`${pod} has founded a second cluster`);
+      if (this.#hadQuorum) this.wrong.push(`one-founding: ${pod} has founded a second cluster`);
       else this.#members.clear();
       for (const url of list.values()) this.#add(url, false);
       const own = [...this.#members.values()].findLast(({ url }) => this.#isUrlOf(pod, url));
@@ -112,7 +113,7 @@ export class SetMembers {
     const urls = [...this.#members.values()].map(({ url }) => url).toSorted();
     if (known === undefined || urls.join() !== [...list.values()].toSorted().join())
       return 'error validating peerURLs: unmatched member while checking PeerURLs';
-    if (known.name !== '') this.wrong.push(`${pod} votes without the data that it had`);
+    if (known.name !== '') this.wrong.push(`no-write-lost: ${pod} votes without the data that it had`);
     return this.#begin(pod, known);
   }
 

@@ -10,7 +10,7 @@ import { backupFiles } from '../sim/restoring.ts';
 import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
-import { allListed, listed, membersOf } from './edits.ts';
+import { allListed, listed, membersOf, mistakes } from './edits.ts';
 import { fits, type LifeEvent } from './events.ts';
 import type { Born, Life } from './life.ts';
 
@@ -29,7 +29,15 @@ const settings: [ConfigChange, ...ConfigChange[]] = [
   'the port of the API server',
   'the address of etcd-1',
   'backups by the machines',
+  'monitoring and add-ons',
+  'people and namespaces',
+  'fewer people and namespaces',
+  'five workers at a time',
+  'the repository of images',
+  'the pod network',
+  'the cgroup driver',
   ...timerSettings,
+  ...mistakes,
 ];
 
 const DAY = 86_400_000;
@@ -45,14 +53,19 @@ const features = {
   },
   'more machines': (r) => ({ is: 'edit', edit: { adds: r.pick(['cp', 'etcd', 'worker', 'lb']) } }),
   'fewer machines': (r, { shape }) => ({ is: 'edit', edit: { removes: oneOf(r, allListed(shape)) } }),
-  'others in their place': (_r, { shape, sim }) => {
-    const replaces = membersOf(shape).filter((host) => !sim.answers(hostId(host)));
+  'others in their place': (r, { shape, sim }) => {
+    const silent = membersOf(shape).filter((host) => !sim.answers(hostId(host)));
+    const replaces = silent.length === 0 && r.chance(0.3) ? membersOf(shape) : silent;
     return replaces.length === 0 ? null : { is: 'edit', edit: { replaces } };
   },
   settings: (r, { shape: { changed = [] } }) =>
     r.chance(0.3) && changed[0] !== undefined
       ? { is: 'edit', edit: { restores: changed[r.below(changed.length)] ?? changed[0] } }
       : { is: 'edit', edit: { changes: r.pick(settings) } },
+  encryption: (r, life) =>
+    life.shape.encryption !== undefined && r.chance(0.6)
+      ? { is: 'run', intent: { kind: 'rotate', encryption: true }, ...underFire(r, life) }
+      : { is: 'edit', edit: { encrypts: r.pick([['secrets'], ['secrets', 'configmaps'], []]) } },
   'take back': () => ({ is: 'take-back' }),
   colleagues: (r) => ({ is: 'colleague', at: r.pick(['desk', 'desk-2', 'desk-3']), takes: r.pick(takeovers) }),
   upgrades: (r, { shape }) =>
@@ -103,7 +116,7 @@ const features = {
   clocks: (r, { shape, sim }) => {
     const wrong = [...sim.machines.values()].find(({ clockSkewMs }) => clockSkewMs !== 0);
     if (wrong !== undefined && r.chance(0.5)) return { is: 'clock', host: wrong.id, aheadMs: 0 };
-    const aheadMs = r.pick([-1, 1]) * r.pick([90_000, 7_200_000, 30 * DAY]);
+    const aheadMs = r.pick([-1, 1, 1]) * r.pick([90_000, 7_200_000, 30 * DAY, 30 * DAY]);
     return { is: 'clock', host: oneOf(r, allListed(shape)), aheadMs };
   },
   'machines given away': (r, { shape }) => ({ is: 'given-away', host: oneOf(r, allListed(shape)) }),
@@ -113,7 +126,7 @@ const features = {
   reset: (r, life) => (r.chance(0.2) ? { is: 'reset', ...underFire(r, life) } : null),
   unlock: () => ({ is: 'unlock' }),
   minutes: (r) => ({ is: 'wait', ms: 1_000 + r.below(120_000) }),
-  months: (r) => ({ is: 'age', days: r.pick([1, 30, 200, 310, 366]) }),
+  months: (r) => ({ is: 'age', days: r.pick([1, 1, 30, 200, 310, 350, 366]) }),
   rotations: (r, life) => {
     const begun = life.sim.vault.keyRotation?.keys.keys();
     const drawn = life.shape.nodes === undefined || r.chance(0.3) ? [] : clusterKeyNames.filter(() => r.chance(0.7));
@@ -124,6 +137,35 @@ const features = {
   },
 } satisfies Record<string, (r: Rng, life: Life) => LifeEvent | null>;
 type Feature = keyof typeof features;
+
+const commands = ['apply', 'apply under fire', 'apply under fire', 'two operators'] as const;
+const rescues = ['others in their place', 'restore', 'from member', 'apply'] as const;
+
+/** What is likely to follow an event. Most faults need such a chain: people react to what has just happened, and one trouble brings the next. */
+const sequels: Readonly<Partial<Record<Feature, readonly [Feature, ...Feature[]]>>> = {
+  'more machines': commands,
+  'fewer machines': commands,
+  'load balancers': commands,
+  upgrades: [...commands, 'settings'],
+  settings: commands,
+  encryption: [...commands, 'encryption', 'colleagues'],
+  drifts: commands,
+  'others in their place': ['restore', 'apply under fire'],
+  'apply under fire': ['take back', 'fewer machines', 'deaths', 'restore', 'months', 'months'],
+  'take back': ['apply', 'restore'],
+  restore: ['restore', 'undo', 'colleagues', 'apply'],
+  colleagues: ['restore', 'apply'],
+  splits: ['others in their place', 'restore'],
+  absences: [...rescues, 'wipes'],
+  'long absences': [...rescues, 'wipes'],
+  deaths: [...rescues, 'deaths'],
+  wipes: [...rescues, 'wipes', 'absences'],
+  'machines given away': rescues,
+  'kubeadm reset': rescues,
+  'full disks': ['restore', 'apply'],
+  clocks: ['months'],
+  months: ['clocks', 'months', 'apply under fire'],
+};
 
 const shapes = [
   '3',
@@ -161,19 +203,31 @@ export function fateOf(seed: number): Fate {
       }
     : shapeOf(text, 'preinstalled');
   // The simulation's bundle does not bring the program age.
-  const shape = r.chance(0.15) && plain.source !== 'bundle' ? { ...plain, changed: timerSettings } : plain;
+  const shape = r.chance(0.25) && plain.source !== 'bundle' ? { ...plain, changed: timerSettings } : plain;
   const names = Object.keys(features) as Feature[];
   // Swarm testing: what is rare among everything comes up often where most other things are absent.
   const share = r.pick([0.2, 0.4, 0.6]);
-  const on = names.filter((name) => name.startsWith('apply') || r.chance(name === 'months' ? 0.8 : share));
+  // Timers matter only where time passes, and can go wrong.
+  const needed: readonly Feature[] = shape.changed === undefined ? [] : ['months', 'clocks', 'drifts'];
+  const on = names.filter(
+    (name) => name.startsWith('apply') || needed.includes(name) || r.chance(name === 'months' ? 0.8 : share),
+  );
   const weighted = on.flatMap((name) => Array<Feature>(r.pick([1, 1, 2, 4])).fill(name));
+  const chains = r.pick([0, 0.4, 0.7]);
+  let last: Feature = 'apply';
+  const next = ({ sim: { vault } }: Life): Feature => {
+    // A rotation needs three commands to come to its end.
+    if ((vault.rotation || vault.keyRotation) && r.chance(0.4)) return 'rotations';
+    const likely = sequels[last];
+    return likely !== undefined && r.chance(chains) ? r.pick(likely) : (weighted[r.below(weighted.length)] ?? 'apply');
+  };
   const draw = (life: Life): LifeEvent => {
-    const { rotation, keyRotation } = life.sim.vault;
     for (let tries = 0; tries < 20; tries += 1) {
-      // A rotation needs three commands to come to its end.
-      const goesOn = (rotation || keyRotation) && r.chance(0.4);
-      const event = features[goesOn ? 'rotations' : (weighted[r.below(weighted.length)] ?? 'apply')](r, life);
-      if (event !== null && fits(life, event)) return event;
+      const feature = next(life);
+      const event = features[feature](r, life);
+      if (event === null || !fits(life, event)) continue;
+      last = feature;
+      return event;
     }
     return { is: 'apply', cuts: [], events: [] };
   };

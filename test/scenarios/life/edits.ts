@@ -1,3 +1,4 @@
+import type { Encryptable } from '../../../src/model/encryptable.ts';
 import { type Balancer, type ConfigChange, type Shape, shapeText } from '../sim/world.ts';
 
 /** One change that an operator makes to cluster.yaml. */
@@ -9,6 +10,8 @@ export type Edit =
   | { changes: ConfigChange }
   | { restores: ConfigChange }
   | { version: string }
+  /** `spec.encryption.resources`. An empty list stands for no such section. */
+  | { encrypts: readonly Encryptable[] }
   | { balancer: Balancer }
   | { becomes: Shape };
 
@@ -20,6 +23,18 @@ const counts = { cp: 'controlPlanes', worker: 'workers', lb: 'balancers' } as co
 
 /** The simulation has addresses for this many machines of a role. */
 const MOST = 9;
+
+/** The settings with which a program does not start. */
+export const mistakes = [
+  'a value that the API server refuses when it starts',
+  'an argument that etcd does not know',
+  'a field that the kubelet refuses',
+] as const satisfies readonly ConfigChange[];
+
+/** Returns cluster.yaml without its mistakes; the same object if it has none. */
+export function corrected(shape: Shape): Shape {
+  return mistakes.reduce((left, restores) => edited(left, { restores }) ?? left, shape);
+}
 
 /** Returns the machines of a role that cluster.yaml lists. */
 export function listed(shape: Shape, role: Role): string[] {
@@ -46,6 +61,7 @@ export function edited(shape: Shape, edit: Edit): Shape | null {
   if ('becomes' in edit) return edit.becomes;
   if ('replaces' in edit) return edit.replaces.reduce<Shape | null>(withAnother, shape);
   if ('version' in edit) return shape.version === edit.version ? null : { ...shape, version: edit.version };
+  if ('encrypts' in edit) return withEncryption(shape, edit.encrypts);
   if ('balancer' in edit) return withBalancer(shape, edit.balancer);
   if ('changes' in edit)
     return changed.includes(edit.changes) ? null : { ...shape, changed: [...changed, edit.changes] };
@@ -83,6 +99,7 @@ export function editLine(edit: Edit): string {
   if ('becomes' in edit) return `cluster.yaml becomes ${shapeText(edit.becomes)} ${edit.becomes.version ?? ''}`;
   if ('replaces' in edit) return `cluster.yaml gets other machines instead of ${edit.replaces.join(' and ')}`;
   if ('version' in edit) return `cluster.yaml gets kubernetesVersion ${edit.version}`;
+  if ('encrypts' in edit) return `cluster.yaml encrypts ${edit.encrypts.join(' and ') || 'nothing'}`;
   if ('balancer' in edit) return `cluster.yaml gets the load balancer ${edit.balancer}`;
   if ('changes' in edit) return `cluster.yaml changes ${edit.changes}`;
   if ('restores' in edit) return `cluster.yaml no longer changes ${edit.restores}`;
@@ -92,6 +109,14 @@ export function editLine(edit: Edit): string {
 function withAnother(shape: Shape | null, host: string): Shape | null {
   const more = shape === null ? null : edited(shape, { adds: host.startsWith('cp') ? 'cp' : 'etcd' });
   return more === null ? null : edited(more, { removes: host });
+}
+
+function withEncryption(
+  { encryption: before = [], ...shape }: Shape,
+  encryption: readonly Encryptable[],
+): Shape | null {
+  if (shape.nodes === undefined || before.join() === encryption.join()) return null;
+  return encryption.length === 0 ? shape : { ...shape, encryption };
 }
 
 /** Changes the kind of keelson's own load balancer. keelson refuses those that need another endpoint. */

@@ -1,8 +1,22 @@
 import { etcdSetObjects } from '../../../src/etcd-cluster/render/index.ts';
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
 import type { Rng } from '../../../src/testing/sim/random.ts';
-import { applyKilled, BACKUP, configOf, planned, restored, textOf, titles } from '../etcd-set-cases.ts';
+import {
+  applyKilled,
+  BACKUP,
+  configOf,
+  newSet,
+  planned,
+  readyIn,
+  restored,
+  textOf,
+  titles,
+} from '../etcd-set-cases.ts';
 import { drawSetRotation, type SetRotates, setRotates, setRotationLine } from './etcd-set-rotations.ts';
+
+const NO_IMAGE = ', image: { repository: nowhere/etcd }';
+/** The simulation has eight nodes, and an etcd needs up to five. */
+const SPARE_NODES = 3;
 
 /** The values that operators write into etcd.yaml, by field. */
 const fields = {
@@ -20,14 +34,20 @@ const fields = {
     '{ size: 16Gi, storageClass: zonal }',
     '{ size: 16Gi, storageClass: fast, wal: { size: 2Gi, storageClass: fast } }',
   ],
-  more: ['', ', extraArgs: [{ name: snapshot-count, value: "5000" }]', ', image: { repository: nowhere/etcd }'],
+  more: ['', ', extraArgs: [{ name: snapshot-count, value: "5000" }]', NO_IMAGE],
 } as const;
 
 /** What etcd.yaml says. */
 export type SetFile = { readonly [Field in keyof typeof fields]: (typeof fields)[Field][number] };
 
 export function firstFile(r: Rng): SetFile {
-  return { replicas: r.pick([3, 3, 5, 1]), tls: r.pick(fields.tls), storage: r.pick(fields.storage), more: '' };
+  const more = r.chance(0.1) ? NO_IMAGE : '';
+  return { replicas: r.pick([3, 3, 5, 1]), tls: r.pick(fields.tls), storage: r.pick(fields.storage), more };
+}
+
+/** Returns etcd.yaml without its mistake; the same object if it has none. */
+export function corrected(file: SetFile): SetFile {
+  return file.more === NO_IMAGE ? { ...file, more: '' } : file;
 }
 
 export function fileText(file: SetFile): string {
@@ -42,6 +62,15 @@ export interface SetLife {
   applied: [SetFile, ...SetFile[]];
   /** Each of these brings a lost or cordoned node back. */
   readonly lostNodes: (() => void)[];
+  /** How many more nodes may be lost for good. It is 0 once volumes may belong to a zone, because each zone has one node. */
+  spareNodes: number;
+  /** Whether anything has happened after which only a backup may help. */
+  mayNeedBackup: boolean;
+}
+
+export function newSetLife(first: SetFile): SetLife {
+  const applied: SetLife['applied'] = [corrected(first)];
+  return { sim: newSet(), file: first, applied, lostNodes: [], spareNodes: SPARE_NODES, mayNeedBackup: false };
 }
 
 /** What an operator does, or what happens to the etcd, as plain data. `killedAt` counts the command's writes. */
@@ -49,11 +78,14 @@ export type SetEvent =
   | { is: 'edit'; to: Partial<SetFile> }
   | { is: 'take-back' }
   | SetRotates
-  | { is: 'apply' | 'restore'; killedAt?: number }
+  | { is: 'apply'; killedAt?: number }
+  /** With `reconciled`, GitOps sets the StatefulSet's replicas again every second. */
+  | { is: 'restore'; killedAt?: number; reconciled?: boolean }
   /** `back` counts the applies that came to their end since those manifests were rendered. */
   | { is: 'gitops'; back?: number }
-  | { is: 'wipe' | 'mount-late' | 'lose-node' | 'cordon'; pod: string }
-  | { is: 'nodes-back' | 'lose-ca' }
+  | { is: 'wipe' | 'mount-late' | 'cordon'; pod: string }
+  | { is: 'lose-node'; pod: string; forGood?: boolean }
+  | { is: 'nodes-back' | 'lose-ca' | 'mesh' }
   | { is: 'quota'; on: boolean }
   | { is: 'wait'; seconds: number };
 
@@ -68,14 +100,21 @@ export const setFeatures = {
   storage: (r) => ({ is: 'edit', to: { storage: r.pick(fields.storage) } }),
   settings: (r) => ({ is: 'edit', to: { more: r.pick(fields.more) } }),
   'take back': () => ({ is: 'take-back' }),
-  restores: (r) => ({ is: 'restore', ...(r.chance(0.6) ? { killedAt: 1 + r.below(30) } : {}) }),
+  restores: (r) => ({
+    is: 'restore',
+    reconciled: r.chance(0.3),
+    ...(r.chance(0.6) ? { killedAt: 1 + r.below(30) } : {}),
+  }),
   gitops: (r, { applied }) => ({ is: 'gitops', back: r.below(Math.min(2, applied.length)) }),
   cordons: (r, life) => ({ is: 'cordon', pod: podOf(r, life) }),
   wipes: (r, life) => ({ is: 'wipe', pod: podOf(r, life) }),
   'late disks': (r, life) => ({ is: 'mount-late', pod: podOf(r, life) }),
   'lost nodes': (r, life) =>
-    life.lostNodes.length > 1 || r.chance(0.3) ? { is: 'nodes-back' } : { is: 'lose-node', pod: podOf(r, life) },
+    life.lostNodes.length > 1 || r.chance(0.3)
+      ? { is: 'nodes-back' }
+      : { is: 'lose-node', pod: podOf(r, life), forGood: r.chance(0.4) },
   'lost CAs': () => ({ is: 'lose-ca' }),
+  meshes: () => ({ is: 'mesh' }),
   quotas: (r) => ({ is: 'quota', on: r.chance(0.6) }),
   minutes: (r) => ({ is: 'wait', seconds: r.pick([5, 30, 90]) }),
   rotations: drawSetRotation,
@@ -83,24 +122,44 @@ export const setFeatures = {
 
 export async function happensToSet(life: SetLife, event: SetEvent): Promise<void> {
   const { sim } = life;
+  if (life.file.storage.includes('zonal')) life.spareNodes = 0;
+  life.mayNeedBackup ||= ['wipe', 'lose-node', 'restore'].includes(event.is);
   if (event.is === 'edit') life.file = { ...life.file, ...event.to };
   else if (event.is === 'take-back') [life.file] = life.applied;
   else if (event.is === 'apply') {
     await applyKilled(sim, fileText(life.file), event.killedAt);
     if (titles(await planned(sim, fileText(life.file))).length === 0 && life.file !== life.applied[0])
       life.applied.unshift(life.file);
-  } else if (event.is === 'restore') await restored(sim, fileText(life.file), sim.start(event.killedAt));
+  } else if (event.is === 'restore') await restores(life, event);
   else if (event.is === 'gitops')
     sim.kubectlApply(etcdSetObjects(configOf(fileText(life.applied[event.back ?? 0] ?? life.applied[0]))));
   else if (event.is === 'rotate') await setRotates(sim, fileText(life.file), event);
   else if (event.is === 'cordon') life.lostNodes.push(sim.cordon(event.pod));
   else if (event.is === 'wipe') sim.wipe(event.pod);
   else if (event.is === 'mount-late') sim.mountLate(event.pod);
-  else if (event.is === 'lose-node') life.lostNodes.push(sim.loseNode(event.pod));
+  else if (event.is === 'lose-node') losesNode(life, event);
+  else if (event.is === 'mesh') sim.rules.mesh = true;
   else if (event.is === 'nodes-back') for (const bringBack of life.lostNodes.splice(0)) bringBack();
   else if (event.is === 'lose-ca') sim.loseCa();
   else if (event.is === 'quota') sim.rules.quota = event.on;
   else if (event.is === 'wait') sim.pass(event.seconds);
+}
+
+/** Runs `keelson restore`. A restore that fails must have seen that before it has ended the members. */
+async function restores(life: SetLife, { killedAt, reconciled }: Extract<SetEvent, { is: 'restore' }>): Promise<void> {
+  const { sim, file, applied } = life;
+  const ready = await readyIn(sim);
+  if (reconciled === true) sim.reconcile({ replicas: applied[0].replicas });
+  const ended = await restored(sim, fileText(file), sim.start(killedAt));
+  sim.reconcile(null);
+  if (ended.startsWith('failed') && ready.length > 0 && (await readyIn(sim)).length === 0)
+    sim.wrong.push(`comes-to-its-end: a restore has ended all members, and has then ${ended}`);
+}
+
+function losesNode(life: SetLife, { pod, forGood }: Extract<SetEvent, { is: 'lose-node' }>): void {
+  const bringBack = life.sim.loseNode(pod);
+  if (forGood === true && life.spareNodes > 0) life.spareNodes -= 1;
+  else life.lostNodes.push(bringBack);
 }
 
 export function setLineOf(event: SetEvent): string {
@@ -114,8 +173,12 @@ export function setLineOf(event: SetEvent): string {
     case 'take-back':
       return 'etcd.yaml is taken back to what was applied';
     case 'apply':
-    case 'restore':
-      return `keelson ${event.is}${event.killedAt === undefined ? '' : ` (killed at write ${event.killedAt})`}`;
+    case 'restore': {
+      const killed = event.killedAt === undefined ? '' : ` (killed at write ${event.killedAt})`;
+      return `keelson ${event.is}${killed}${'reconciled' in event && event.reconciled ? ', while GitOps sets the replicas' : ''}`;
+    }
+    case 'mesh':
+      return 'a service mesh puts its container into the pods';
     case 'rotate':
       return setRotationLine(event);
     case 'gitops':
@@ -127,7 +190,7 @@ export function setLineOf(event: SetEvent): string {
     case 'mount-late':
       return `the node of ${event.pod} starts again, and mounts its disk late`;
     case 'lose-node':
-      return `the node of ${event.pod} is deleted`;
+      return `the node of ${event.pod} is deleted${event.forGood === true ? ' for good' : ''}`;
     case 'nodes-back':
       return 'the deleted and cordoned nodes come back';
     case 'lose-ca':

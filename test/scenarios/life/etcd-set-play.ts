@@ -1,9 +1,11 @@
 import { rng } from '../../../src/testing/sim/random.ts';
-import { apply, found, newSet, planned, readyIn, reset, restored, titles } from '../etcd-set-cases.ts';
+import { apply, found, planned, readyIn, reset, restored, titles } from '../etcd-set-cases.ts';
 import {
+  corrected,
   fileText,
   firstFile,
   happensToSet,
+  newSetLife,
   type SetEvent,
   type SetFile,
   type SetLife,
@@ -32,9 +34,12 @@ export function liveSetSeed(seed: number): Promise<SetLived> {
     name.startsWith('apply') || r.chance(share) ? [draw] : [],
   );
   let left = 3 + r.below(10);
+  let draw = on[0];
   return live({ seed, first: firstFile(r) }, (life) => {
     left -= 1;
-    return left < 0 ? undefined : on[r.below(on.length)]?.(r, life);
+    // One trouble often comes twice.
+    if (!r.chance(0.25)) draw = on[r.below(on.length)];
+    return left < 0 ? undefined : draw?.(r, life);
   });
 }
 
@@ -47,7 +52,7 @@ async function live(
   { seed, first }: Pick<SetLived, 'seed' | 'first'>,
   next: (life: SetLife) => SetEvent | undefined,
 ): Promise<SetLived> {
-  const life: SetLife = { sim: newSet(), file: first, applied: [first], lostNodes: [] };
+  const life = newSetLife(first);
   const { wrong } = life.sim;
   const events: SetEvent[] = [];
   const trace = [await apply(life.sim, fileText(first))];
@@ -64,7 +69,7 @@ async function heal(life: SetLife, trace: string[]): Promise<readonly string[]> 
   const { sim } = life;
   await happensToSet(life, { is: 'quota', on: false });
   await happensToSet(life, { is: 'nodes-back' });
-  if (life.file.more.includes('nowhere')) life.file = { ...life.file, more: '' };
+  life.file = corrected(life.file);
   let failures = 0;
   for (let n = 0; n < MOST_COMMANDS; n += 1) {
     sim.pass(90);
@@ -83,8 +88,10 @@ async function heal(life: SetLife, trace: string[]): Promise<readonly string[]> 
     if (ended.includes('rotate.not-ready')) life.file = { ...life.file, tls: '{ issuer: keelson }' };
     else if (ended.includes('set.change')) [life.file] = life.applied;
     else if (ended.includes('set.volumes-gone')) trace.push(`reset: ${await reset(sim, text)}`);
-    else if (ended.includes('restore.begun') || (failures > 1 && !hasQuorum))
+    else if (ended.includes('restore.begun') || (failures > 1 && !hasQuorum)) {
+      if (!life.mayNeedBackup) return [`quorum-kept: no data was lost, and only a backup helps after ${ended}`];
       trace.push(`restore: ${await restored(sim, text)}`);
+    }
   }
   const [first = 'nothing'] = titles(await planned(sim, fileText(life.file)));
   return [`comes-to-its-end: ${trace.at(-1)}; the plan begins with: ${first}`];

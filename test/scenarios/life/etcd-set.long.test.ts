@@ -57,6 +57,17 @@ const found: readonly [string, SetFile, readonly SetEvent[]][] = [
     [...halfJoined('etcd-1'), { is: 'edit', to: { storage: '{ size: 16Gi, storageClass: zonal }' } }],
   ],
   [
+    'cert-manager loses its CA while the members learn to trust it',
+    { ...five, tls: '{ issuer: { kind: ClusterIssuer, name: company } }' },
+    [
+      { is: 'cordon', pod: 'etcd-0' },
+      { is: 'wipe', pod: 'etcd-1' },
+      { is: 'edit', to: { tls: '{ clients: true, peers: true }' } },
+      { is: 'apply' },
+      { is: 'lose-ca' },
+    ],
+  ],
+  [
     'a join is interrupted, and then the learner and the member after it leave',
     { ...five, tls: '{ issuer: keelson }' },
     [...halfJoined('etcd-3'), { is: 'edit', to: { replicas: 3 } }],

@@ -61,7 +61,10 @@ export type LifeEvent =
 const kinds: Kinds<LifeEvent> = {
   ...worldKinds,
   edit: {
-    fits: ({ shape }, { edit }) => isValid(edited(shape, edit)),
+    // Nobody in a life installs a pod network of their own, so a cluster must begin with keelson's.
+    fits: ({ shape, sim }, { edit }) =>
+      isValid(edited(shape, edit)) &&
+      (sim.vault.inventory !== null || !('changes' in edit) || edit.changes !== 'the pod network'),
     happens: (life, { edit }) => life.write(edited(life.shape, edit) ?? life.shape),
     line: ({ edit }) => editLine(edit),
   },
@@ -210,7 +213,9 @@ export function lineOf(event: LifeEvent): string {
 /** Whether such a cluster.yaml can be read: some fields need others. */
 function isValid(shape: ReturnType<typeof edited>): boolean {
   try {
-    return shape !== null && configOf(shape).spec.hosts.length > 0;
+    // The simulation's bundle has only the images of the usual repository.
+    const lacksImages = shape?.source === 'bundle' && shape.changed?.includes('the repository of images') === true;
+    return shape !== null && !lacksImages && configOf(shape).spec.hosts.length > 0;
   } catch {
     return false;
   }
@@ -222,7 +227,8 @@ function commandOf(intent: RunAct['intent']): string {
   if (intent.kind === 'back-up') return 'backup create --to-targets';
   if (intent.kind === 'rotate') {
     const flags = (['undo', 'stolen'] as const).filter((flag) => intent[flag]).map((flag) => `--${flag}`);
-    return ['rotate', ...(intent.keys?.map((name) => keyWords[name]) ?? ['etcd-ca']), ...flags].join(' ');
+    const alone = intent.encryption === true ? 'encryption-key' : 'etcd-ca';
+    return ['rotate', ...(intent.keys?.map((name) => keyWords[name]) ?? [alone]), ...flags].join(' ');
   }
   return `reboot ${intent.which === 'named' ? intent.hosts.join(' ') : intent.which === 'all' ? '--all' : ''}`.trim();
 }

@@ -1,41 +1,20 @@
 import { expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
-import { clusterKeyNames } from '../../../src/ports/vault.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { age, oldCertificates } from '../sim/ageing.ts';
 import { describeApplied, planOf } from '../sim/apply.ts';
 import { applyOnce, become } from '../sim/changing.ts';
-import type { Fault } from '../sim/fault.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { Restores } from '../sim/restoring.ts';
-import { policy, type Shape, shapeOf } from '../sim/world.ts';
+import { policy, shapeOf } from '../sim/world.ts';
 import { edited } from './edits.ts';
-import type { LifeEvent } from './events.ts';
 import { liveAgain } from './play.ts';
+import { applies, days, destroy, type Found, reset, rotates, strikes, wipe } from './told.ts';
 
 // The shortest lives that have broken a promise once.
 
-const strikes = (fault: Fault): LifeEvent => ({ is: 'fault', fault });
-const wipe = (host: string): LifeEvent => strikes({ is: 'wipe', host });
-const destroy = (host: string): LifeEvent => strikes({ is: 'destroy', host });
-const days = (count: number): LifeEvent => ({ is: 'age', days: count });
-const reset = (host: string): LifeEvent => ({ is: 'kubeadm-reset', host });
-const applies = { is: 'apply', cuts: [], events: [] } satisfies LifeEvent;
-const rotates = {
-  ...applies,
-  is: 'run',
-  intent: { kind: 'rotate', keys: clusterKeyNames, stolen: true },
-} satisfies LifeEvent;
-
 const HOURS = 6 * 3_600_000;
 const three = shapeOf('3', 'preinstalled');
-
-interface Found {
-  what: string;
-  shape: Shape;
-  isNew?: boolean;
-  events: readonly LifeEvent[];
-}
 
 const found: readonly Found[] = [
   {

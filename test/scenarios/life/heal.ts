@@ -1,13 +1,16 @@
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { recordedIn } from '../../../src/testing/sim/vault.ts';
 import type { Applied } from '../sim/apply.ts';
 import { codeOf } from '../sim/apply.ts';
 import { fresh, noted, releaseLock, runOne } from '../sim/commands.ts';
 import { checkConverged } from '../sim/converge.ts';
 import { deleteNode } from '../sim/fault.ts';
+import { renewAll } from '../sim/kubeadm-certs.ts';
+import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { present } from '../sim/versions.ts';
 import { policy } from '../sim/world.ts';
-import { allListed, edited, membersOf } from './edits.ts';
+import { allListed, corrected, edited, listed, membersOf } from './edits.ts';
 import { type Life, records } from './life.ts';
 import { checkStatus } from './status.ts';
 import { beginTakingAway } from './take-away.ts';
@@ -15,13 +18,15 @@ import { setRight } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
 const MOST_COMMANDS = 16;
+/** An operator gives up after the same error has come so often. */
+const MOST_FAILURES = 7;
 
 /**
  * What the documentation says to do next, by the code with which `apply` ends. Each returns whether there was something to do.
  */
 const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boolean])[] = [
   [/^lock\.held$/, unlock],
-  [/^safety\.(?:vault-old|vault-lost|cluster-id|machine-id|unknown-member)$/, newestCheckout],
+  [/^safety\.(?:vault-old|vault-lost|cluster-id|machine-id|unknown-member|all-data-gone)$/, newestCheckout],
   [/^load-balancer\.unknown-peer$/, withoutDeadPeers],
   [
     /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
@@ -36,6 +41,8 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
     /^(?:safety\.(?:(?:all-)?data-gone|cluster-id)|step\.not-settled|safety\.(?:quorum|others-unhealthy|unknown-fact))$/,
     restore,
   ],
+  // Only the newest vault knows what an interrupted run has begun.
+  [/./, newestCheckout],
 ];
 
 /**
@@ -46,33 +53,59 @@ export async function heal(life: Life): Promise<void> {
   sim.note('the faults end');
   life.watch.seeForgotten();
   setRight(life);
+  // keelson cannot tell that an empty vault, or one that only lacks a worker, is an old copy. `status` names such a worker, and the colleague goes on.
+  const lacksWorker = listed(life.newest.shape, 'worker').some(
+    (host) => !recordedIn(sim.vault).some(({ name }) => name === host),
+  );
+  if (sim.vault.identity === null || lacksWorker) newestCheckout(life);
+  life.applied = corrected(life.applied);
+  if (corrected(life.shape) !== life.shape) life.write(corrected(life.shape));
   await sim.rest();
   life.watch.bringBackForgotten();
   let last: Applied = { is: 'died' };
   const seen = new Map<string, number>();
   for (let n = 0; n < MOST_COMMANDS && sim.violations.length === 0; n += 1) {
+    const before = { ...sim.vault };
+    life.watch.seeCommand();
     last = await sim.clock.drive(runOne(sim, fresh(sim, sim.desk, life.mutation), life.shape, life.mutation), HOURS);
+    life.compare(before);
     if (last.is === 'done' || last.is === 'nothing-to-do') {
       life.applies();
       if (life.dead.length === 0 && !removeReturnedNodes(life)) break;
     }
     const code = codeOf(last) ?? 'dead';
     seen.set(code, (seen.get(code) ?? 0) + 1);
+    if (seen.get(code) === MOST_FAILURES) break;
     await sim.clock.advance(30_000);
     // A command that failed is given again first, as its message says.
     if ((seen.get(code) ?? 0) < 2 && !/^(?:lock|change|safety|dead)/.test(code)) continue;
-    // Some messages have their own advice.
-    const advice = last.is === 'failed' ? last.error.toJSON().action : '';
+    const { action = '', host } = last.is === 'failed' ? last.error.toJSON() : {};
     const cannotFound = code === 'safety.founding-members' && (seen.get(code) ?? 0) > 1;
-    if (cannotFound || /start over: run keelson reset/.test(advice)) return beginTakingAway(life);
-    if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(advice) && withLeavers(life)) continue;
-    for (const [pattern, way] of ways) if (pattern.test(code) && (await way(life))) break;
+    const isLost = code === 'safety.all-data-gone' && !life.restores.hasBackup;
+    if (cannotFound || isLost || /, start over: run keelson reset/.test(action)) return beginTakingAway(life);
+    const untouched = { ...sim.vault };
+    if (action.startsWith('Run the same keelson restore again')) life.restores.goOn();
+    if (!(await followsAdvice(life, action, host)))
+      for (const [pattern, way] of ways) if (pattern.test(code) && (await way(life))) break;
+    life.compare(untouched);
   }
   if (sim.violations.length > 0) return;
   await sim.clock.advance(60_000);
   await checkConverged(sim, life.shape, last, life.mutation);
   if (sim.violations.length === 0) life.restores.check();
   if (sim.violations.length === 0) await checkStatus(life, true);
+}
+
+/** Does what a message says that has advice of its own. Returns whether there was something to do. */
+async function followsAdvice(life: Life, action: string, host?: string): Promise<boolean> {
+  if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(action))
+    return withLeavers(life) || (action.includes('under its name') && sameNames(life));
+  if (host === undefined || !allListed(life.shape).includes(host)) return false;
+  if (action.includes('kubeadm reset on')) kubeadmReset(life.sim, host);
+  else if (action.startsWith('Run kubeadm certs renew all')) await renewAll(life.sim, hostId(host));
+  else if (!action.startsWith('Put the recorded machine back')) return false;
+  else if (!newestCheckout(life)) newMachine(life, host);
+  return true;
 }
 
 async function unlock({ sim }: Life): Promise<boolean> {
@@ -84,7 +117,7 @@ function newestCheckout(life: Life): boolean {
   const { newest, sim } = life;
   const isOld = records.some((name) => sim.vault[name] !== newest.vault[name]);
   if (isOld) {
-    life.take(newest);
+    life.take({ ...newest, shape: corrected(newest.shape), applied: corrected(newest.applied) });
     sim.note('the operator takes the newest checkout over');
   }
   return isOld;
@@ -136,6 +169,9 @@ function newMachine({ sim }: Life, host: string): void {
   sim.replace(hostId(host));
   sim.destroyed.delete(hostId(host));
   sim.powerOn(hostId(host));
+  // A founding that has lost all its machines has ended.
+  if (!sim.handedOver && [...sim.machines.keys()].every((id) => sim.etcd.data(id) === undefined))
+    sim.etcd.clusterIds.clear();
 }
 
 /** An upgrade that all control planes have begun goes on. */
@@ -170,14 +206,17 @@ async function restore(life: Life): Promise<boolean> {
   const ended = await sim.clock.drive(noted(sim, process, 'restore', work), HOURS);
   life.hasRestored = true;
   life.backsUpSince = null;
+  if (codeOf(ended) === 'lock.held') return unlock(life);
+  if (codeOf(ended) === 'load-balancer.unknown-peer') return withoutDeadPeers(life);
   // The message says to list the machines again, or to restore the old value.
   return /^(?:change\.|restore\.may-live)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
 }
 
-/** A backup brings back the Nodes of machines that have left since. People remove them with kubectl. Returns whether there were any. */
-function removeReturnedNodes({ sim, shape, hasRestored }: Life): boolean {
-  const names = hasRestored ? (present(sim)?.all('Node') ?? []).map(({ metadata }) => metadata.name) : [];
-  const returned = names.filter((name) => !allListed(shape).includes(name));
+/** A backup brings back the Nodes of machines that have left since, and a machine that was taken for dead registers its own. People remove them with kubectl. Returns whether there were any. */
+function removeReturnedNodes({ sim, shape, hasRestored, watch }: Life): boolean {
+  const names = (present(sim)?.all('Node') ?? []).map(({ metadata }) => metadata.name);
+  const mayReturn = (name: string): boolean => hasRestored || watch.hasForgotten(hostId(name));
+  const returned = names.filter((name) => !allListed(shape).includes(name) && mayReturn(name));
   for (const name of returned) deleteNode(sim, name);
   return returned.length > 0;
 }

@@ -1,5 +1,6 @@
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import type { VaultStore } from '../../../src/testing/sim/vault.ts';
 import { become } from '../sim/changing.ts';
 import type { Mutation } from '../sim/commands.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -11,7 +12,16 @@ import { allListed } from './edits.ts';
 import { Timers } from './timers.ts';
 
 /** What nobody can do without in a copy of the vault. */
-export const records = ['identity', 'ca', 'rotation', 'keyRotation', 'inventory', 'joining'] as const;
+export const records = [
+  'identity',
+  'ca',
+  'rotation',
+  'keyRotation',
+  'encryption',
+  'inventory',
+  'joining',
+  'told',
+] as const;
 
 /** What a life begins with. */
 export interface Born {
@@ -85,6 +95,16 @@ export class Life {
   /** What the operator has who works now. */
   get checkout(): Checkout {
     return { shape: this.shape, applied: this.applied, vault: { ...this.sim.vault } };
+  }
+
+  /** Says that a command has ended. If it has changed the vault, this checkout is the newest. */
+  compare(before: VaultStore): void {
+    const { vault } = this.sim;
+    const changed = records.filter((name) => vault[name] !== before[name]);
+    const wasOld = records.some((name) => before[name] !== this.newest.vault[name]);
+    // `hosts trust --replace` asks no machine, so it does not make an old vault the right one.
+    const isMarkOnly = changed.join() === 'inventory' && vault.inventory?.appliedAt === before.inventory?.appliedAt;
+    if (!this.isOver && changed.length > 0 && !(wasOld && isMarkOnly)) this.newest = this.checkout;
   }
 
   /** Lets the operator at another computer go on. */

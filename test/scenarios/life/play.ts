@@ -3,7 +3,7 @@ import { fateOf } from './draw.ts';
 import { fits, happens, type LifeEvent } from './events.ts';
 import { heal } from './heal.ts';
 import { keepingData } from './kept-data.ts';
-import { type Born, Life, records } from './life.ts';
+import { type Born, Life } from './life.ts';
 import { takeAway } from './take-away.ts';
 
 /** How a life went. */
@@ -35,7 +35,9 @@ export function liveAgain(born: Born, events: readonly LifeEvent[], mutation: Mu
 }
 
 async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEvent | null): Promise<Lived> {
-  const life = await Life.begin(born, mutation);
+  const life = await Life.begin(born, mutation).catch((error: unknown) => String(error));
+  if (typeof life === 'string')
+    return { ...born, events: [], violations: [`comes-to-its-end: ${life}`], trace: [], days: 0 };
   const { sim } = life;
   const events: LifeEvent[] = [];
   const began = sim.clock.monotonicMs();
@@ -44,17 +46,19 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
     for (let event = next(life); event !== null && !life.isOver; event = next(life)) {
       events.push(event);
       const before = { ...sim.vault };
+      life.watch.seeCommand();
       await (mayRemoveData(event) ? happens(life, event) : keepingData(sim, () => happens(life, event)));
       // Only an apply that comes to its end writes it.
       if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew')) life.applies();
-      if (event.is !== 'colleague' && !life.isOver && records.some((name) => sim.vault[name] !== before[name]))
-        life.newest = life.checkout;
+      if (event.is !== 'colleague') life.compare(before);
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.
-      if (sim.vault.identity?.etcd.phase === 'handed-over' && !life.isOver && !life.restores.hasBackup)
+      if (sim.vault.inventory !== null && !life.isOver && !life.restores.hasBackup)
         await happens(life, { is: 'back-up' });
     }
     if (sim.violations.length === 0 && !life.isOver) await keepingData(sim, () => heal(life));
+    // Whatever wrong clock or lock came before, the next night's timers must work.
+    if (sim.violations.length === 0 && !life.isOver && life.timers.areSet) await happens(life, { is: 'age', days: 1 });
     if (sim.violations.length === 0 && life.isOver) await takeAway(life);
   } catch (error) {
     sim.violate('comes-to-its-end', `the simulation ended: ${error instanceof Error ? error.stack : String(error)}`);

@@ -20,7 +20,9 @@ export async function checkStatus(life: Life, isWell: boolean): Promise<void> {
   exit();
   const ended = endedCertificates(sim);
   const since = life.backsUpSince === null ? null : Math.max(life.backsUpSince, life.timers.lastBackupMs ?? 0);
-  const isLate = since !== null && sim.clock.monotonicMs() - since > DAY_MS;
+  // `status` expects backups only while cluster.yaml asks for them.
+  const isLate =
+    since !== null && subjectOf(shape).config.spec.backup !== undefined && sim.clock.monotonicMs() - since > DAY_MS;
   if (healthy && ended.length > 0) sim.violate('status-tells', `the cluster is said to be healthy, and ${ended[0]}`);
   if (healthy && isLate) sim.violate('status-tells', 'the cluster is said to be healthy, and nobody makes its backups');
   const errors = findings.filter(({ severity, code }) => severity === 'error' && !RIGHTLY.test(code));

@@ -24,7 +24,8 @@ export function goneMachines({ sim, checkout }: Life): readonly HostId[] {
 
 /** Says that the operator is going to reset the whole cluster, with which the life ends. */
 export function beginTakingAway(life: Life): void {
-  life.knownAtReset = knownMachines(life.checkout);
+  // Without a vault, keelson knows no machine as its own.
+  life.knownAtReset = life.sim.vault.identity === null ? [] : knownMachines(life.checkout);
   life.sim.ending = true;
 }
 
@@ -32,8 +33,10 @@ export function beginTakingAway(life: Life): void {
 export async function takeAway(life: Life): Promise<void> {
   const { sim, newest } = life;
   sim.note('the faults end');
+  life.watch.seeForgotten();
   setRight(life);
   await sim.rest();
+  life.watch.bringBackForgotten();
   let last = await resetAll(life);
   // An old checkout does not know of a restore, and cannot reach the machines that were added since. The colleague with the newest one goes on.
   if (

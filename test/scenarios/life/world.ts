@@ -2,6 +2,7 @@ import { paths } from '../../../src/desired/paths.ts';
 import { hostRecordText } from '../../../src/model/host-record.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
+import { builders } from '../sim/fault.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { allListed } from './edits.ts';
 import type { Kinds } from './kind.ts';
@@ -122,5 +123,6 @@ export function setRight({ sim }: Life): void {
   for (const machine of sim.machines.values()) {
     machine.freeBytes = ROOM;
     machine.clockSkewMs = 0;
+    for (const builder of builders) machine.fail(builder, 'no-fork', 0);
   }
 }

@@ -1,4 +1,5 @@
 import type { Ports } from '../../../src/engine/types.ts';
+import type { PlannedStep } from '../../../src/plan/types.ts';
 import type { BuilderName } from '../../../src/ports/command.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
@@ -23,13 +24,17 @@ export async function checkConverged(
   const before = sim.fingerprint();
   const changed = (own: Ports): Ports => mutation.ports?.(own, sim) ?? own;
   const asked = new Set<BuilderName>();
-  const shown = await planOf(sim, shape, undefined, undefined, (own) => noting(changed(own), asked));
+  const shown = await planOf(sim, shape, mutation.policy, undefined, (own) => noting(changed(own), asked));
   if (!('plan' in shown))
     sim.violate('comes-to-its-end', `the plan is refused: ${shown.refusals.map((f) => f.code).join(', ')}`);
   else if (shown.plan.steps.length > 0)
-    sim.violate('comes-to-its-end', `the plan is not empty: ${shown.plan.steps.map((s) => s.title).join('; ')}`);
+    sim.violate('comes-to-its-end', `the plan is not empty: ${shown.plan.steps.map(lineOf).join('; ')}`);
   if (sim.fingerprint() !== before) sim.violate('asking-is-free', 'planning changed a machine');
   if (sim.violations.length === 0) await checkFailedRead(sim, shape, changed, [...asked].toSorted());
+}
+
+function lineOf({ title, changes: [first] }: PlannedStep): string {
+  return first === undefined ? title : `${title} (${first.summary})`;
 }
 
 /** The machines of an upgrade have a version that cluster.yaml decides, and not the software's first one. */

@@ -1,6 +1,7 @@
 import { controlPlaneCertificateFiles } from '../../../src/desired/cluster-keys.ts';
 import { componentKubeconfigs } from '../../../src/desired/components.ts';
 import { paths } from '../../../src/desired/paths.ts';
+import type { HostId } from '../../../src/model/ids.ts';
 import { remembered } from '../../../src/model/remembered.ts';
 import { Secret } from '../../../src/model/secret.ts';
 import { tryParseCertificate } from '../../../src/model/x509.ts';
@@ -73,6 +74,16 @@ export async function kubeadmRenews(sim: SimCluster, machine: SimMachine, name: 
   exit();
   machine.putFile(path, pair.certificate, '644', now / 1000);
   machine.putFile(path.replace(/crt$/, 'key'), Secret.valueOf(pair.key), '600', now / 1000);
+}
+
+/** `kubeadm certs renew all`, and a reboot. */
+export async function renewAll(sim: SimCluster, id: HostId): Promise<void> {
+  const machine = sim.machines.get(id);
+  if (machine === undefined) return;
+  for (const [name, { path }] of renewable)
+    if (endOf(machine.files.get(path)?.content ?? '') <= sim.clock.wallMs()) await kubeadmRenews(sim, machine, name);
+  sim.powerOff(id, 5_000);
+  await sim.clock.advance(60_000);
 }
 
 const made = new Map<string, Promise<CertificatePair>>();

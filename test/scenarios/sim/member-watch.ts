@@ -20,6 +20,8 @@ export class MemberWatch {
   readonly #forgotten = new Set<HostId>();
   /** The number of runs so far, and the machines that were out of reach when the last one began. */
   #lastRun: { count: number; away: readonly HostId[] } = { count: 0, away: [] };
+  /** The machines that were out of reach when the last command began. keelson does not ask them again, however long it takes until its run. */
+  #awayAtCommand: readonly HostId[] = [];
   #watches = false;
 
   constructor(sim: SimCluster) {
@@ -30,6 +32,16 @@ export class MemberWatch {
   /** Says that another copy of the vault is in use, which may know other machines. */
   sawOtherVault(): void {
     this.#recorded = [];
+  }
+
+  /** Says that a command is about to begin. */
+  seeCommand(): void {
+    this.seeForgotten();
+    this.#awayAtCommand = [...this.#sim.machines.keys()].filter((id) => !this.#sim.answers(id));
+  }
+
+  hasForgotten(id: HostId): boolean {
+    return this.#forgotten.has(id);
   }
 
   begin(): void {
@@ -103,7 +115,12 @@ export class MemberWatch {
     if (journals.size !== this.#lastRun.count) this.#lastRun = { count: journals.size, away };
     const recorded = vault.inventory?.hosts.map(({ name }) => name) ?? [];
     for (const id of this.#recorded)
-      if (!recorded.includes(id) && [...away, ...this.#lastRun.away].includes(id)) this.#forgotten.add(id);
+      if (
+        !recorded.includes(id) &&
+        !this.#sim.lists(id) &&
+        [...away, ...this.#lastRun.away, ...this.#awayAtCommand].includes(id)
+      )
+        this.#forgotten.add(id);
     this.#recorded = recorded;
   }
 }

@@ -161,8 +161,8 @@ export class Restores {
   async saveFromMember(start: () => SimProcess, shape: Shape, own: Policy): Promise<Applied> {
     const { etcd, machines, clock } = this.#sim;
     const destroyed = [...this.#sim.destroyed];
-    const keys = [...machines.values()].flatMap(({ id, up }) => {
-      const data = up ? etcd.data(id) : undefined;
+    const keys = [...machines.values()].flatMap(({ id }) => {
+      const data = this.#sim.answers(id) ? etcd.data(id) : undefined;
       return data === undefined ? [] : etcd.raft.acknowledgedIn(data).map(({ key }) => key);
     });
     const look = (work: 'begin' | 'end'): Promise<Applied> =>
@@ -200,6 +200,11 @@ export class Restores {
     // One that is refused has changed nothing.
     else if (this.#sim.journals.size === runs) [this.#is, this.#sim.ending] = [was, wasEnding];
     return applied;
+  }
+
+  /** Says that keelson has found a restore that was cut off. */
+  goOn(): void {
+    this.#is = 'begun';
   }
 
   /** Says that the cluster has its former data again, or works with what a restore has brought. */

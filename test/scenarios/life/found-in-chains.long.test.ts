@@ -1,0 +1,223 @@
+import { expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import { age } from '../sim/ageing.ts';
+import { planOf } from '../sim/apply.ts';
+import { applyOnce } from '../sim/changing.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { type Shape, shapeOf } from '../sim/world.ts';
+import { liveAgain } from './play.ts';
+import {
+  applies,
+  colleague,
+  days,
+  destroy,
+  edits,
+  type Found,
+  givenAway,
+  reset,
+  restores,
+  strikes,
+  wipe,
+} from './told.ts';
+
+// The shortest lives in which one trouble has met another one: old vaults, changed settings, upgrades and expired certificates.
+
+const of = (text: string): Shape => shapeOf(text, 'preinstalled');
+const renewing = (text: string): Shape => ({ ...of(text), changed: ['renewal and maintenance by the machines'] });
+const older = (text: string): Shape => ({ ...shapeOf(text, 'packages'), version: 'v1.35.4' });
+const upgrade = edits({ version: 'v1.36.3' });
+const losesRecord = (host: string) => strikes({ is: 'drift', host, drift: 'remove host record' });
+
+const found: readonly Found[] = [
+  {
+    what: 'the only restored member has no power while somebody restores again with an older vault',
+    shape: of('3'),
+    events: [
+      colleague('desk-2'),
+      restores,
+      strikes({ is: 'power-off', host: 'etcd-0', backMs: 92_000 }),
+      colleague('desk'),
+      restores,
+    ],
+  },
+  {
+    what: 'all machines of an external etcd are gone, and the control planes name only these',
+    shape: of('external-3+2+1@kube-vip'),
+    events: [destroy('etcd-0'), destroy('etcd-1'), destroy('etcd-2')],
+  },
+  {
+    what: 'all machines of an external etcd are gone, and so is the first control plane',
+    shape: of('external-3+3+1'),
+    events: [destroy('etcd-0'), destroy('etcd-1'), destroy('etcd-2'), destroy('cp-0')],
+  },
+  ...(['stacked-3+1', '3'] as const).map((text) => {
+    const host = text === '3' ? 'etcd-0' : 'cp-0';
+    return {
+      what: `${host} leaves without its record`,
+      shape: of(text),
+      events: [losesRecord(host), edits({ removes: host })],
+    };
+  }),
+  {
+    what: 'a cluster is reset, and two machines have lost their records',
+    shape: of('external-3+1+1'),
+    events: [losesRecord('etcd-0'), losesRecord('worker-0'), { ...applies, is: 'reset' }],
+  },
+  {
+    what: 'the only listed member has lost its data, and the certificates of the leaving ones have ended',
+    shape: of('stacked-3+1'),
+    events: [edits({ removes: 'cp-2' }), days(366), edits({ removes: 'cp-0' }), wipe('cp-1')],
+  },
+  {
+    what: 'the only control plane was reset by hand, and another one is listed in its place',
+    shape: of('stacked-1+1'),
+    events: [reset('cp-0'), edits({ replaces: ['cp-0'] })],
+  },
+  {
+    what: 'the first apply fails, and a year passes',
+    shape: of('stacked-3+1'),
+    isNew: true,
+    events: [{ is: 'own-clock', aheadMs: -7_200_000 }, applies, days(366)],
+  },
+  {
+    what: 'the join of a control plane fails, and a year passes',
+    shape: of('stacked-1+1'),
+    events: [edits({ adds: 'cp' }), { is: 'full-disk', host: 'cp-1' }, applies, days(366)],
+  },
+  {
+    what: 'containerd needs another configuration while etcd has two members',
+    shape: { ...older('stacked-3+1'), version: 'v1.36.3' },
+    events: [givenAway('cp-0'), edits({ changes: 'the cgroup driver' }), wipe('cp-1')],
+  },
+  {
+    what: 'encryption is switched on after all certificates have ended',
+    shape: of('stacked-3+1'),
+    events: [days(366), edits({ encrypts: ['secrets'] })],
+  },
+  {
+    what: 'encryption is switched on where control planes renew their certificates by themselves',
+    shape: renewing('stacked-1+1'),
+    events: [edits({ encrypts: ['secrets'] })],
+  },
+  {
+    what: 'a dead worker is replaced in an upgrade, after the certificates of an external etcd have ended',
+    shape: older('external-3+1+1'),
+    events: [destroy('worker-0'), strikes({ is: 'replace', host: 'worker-0' }), upgrade, days(366)],
+  },
+  {
+    what: 'a backup has to be restored to fewer control planes when Kubernetes should get another version',
+    shape: older('stacked-3+1@services'),
+    events: [upgrade, reset('cp-0'), destroy('cp-1')],
+  },
+  {
+    what: 'an upgrade places the load balancer’s pods on a control plane that joins later',
+    shape: older('stacked-3+1@pods'),
+    events: [upgrade, edits({ adds: 'cp' })],
+  },
+  {
+    what: 'the load balancer’s only machine is replaced while a restore makes the cluster anew',
+    shape: of('stacked-1+1@hosts:1'),
+    events: [reset('cp-0'), restores, destroy('lb-0'), edits({ adds: 'lb' }), edits({ removes: 'lb-0' }), applies],
+  },
+  {
+    what: 'the load balancer moves to the control planes before the first apply has ended',
+    shape: shapeOf('stacked-3+1@hosts:2', 'packages'),
+    isNew: true,
+    events: [{ ...applies, cuts: [{ at: 288, form: 'reply-lost' }] }, edits({ balancer: 'services' })],
+  },
+  {
+    what: 'a control plane that has left the load balancer is listed again',
+    shape: of('stacked-3+1@services'),
+    events: [
+      edits({ removes: 'cp-1' }),
+      { ...applies, cuts: [{ at: 394, form: 'still-running' }] },
+      { is: 'take-back' },
+    ],
+  },
+  {
+    what: 'both machines of the load balancer are replaced after a restore, one after the other',
+    shape: shapeOf('stacked-3+1@hosts:2', 'packages'),
+    events: [restores, destroy('lb-0'), destroy('lb-1'), destroy('worker-0')],
+  },
+  {
+    what: 'a restore makes the cluster anew while keepalived still runs on one control plane',
+    shape: of('stacked-3+1@services'),
+    events: [destroy('cp-2'), destroy('cp-1'), reset('cp-0')],
+  },
+  {
+    what: 'Kubernetes gets another version between a restore and its apply',
+    shape: older('stacked-3+1'),
+    events: [restores, upgrade],
+  },
+  {
+    what: 'a restore has stopped the API server of a leaving control plane, and the other one is reset by hand',
+    shape: of('external-3+2+1'),
+    events: [edits({ removes: 'cp-1' }), restores, reset('cp-0')],
+  },
+  {
+    what: 'a cluster is reset while cluster.yaml lists only a new machine',
+    shape: of('stacked-1+1'),
+    events: [edits({ removes: 'worker-0' }), applies, edits({ replaces: ['cp-0'] }), { ...applies, is: 'reset' }],
+  },
+  {
+    what: 'the first apply goes on when the certificates of its first run are due',
+    shape: of('stacked-3+1'),
+    isNew: true,
+    events: [edits({ changes: 'a field that the kubelet refuses' }), applies, days(350)],
+  },
+  {
+    what: 'the only member after a restore is to leave when its certificates have ended',
+    shape: of('3'),
+    events: [restores, edits({ replaces: ['etcd-0'] }), days(366)],
+  },
+  {
+    what: 'only new machines are listed, and one of them is lost when a restore looks at them',
+    shape: of('stacked-3+1'),
+    events: [
+      edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] }),
+      strikes({ is: 'power-off', host: 'cp-5', backMs: 600_000 }),
+      restores,
+    ],
+  },
+  {
+    what: 'one of two members has lost its data, and is to leave',
+    shape: of('stacked-2+1'),
+    events: [wipe('cp-0'), edits({ replaces: ['cp-0'] })],
+  },
+  {
+    what: 'two of three first members burn down after they have started',
+    shape: of('stacked-3+1@services'),
+    isNew: true,
+    events: [{ ...applies, events: [{ at: 314, is: 'interrupt' }] }, destroy('cp-2'), destroy('cp-0')],
+  },
+  {
+    what: 'a machine that a restore has begun to make anew is replaced before apply',
+    shape: of('stacked-1+1'),
+    events: [reset('cp-0'), restores, edits({ replaces: ['cp-0'] })],
+  },
+  {
+    what: 'a restore cannot read the services of its first machine',
+    shape: of('3'),
+    events: [strikes({ is: 'command-fails', host: 'etcd-0', builder: 'units', fault: 'no-fork', times: 2 }), restores],
+  },
+];
+
+it.each(found)('$what', async ({ shape, isNew = false, events }) => {
+  const { violations, events: played } = await liveAgain({ seed: 1, shape, isNew }, events);
+  expect([violations, played]).toEqual([[], events]);
+});
+
+it('a worker leaves although somebody has deleted the files by which keelson knows a node', async () => {
+  const sim = await runningCluster(of('stacked-1+2'), 1);
+  for (const path of [paths.nodeSysctls, paths.nodeModules]) sim.machines.get(hostId('worker-1'))?.remove(path);
+  expect(await applyOnce(sim, of('stacked-1+2-worker-1'))).toBe('done');
+});
+
+it('nobody is told to reset a damaged control plane of the cluster whose certificates have expired', async () => {
+  const shape = of('stacked-1+1');
+  const sim = await runningCluster(shape, 1);
+  sim.machines.get(hostId('cp-0'))?.remove('/var/lib/kubelet/config.yaml');
+  await age(sim, 366);
+  expect(JSON.stringify(await planOf(sim, shape))).not.toContain('kubeadm reset');
+});
