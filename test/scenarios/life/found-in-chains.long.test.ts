@@ -172,6 +172,11 @@ const found: readonly Found[] = [
     events: [restores, edits({ replaces: ['etcd-0'] }), days(366)],
   },
   {
+    what: 'one scheduler is gone when Kubernetes should get another version',
+    shape: older('stacked-3+1'),
+    events: [strikes({ is: 'drift', host: 'cp-1', drift: 'remove kube-scheduler manifest' }), upgrade],
+  },
+  {
     what: 'only new machines are listed, and one of them is lost when a restore looks at them',
     shape: of('stacked-3+1'),
     events: [

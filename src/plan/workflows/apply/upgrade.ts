@@ -211,8 +211,9 @@ function prepare(on: HostId, hops: readonly VersionChange[], after: readonly str
 }
 
 /**
- * Returns the control planes in upgrade order. Machines whose API server or etcd member is down come first, because their upgrade disturbs nobody. A machine
- * that an interrupted run has cordoned follows, so that no two are cordoned at once. The leader of etcd comes last, so that the leadership moves only once.
+ * Returns the control planes in upgrade order. Machines whose API server or etcd member is down come first, because their upgrade disturbs nobody. Machines
+ * with another broken component follow, because no working one may stop before. Next is a machine that an interrupted run has cordoned, so that no two are
+ * cordoned at once. The leader of etcd comes last, so that the leadership moves only once.
  */
 function inOrder(view: View): readonly HostId[] {
   const down = new Set(notAtWork(view, 'kube-apiserver').map(({ host }) => host));
@@ -220,7 +221,8 @@ function inOrder(view: View): readonly HostId[] {
   const isMember = (host: HostId): boolean => view.desired.members.some((member) => member.host === host);
   const rank = (host: HostId): number => {
     if (down.has(host) || (isMember(host) && memberHealth(view, host) !== null)) return 0;
-    return isClosed(view, host) ? 1 : host === leader ? 3 : 2;
+    if (components.some((name) => componentProblem(view, host, name) !== null)) return 1;
+    return isClosed(view, host) ? 2 : host === leader ? 4 : 3;
   };
   return standingControlPlanes(view)
     .map(({ host }) => host)
