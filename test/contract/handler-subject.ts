@@ -45,6 +45,8 @@ export function realSubject(machine: Machine): ContractSubject {
     systemctl: async (verb, unit) => {
       const option = verb === 'enable' ? ['--no-reload'] : [];
       await machine.exec(['systemctl', ...option, verb, ...(unit === '' ? [] : [unit])]);
+      // A service that ends with an error just when it is stopped counts as failed, and systemd then keeps its former files loaded.
+      if (verb === 'stop') await machine.exec(['sh', '-c', 'systemctl reset-failed "$1" || true', 'sh', unit]);
     },
     settle: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   };
