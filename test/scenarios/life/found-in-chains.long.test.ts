@@ -177,6 +177,12 @@ const found: readonly Found[] = [
     events: [strikes({ is: 'drift', host: 'cp-1', drift: 'remove kube-scheduler manifest' }), upgrade],
   },
   {
+    what: 'the load balancer gets machines of its own before the first apply has ended',
+    shape: of('stacked-3+1@services'),
+    isNew: true,
+    events: [{ is: 'full-disk', host: 'cp-1' }, applies, edits({ balancer: 'hosts' })],
+  },
+  {
     what: 'only new machines are listed, and one of them is lost when a restore looks at them',
     shape: of('stacked-3+1'),
     events: [
