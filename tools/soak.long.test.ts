@@ -7,6 +7,9 @@ const soak = (...args: string[]) =>
 
 it.each([
   ['the journal is written after the act', 'journal-first'],
+  ['looking at a file changes its time', 'asking-is-free'],
+  ['the journal tells all that a step has seen', 'secrets-kept'],
+  ['members are hardened with the full list', 'comes-to-its-end'],
   ['GitOps can start members during a restore', 'one-writer'],
 ])('random lives find that %s', async (fault, invariant) => {
   const { code, output } = await soak('--planted', '600', fault);

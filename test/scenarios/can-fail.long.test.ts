@@ -14,7 +14,7 @@ import type { UnderFire } from './sim/under-fire.ts';
 import { shapeOf } from './sim/world.ts';
 
 // A simulation that finds nothing proves nothing. Each of these faults removes one of the things that keep keelson safe, and a short life has to find it.
-// `life/can-fail.long.test.ts` shows that random lives find faults, too.
+// `tools/soak.long.test.ts` shows that random lives find faults, too.
 const mutations = { ...first, ...lateMutations };
 /** The call at which a fault shows differs from version to version, and so does what fails at the end of a life. */
 const MOST_LIVES = 40;

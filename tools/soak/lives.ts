@@ -8,7 +8,7 @@ import { lateMutations } from '../../test/scenarios/sim/late-mutations.ts';
 import { mutations } from '../../test/scenarios/sim/mutations.ts';
 import { shapeText } from '../../test/scenarios/sim/world.ts';
 
-/** One life to play. */
+/** A task tells a thread which life to play. */
 export interface Task {
   is: 'life' | 'etcd-cluster';
   seed: number;
@@ -28,10 +28,10 @@ export interface Played {
 
 /** A life of either kind, as a person reads it. */
 interface Told {
-  /** What the life begins with. */
+  /** This text describes the cluster at the beginning of the life. */
   born: string;
   events: readonly unknown[];
-  /** One line for each event. */
+  /** The story has one line for each event. */
   story: readonly string[];
   violations: readonly string[];
   trace: readonly string[];

@@ -141,7 +141,7 @@ type Feature = keyof typeof features;
 const commands = ['apply', 'apply under fire', 'apply under fire', 'two operators'] as const;
 const rescues = ['others in their place', 'restore', 'from member', 'apply'] as const;
 
-/** What is likely to follow an event. Most faults need such a chain: people react to what has just happened, and one trouble brings the next. */
+/** This table lists the features that are likely to follow each feature. Most faults need such a chain: people react to what has just happened, and one trouble brings the next. */
 const sequels: Readonly<Partial<Record<Feature, readonly [Feature, ...Feature[]]>>> = {
   'more machines': commands,
   'fewer machines': commands,

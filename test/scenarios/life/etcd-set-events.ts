@@ -79,7 +79,7 @@ export type SetEvent =
   | { is: 'take-back' }
   | SetRotates
   | { is: 'apply'; killedAt?: number }
-  /** With `reconciled`, GitOps sets the StatefulSet's replicas again every second. */
+  /** GitOps sets the StatefulSet's replicas again every second if `reconciled` is true. */
   | { is: 'restore'; killedAt?: number; reconciled?: boolean }
   /** `back` counts the applies that came to their end since those manifests were rendered. */
   | { is: 'gitops'; back?: number }

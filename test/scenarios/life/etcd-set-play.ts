@@ -37,7 +37,7 @@ export function liveSetSeed(seed: number): Promise<SetLived> {
   let draw = on[0];
   return live({ seed, first: firstFile(r) }, (life) => {
     left -= 1;
-    // One trouble often comes twice.
+    // A life often repeats its last kind of event, because many faults need two of a kind.
     if (!r.chance(0.25)) draw = on[r.below(on.length)];
     return left < 0 ? undefined : draw?.(r, life);
   });

@@ -24,7 +24,7 @@ export function goneMachines({ sim, checkout }: Life): readonly HostId[] {
 
 /** Says that the operator is going to reset the whole cluster, with which the life ends. */
 export function beginTakingAway(life: Life): void {
-  // Without a vault, keelson knows no machine as its own.
+  // keelson knows no machine as its own while the vault is empty.
   life.knownAtReset = life.sim.vault.identity === null ? [] : knownMachines(life.checkout);
   life.sim.ending = true;
 }
