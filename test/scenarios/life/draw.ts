@@ -85,6 +85,12 @@ const features = {
   },
   absences: (r, { shape }) => strikes(absence(r, oneOf(r, allListed(shape)))),
   wipes: (r, { shape }) => strikes({ is: 'wipe', host: oneOf(r, membersOf(shape)) }),
+  disasters: (r, { shape }) => {
+    const spared = oneOf(r, membersOf(shape));
+    const away = strikes({ is: 'power-off', host: spared, backMs: r.pick([900_000, 3 * DAY]) });
+    const others = membersOf(shape).filter((host) => host !== spared);
+    return [{ is: 'wait', ms: 60_000 }, away, ...others.map((host) => strikes({ is: 'wipe', host }))];
+  },
   deaths: (r, { shape }) => strikes({ is: 'destroy', host: oneOf(r, allListed(shape)) }),
   'new machines': (r, life) => (life.dead.length === 0 ? null : strikes({ is: 'replace', host: oneOf(r, life.dead) })),
   drifts: (r, { shape }) => strikes(drift(r, oneOf(r, allListed(shape)))),
@@ -135,7 +141,7 @@ const features = {
     const intent = { kind: 'rotate' as const, ...flags, ...(keys.length === 0 ? {} : { keys }) };
     return { is: 'run', intent, ...(r.chance(0.5) ? underFire(r, life) : { cuts: [], events: [] }) };
   },
-} satisfies Record<string, (r: Rng, life: Life) => LifeEvent | null>;
+} satisfies Record<string, (r: Rng, life: Life) => LifeEvent | readonly LifeEvent[] | null>;
 type Feature = keyof typeof features;
 
 const commands = ['apply', 'apply under fire', 'apply under fire', 'two operators'] as const;
@@ -158,6 +164,7 @@ const sequels: Readonly<Partial<Record<Feature, readonly [Feature, ...Feature[]]
   splits: ['others in their place', 'restore'],
   absences: [...rescues, 'wipes'],
   'long absences': [...rescues, 'wipes'],
+  disasters: ['restore', ...rescues],
   deaths: [...rescues, 'deaths'],
   wipes: [...rescues, 'wipes', 'absences'],
   'machines given away': rescues,
@@ -221,11 +228,17 @@ export function fateOf(seed: number): Fate {
     const likely = sequels[last];
     return likely !== undefined && r.chance(chains) ? r.pick(likely) : (weighted[r.below(weighted.length)] ?? 'apply');
   };
+  /** The events that the last feature has drawn, and that have not happened yet. */
+  const coming: LifeEvent[] = [];
   const draw = (life: Life): LifeEvent => {
+    let feature = last;
     for (let tries = 0; tries < 20; tries += 1) {
-      const feature = next(life);
-      const event = features[feature](r, life);
-      if (event === null || !fits(life, event)) continue;
+      if (coming.length === 0) {
+        feature = next(life);
+        coming.push(...[features[feature](r, life) ?? []].flat());
+      }
+      const event = coming.shift();
+      if (event === undefined || !fits(life, event)) continue;
       last = feature;
       return event;
     }
