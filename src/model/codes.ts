@@ -654,7 +654,7 @@ export const errorCodes = {
   },
   'set.volumes-gone': {
     exit: 5,
-    when: 'All PersistentVolumeClaims of an existing etcd on Kubernetes are gone, so its data is lost.',
+    when: 'The data of an etcd on Kubernetes is lost: all its PersistentVolumeClaims are gone, or the nodes with its volumes.',
     action:
       'Restore a backup: keelson restore latest, or keelson restore FILE. keelson never replaces lost data with an empty etcd.',
   },
@@ -668,6 +668,11 @@ export const errorCodes = {
     exit: 5,
     when: 'etcd.yaml asks for a change that keelson cannot make to an existing etcd, for example an upgrade that skips a minor version.',
     action: 'Restore the old value in etcd.yaml.',
+  },
+  'set.update-unfinished': {
+    exit: 5,
+    when: 'A restore of an etcd on Kubernetes would start all members with settings that may not work, because a rolling update has not finished. Nothing was changed.',
+    action: 'Run keelson apply with settings that work, for example the former ones. Then restore.',
   },
   'set.storage-class': {
     exit: 5,

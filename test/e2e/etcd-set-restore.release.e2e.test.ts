@@ -41,6 +41,39 @@ describe('an etcd on Kubernetes, restored while its cluster is in trouble', () =
     await set.keelsonEnds(0, ['plan', '--detailed-exitcode']);
   });
 
+  it('is not restored with a flag that etcd refuses, and starts again when all members have got it', {
+    timeout: 900_000,
+  }, async () => {
+    const container = '/spec/template/spec/containers/0';
+    const patch = (...changes: readonly object[]) =>
+      ctl('patch', 'statefulset', 'etcd', '--type=json', '--patch', JSON.stringify(changes));
+    await patch({ op: 'add', path: `${container}/args/-`, value: '--snapshot-count=many' });
+    const generation = await ctl('get', 'statefulset', 'etcd', '-o', 'jsonpath={.metadata.generation}');
+    await ctl(
+      'wait',
+      'statefulset/etcd',
+      `--for=jsonpath={.status.observedGeneration}=${generation.trim()}`,
+      '--timeout=120s',
+    );
+    const refused = await set.keelsonEnds(5, ['restore', backup, '--yes', '--confirm', 'etcd']);
+    expect(refused.stderr).toContain('set.update-unfinished');
+
+    await patch({ op: 'replace', path: '/spec/updateStrategy/rollingUpdate/partition', value: 0 });
+    await ctl('delete', 'pod', 'etcd-0', 'etcd-1', 'etcd-2');
+    await ctl('wait', 'statefulset/etcd', '--for=jsonpath={.status.updatedReplicas}=3', '--timeout=120s');
+    for (const pod of ['etcd-0', 'etcd-1', 'etcd-2'])
+      await ctl(
+        'wait',
+        `pod/${pod}`,
+        '--for=jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}',
+        '--timeout=120s',
+      );
+    expect((await set.keelsonEnds(0, ['plan'])).stdout).toContain('start the stopped members with the new settings');
+    await set.keelsonEnds(0, ['apply', '--yes']);
+    expect(await etcdctl('get', 'case/kept', '--print-value-only')).toContain('yes');
+    await set.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  });
+
   it('gets the data back on the one node that is left', { timeout: 600_000 }, async () => {
     const user = '--serviceaccount=default:etcd-keelson';
     await ctl('create', 'clusterrolebinding', 'etcd-nodes', '--clusterrole=default-etcd-keelson', user);

@@ -145,7 +145,9 @@ export async function found(sim: SimSet, text: string): Promise<readonly string[
 /** Removes an etcd. Returns how the run ended. */
 export async function reset(sim: SimSet, text: string): Promise<string> {
   const plan = await planned(sim, text, 'reset');
-  return 'steps' in plan ? run(sim.start(), text, plan, 'reset') : plan.join();
+  const ended = 'steps' in plan ? await run(sim.start(), text, plan, 'reset') : plan.join();
+  if (ended === 'done') sim.wasReset();
+  return ended;
 }
 
 /** Gives the etcd the data of a backup, until the process is killed. Returns how the run ended. */

@@ -4,8 +4,8 @@ import type { SetView } from '../facts/view.ts';
 import type { SetLeaf } from '../render/certificates.ts';
 import { podNames } from '../render/names.ts';
 import { sameForm, wantedForm } from '../render/tls-form.ts';
-import { isTrustCut, outdatedLeaves, ownLeaves, replacedLeaves } from '../state/certificates.ts';
-import { hasBegun } from '../state/founding.ts';
+import { haveFormerCa, isTrustCut, outdatedLeaves, ownLeaves, replacedLeaves } from '../state/certificates.ts';
+import { afterFounding, failedFounding, foundingEndsNow } from '../state/founding.ts';
 import {
   areTakenAway,
   hasNewSettings,
@@ -17,7 +17,9 @@ import {
   movesBecause,
   setFacts,
   statefulSetIn,
+  withoutSet,
 } from '../state/set.ts';
+import { stoppedByOldSettings } from '../state/settings.ts';
 import { setBackup } from '../steps/backup.ts';
 import { setBegunAnew } from '../steps/begun-anew.ts';
 import { setCertificate } from '../steps/certificate.ts';
@@ -31,6 +33,7 @@ import { setMemberMoves } from '../steps/member-moves.ts';
 import { setMemberRenewed } from '../steps/member-renewed.ts';
 import { setMembersBack } from '../steps/members-back.ts';
 import { setMembersReady } from '../steps/members-ready.ts';
+import { setMembersRestarted } from '../steps/members-restarted.ts';
 import { ordinalOf } from '../steps/membership.ts';
 import { setObject } from '../steps/object.ts';
 import { setRemoved } from '../steps/removed.ts';
@@ -41,21 +44,33 @@ import { setVolumeGrown } from '../steps/volume-grown.ts';
 import { type Candidate, sealed } from './candidates.ts';
 import { setRefusals, setWarnings } from './refusals.ts';
 
+const foundingEnds: Candidate = {
+  step: setFounded,
+  params: {},
+  why: 'a lost volume must never found a second cluster',
+};
+
 /** Returns all steps that may be needed, in order. */
 function candidates(view: SetView): Candidate[] {
+  const { config, founded } = view.desired;
+  return [
+    ...objectSteps(view),
+    ...(founded
+      ? memberSteps(view)
+      : [{ step: setMembersReady, params: {}, why: 'they are one cluster then' }, foundingEnds]),
+    ...(config.spec.backup === undefined
+      ? []
+      : [{ step: setBackup, params: {}, why: 'data that exist once can be lost' }]),
+  ];
+}
+
+/** Returns the steps that apply the StatefulSet and what it needs. They restart no member of a founded etcd. */
+function objectSteps(view: SetView): Candidate[] {
   const { desired } = view;
   // Backups come last, because they need the members' final TLS settings.
   const objects = desired.objects.filter(({ kind }) => kind !== 'CronJob').map(keyOf);
   const set = `StatefulSet ${desired.config.metadata.name}`;
   const object = (name: string, why: string): Candidate => ({ step: setObject, params: { object: name }, why });
-  const pods = podNames(desired.config);
-  const standing = statefulSetIn(view).live === null ? 0 : desired.standing;
-  // Whether a pod that is recreated for new volumes also gets the new settings. It does not if the StatefulSet's template is updated in place: in that case the
-  // pod is recreated with the previous settings.
-  const getsSettings = isMadeAnew(view) || !hasNewSettings(view);
-  const joins = (pod: string): Candidate => ({ step: setMemberJoins, params: { pod }, why: 'one member at a time' });
-  const moves = (pod: string): Candidate => ({ step: setMemberMoves, params: { pod }, why: 'one member at a time' });
-  const learners = pods.filter((pod) => memberOf(view, pod)?.isLearner === true);
   return [
     ...objects
       .filter((name) => name !== set)
@@ -66,52 +81,61 @@ function candidates(view: SetView): Candidate[] {
     ...ownLeaves(view).map(issued),
     { step: setTrust, params: {}, why: 'members read it when they start' },
     { step: setBegunAnew, params: {}, why: 'the founding has failed, and etcd.yaml was changed since' },
-    object(set, 'it makes the members'),
-    ...(desired.founded
-      ? [
-          // Members that have lost their data come first, because no other member may be stopped until they have the data again.
-          ...pods.slice(0, standing).map(joins),
-          // A learner that needs other volumes has got no vote above. It is not ready until it has moved, and all other changes wait for that.
-          ...learners.map(moves),
-          ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
-          ...setFacts(view).storage.map(({ claim }) => ({
-            step: setVolumeGrown,
-            params: { claim },
-            why: 'members need no restart for it',
-          })),
-          ...pods
-            .toReversed()
-            .flatMap((pod) => [
-              ...(learners.includes(pod) ? [] : [moves(pod)]),
-              ...(getsSettings && movesBecause(view, pod) !== null
-                ? []
-                : [{ step: setMemberRenewed, params: { pod }, why: 'one member at a time' }]),
-            ]),
-          // Members trust a new CA only after a restart. Members that get new settings are restarted anyway.
-          ...setFacts(view)
-            .oldTrust.filter(({ pod }) => isCurrent(view, pod))
-            .toReversed()
-            .map(({ pod }) => ({ step: setTrustRenewed, params: { pod }, why: 'one member at a time' })),
-          // Additional members come last. Their pods are created with the new settings, which all other members have by then.
-          ...pods.slice(standing).map(joins),
-          { step: setUpdatesHeld, params: {}, why: 'the controller does not wait for unhealthy members' },
-          { step: setMembersReady, params: {}, why: 'the cluster is whole then' },
-          ...outdatedLeaves(view).map(({ name }) => ({
-            step: setCertificateReissued,
-            params: { certificate: name },
-            why: 'all members trust the new CA by then',
-          })),
-          { step: setCertificatesShown, params: {}, why: 'after it they trust the new CA alone' },
-          ...setFacts(view).others.map((one) => ({
-            step: setRemoved,
-            params: { object: keyOf(one) },
-            why: 'nothing uses it any more',
-          })),
-        ]
-      : foundingEnds(view)),
-    ...(desired.config.spec.backup === undefined
-      ? []
-      : [{ step: setBackup, params: {}, why: 'data that exist once can be lost' }]),
+    // The step before this one removes the StatefulSet, even if that already has the new settings.
+    { ...object(set, 'it makes the members'), view: failedFounding(view) === null ? view : withoutSet(view) },
+  ];
+}
+
+/** Returns the steps that change the members of a founded etcd, one at a time. */
+function memberSteps(view: SetView): Candidate[] {
+  const { desired } = view;
+  const pods = podNames(desired.config);
+  const standing = statefulSetIn(view).live === null ? 0 : desired.standing;
+  // Whether a pod that is recreated for new volumes also gets the new settings. It does not if the StatefulSet's template is updated in place: in that case the
+  // pod is recreated with the previous settings.
+  const getsSettings = isMadeAnew(view) || !hasNewSettings(view);
+  const joins = (pod: string): Candidate => ({ step: setMemberJoins, params: { pod }, why: 'one member at a time' });
+  const moves = (pod: string): Candidate => ({ step: setMemberMoves, params: { pod }, why: 'one member at a time' });
+  const learners = pods.filter((pod) => memberOf(view, pod)?.isLearner === true);
+  return [
+    // Members that have lost their data come first, because no other member may be stopped until they have the data again.
+    ...pods.slice(0, standing).map(joins),
+    // A learner that needs other volumes has got no vote above. It is not ready until it has moved, and all other changes wait for that.
+    ...learners.map(moves),
+    ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
+    ...setFacts(view).storage.map(({ claim }) => ({
+      step: setVolumeGrown,
+      params: { claim },
+      why: 'members need no restart for it',
+    })),
+    ...pods
+      .toReversed()
+      .flatMap((pod) => [
+        ...(learners.includes(pod) ? [] : [moves(pod)]),
+        ...(getsSettings && movesBecause(view, pod) !== null
+          ? []
+          : [{ step: setMemberRenewed, params: { pod }, why: 'one member at a time' }]),
+      ]),
+    // Members trust a new CA only after a restart. Members that get new settings are restarted anyway.
+    ...setFacts(view)
+      .oldTrust.filter(({ pod }) => isCurrent(view, pod))
+      .toReversed()
+      .map(({ pod }) => ({ step: setTrustRenewed, params: { pod }, why: 'one member at a time' })),
+    // Additional members come last. Their pods are created with the new settings, which all other members have by then.
+    ...pods.slice(standing).map(joins),
+    { step: setUpdatesHeld, params: {}, why: 'the controller does not wait for unhealthy members' },
+    { step: setMembersReady, params: {}, why: 'the cluster is whole then' },
+    ...outdatedLeaves(view).map(({ name }) => ({
+      step: setCertificateReissued,
+      params: { certificate: name },
+      why: 'all members trust the new CA by then',
+    })),
+    { step: setCertificatesShown, params: {}, why: 'after it they trust the new CA alone' },
+    ...setFacts(view).others.map((one) => ({
+      step: setRemoved,
+      params: { object: keyOf(one) },
+      why: 'nothing uses it any more',
+    })),
   ];
 }
 
@@ -142,16 +166,6 @@ function issued({ name }: SetLeaf): Candidate {
   return { step: setCertificate, params: { certificate: name }, why: 'the members do not start without it' };
 }
 
-/**
- * Returns the steps that complete the bootstrap. Normally they wait for all members to be ready, and then mark the bootstrap as complete. If etcd reports that
- * every member has started once, the order is reversed, so that a member that has failed since does not block the bootstrap.
- */
-function foundingEnds(view: SetView): Candidate[] {
-  const ready: Candidate = { step: setMembersReady, params: {}, why: 'they are one cluster then' };
-  const ended: Candidate = { step: setFounded, params: {}, why: 'a lost volume must never found a second cluster' };
-  return setFacts(view).members !== null && hasBegun(view) ? [ended, ready] : [ready, ended];
-}
-
 /** Returns the pods to remove in a scale-down, highest ordinal first. Includes pods of which only a volume claim is left after an interrupted run. */
 function leavingPods(view: SetView): string[] {
   const { config } = view.desired;
@@ -167,6 +181,12 @@ export function neededFirst(view: SetView): readonly Candidate[] {
   // Voters whose pods are missing are started first, because etcd may have no quorum without them.
   if (areTakenAway(view))
     return [{ step: setMembersBack, params: {}, why: 'they vote, and have their data' }, restFollows(view)];
+  const pods = stoppedByOldSettings(view).join();
+  if (pods !== '')
+    return [
+      ...objectSteps(view),
+      { step: setMembersRestarted, params: { pods }, why: 'a rolling update would wait for them' },
+    ];
   if (isTrustCut(view)) return trustBack(view);
   const missed = podNames(view.desired.config, view.desired.standing).filter((pod) => isMissed(view, pod));
   if (missed.length > 0)
@@ -182,10 +202,13 @@ export function neededFirst(view: SetView): readonly Candidate[] {
 export function planSet(view: SetView, config: Digest, now: string): PlanResult {
   const refusals = setRefusals(view);
   if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
-  const first = neededFirst(view);
-  const isLast = first.length === 0 && sameForm(view.desired.tls, wantedForm(view.desired.config));
+  const ending = foundingEndsNow(view) ? [{ ...foundingEnds, view }] : [];
+  const then = ending.length > 0 ? afterFounding(view) : view;
+  const first = neededFirst(then);
+  const isLast =
+    first.length === 0 && sameForm(view.desired.tls, wantedForm(view.desired.config)) && !haveFormerCa(view);
   const when = first.length > 0 ? 'all members are ready' : 'all members have the TLS settings of this plan';
   const later = isLast ? undefined : { when, hosts: [] };
-  const steps = first.length > 0 ? first : candidates(view);
-  return { ...sealed(view, steps, { kind: 'apply' }, config, now, later), warnings: setWarnings(view) };
+  const steps = [...ending, ...(first.length > 0 ? first : candidates(then))];
+  return { ...sealed(then, steps, { kind: 'apply' }, config, now, later), warnings: setWarnings(view) };
 }

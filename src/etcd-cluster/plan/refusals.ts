@@ -1,5 +1,6 @@
 import { stopBeforeNext } from '../../desired/etcd-versions.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
+import { quorumOf } from '../../model/quorum.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import { isOfLaterPass } from '../../plan/refusals/old-authority.ts';
@@ -53,6 +54,18 @@ const volumesGone: Refusal = (view) => {
   const { pods, claims } = setFacts(view);
   if (!view.desired.founded || claims.length > 0 || pods.some(isReady)) return [];
   return [refusal('set.volumes-gone', 'this etcd existed before, but all its volumes are gone')];
+};
+
+/** Refuses when members cannot be replaced, because their nodes are gone: all members, or so many that the bootstrap cannot reach a quorum. */
+const nodesGone: Refusal = (view) => {
+  const { claims, pods, stranded } = setFacts(view);
+  if (stranded === null || stranded.length === 0 || pods.some(isReady)) return [];
+  const members = claims.filter(({ metadata }) => metadata.name.startsWith('etcd-data-')).length;
+  if (members - stranded.length >= (view.desired.founded ? 1 : quorumOf(members))) return [];
+  const message = `the volumes of ${stranded.join(' and ')} are on nodes that the cluster no longer has`;
+  const action =
+    'Bring the nodes back. If they are gone for good: run keelson reset, then keelson apply. If this etcd had data, restore a backup by its name.';
+  return [finding('set.volumes-gone', 'error', message, { action })];
 };
 
 /** Refuses a storage class that does not exist: the volume would never be created, and its member would wait for ever. */
@@ -133,7 +146,18 @@ function tooFewNodes(view: SetView): readonly Finding[] {
 
 /** Returns the reasons to refuse a whole plan. Stops at the first check that has findings, because later findings may only be consequences of it. */
 export function setRefusals(view: SetView): readonly Finding[] {
-  const rules = [unread, foreign, oldVault, rotating, halfRestored, volumesGone, version, storageClass, notTaken];
+  const rules = [
+    unread,
+    foreign,
+    oldVault,
+    rotating,
+    halfRestored,
+    volumesGone,
+    nodesGone,
+    version,
+    storageClass,
+    notTaken,
+  ];
   for (const found of rules.map((rule) => rule(view))) if (found.length > 0) return found;
   return [];
 }

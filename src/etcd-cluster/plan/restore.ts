@@ -4,6 +4,7 @@ import type { BackupToRestore, PlanResult } from '../../plan/types.ts';
 import type { SetView } from '../facts/view.ts';
 import { fullName } from '../render/names.ts';
 import { setFacts, statefulSetIn } from '../state/set.ts';
+import { doubtAboutSettings } from '../state/settings.ts';
 import { membersToRestore, setRestored } from '../steps/restored.ts';
 import { sealed } from './candidates.ts';
 import { foreign, unread } from './refusals.ts';
@@ -23,7 +24,8 @@ export interface SetRestore {
 export function planSetRestore(view: SetView, config: Digest, now: string, restore: SetRestore): PlanResult {
   const { backup, at } = restore;
   const refusals = [...unread(view), ...foreign(view)];
-  if (refusals.length === 0) refusals.push(...otherCluster(view, restore), ...unfit(view, backup));
+  if (refusals.length === 0)
+    refusals.push(...otherCluster(view, restore), ...unfit(view, backup), ...mayNotStart(view));
   if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
   const { file, bytes, createdAt, revision } = backup;
   const params = { file, bytes: String(bytes), createdAt, revision, token: at };
@@ -63,6 +65,14 @@ function unfit(view: SetView, { etcdVersion }: BackupToRestore): readonly Findin
   const action =
     'Create the etcd again before you restore: run keelson reset if anything is left of the old one, then keelson apply.';
   return [finding('set.volumes-gone', 'error', 'there are no members to which the data could be restored', { action })];
+}
+
+/** Refuses when the members may not start again. The controller gives the StatefulSet's latest settings to all members that a restore starts. */
+function mayNotStart(view: SetView): readonly Finding[] {
+  const doubt = doubtAboutSettings(view);
+  if (doubt === null) return [];
+  const message = `a restore would give all members the settings of an unfinished update, but ${doubt}`;
+  return [refusal('set.update-unfinished', message)];
 }
 
 function minorOf(version: string): string | undefined {

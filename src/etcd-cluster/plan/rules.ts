@@ -27,6 +27,8 @@ const othersReady: SafetyRule<SetView> = ({ kind, params, risk }, view) => {
   const members = standing.filter((name) => setFacts(view).members === null || memberOf(view, name) !== undefined);
   const goFirst = kind === setMemberLeaves.kind ? lostLeavers(view) : [];
   const down = members.filter((name) => name !== pod && !goFirst.includes(name) && !isReady(podIn(view, name)));
+  if (kind === setMemberJoins.kind && members.length === 1 && members[0] === pod)
+    return [refusal('set.quorum-lost', `${pod} has lost its data, and there is no other member`)];
   if (down.length === 0) return [];
   // A restart for a new CA key is allowed anyway: members refuse each other's certificates, and so cannot be ready, until most of them have restarted.
   if (kind === setTrustRenewed.kind && refuseOneAnother(view)) return [];

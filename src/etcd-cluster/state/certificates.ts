@@ -1,5 +1,6 @@
 import { formatIp, parseIp } from '../../model/ip.ts';
 import { publicKeySha256, tryParseCertificate } from '../../model/x509.ts';
+import { isCaNew, isOtherOutdated } from '../facts/certificates.ts';
 import type { SetView } from '../facts/view.ts';
 import { leavesOf, type SetLeaf } from '../render/certificates.ts';
 import { namesOf } from '../render/names.ts';
@@ -61,11 +62,17 @@ export function isTrustCut(view: SetView): boolean {
   return setFacts(view).oldTrust.some(({ refuses }) => refuses.length > 0);
 }
 
-/** Returns the certificates that the former CA has issued, while members trust both CAs. */
+/** Whether the members use keelson's CA in cert-manager, and that CA has got another key since it issued their certificates. */
+export function haveFormerCa(view: SetView): boolean {
+  const { config, tls } = view.desired;
+  return tls.issuers[0] === `Issuer/${namesOf(config).ca.name}` && isCaNew(config, setFacts(view).secrets);
+}
+
+/** Returns the certificates that the former CA has issued, while members trust both CAs. None if the issuer has got a third CA, which no member trusts. */
 export function outdatedLeaves(view: SetView): readonly SetLeaf[] {
   const { config, tls } = view.desired;
-  if (!isSameIssuerTwice(tls)) return [];
   const { secrets } = setFacts(view);
+  if (!isSameIssuerTwice(tls) || isOtherOutdated(config, secrets)) return [];
   const { name, secret } = namesOf(config).otherCertificate;
   const keyOf = (one: string) => publicKeySha256(secrets.get(one)?.ca ?? '');
   return leavesOf(config, tls).filter((leaf) => leaf.name !== name && keyOf(leaf.secret) !== keyOf(secret));

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { hasLatest, isObserved, isReady, type SetView } from '../facts/view.ts';
 import { namesOf } from '../render/names.ts';
-import { hasNewSettings, isMadeAnew, objectFact, setFacts, statefulSetIn } from './set.ts';
+import { hasNewSettings, isMadeAnew, keyOf, objectFact, setFacts, statefulSetIn } from './set.ts';
 
 /** The volume claims of one bootstrap are assumed to be created within this time of each other. */
 const TOGETHER_MS = 60_000;
@@ -13,11 +13,30 @@ interface FailedFounding {
   mayHoldData: boolean;
 }
 
-/** Whether every member has started at least once. If so, configuration changes are rolled out normally, and the bootstrap is not restarted. */
-export function hasBegun(view: SetView): boolean {
+/** Whether every member has started at least once. etcd lists the names of its first members from the beginning, but their client URLs only after a start. */
+function haveAllStarted(view: SetView): boolean {
   const { members, pods } = setFacts(view);
   const { replicas } = statefulSetIn(view).live?.spec ?? {};
-  return members?.every(({ name }) => name !== '') ?? (pods.length === replicas && pods.every(isReady));
+  return members?.every(({ clientUrls }) => clientUrls.length > 0) ?? (pods.length === replicas && pods.every(isReady));
+}
+
+/** Whether the bootstrap has made an etcd that is changed like any other: all members have started, or a quorum has, and etcd.yaml now lists other members. */
+function hasBegun(view: SetView): boolean {
+  return haveAllStarted(view) || (setFacts(view).members !== null && wantsOthers(view));
+}
+
+/** Whether the bootstrap is marked as complete before all other steps. It does not wait for a member whose node is gone, because a quorum can replace that one. */
+export function foundingEndsNow(view: SetView): boolean {
+  if (view.desired.founded || failedFounding(view) !== null) return false;
+  const { members, stranded } = setFacts(view);
+  return hasBegun(view) || (members !== null && stranded !== null && stranded.length > 0);
+}
+
+/** Returns the view as it is once the bootstrap is marked as complete. */
+export function afterFounding(view: SetView): SetView {
+  const bootstrap = `ConfigMap ${namesOf(view.desired.config).bootstrap}`;
+  const objects = view.desired.objects.filter((object) => keyOf(object) !== bootstrap);
+  return { ...view, desired: { ...view.desired, founded: true, objects } };
 }
 
 /**

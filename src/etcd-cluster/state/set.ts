@@ -78,6 +78,16 @@ export function statefulSetIn(view: SetView): { live: SetObject | null; would: S
   return { live: (fact?.live ?? null) as SetObject | null, would: would as SetObject | null };
 }
 
+/** Returns the view as it is once the StatefulSet is removed. */
+export function withoutSet(view: SetView): SetView {
+  const { kube } = view.facts;
+  const key = `StatefulSet ${view.desired.config.metadata.name}`;
+  const fact = objectFact(view, key);
+  if (kube.is !== 'known' || fact === undefined) return view;
+  const objects = new Map(kube.value.objects).set(key, { ...fact, live: null });
+  return { ...view, facts: { kube: { ...kube, value: { ...kube.value, objects } } } };
+}
+
 export function podIn(view: SetView, name: string): KubeObject | undefined {
   return setFacts(view).pods.find(({ metadata }) => metadata.name === name);
 }
@@ -141,6 +151,18 @@ function etcdIn(pod: KubeObject | undefined): ContainerStatus | undefined {
 
 export function isRunning(pod: KubeObject | undefined): boolean {
   return etcdIn(pod)?.state?.running !== undefined;
+}
+
+/** Whether the kubelet cannot pull etcd's image. Its reasons are `ErrImagePull`, `ImagePullBackOff`, `ErrImageNeverPull` and `InvalidImageName`. */
+export function lacksImage(pod: KubeObject): boolean {
+  return etcdIn(pod)?.state?.waiting?.reason?.includes('Image') === true;
+}
+
+/** Whether the kubelet has tried to run etcd in this pod, and etcd does not run. */
+export function hasFailed(pod: KubeObject | undefined): boolean {
+  if (pod === undefined || isRunning(pod)) return false;
+  const { state, lastState } = etcdIn(pod) ?? {};
+  return lacksImage(pod) || [state, lastState].some((one) => one?.terminated !== undefined);
 }
 
 /** Matches the message with which etcd exits when its volume belongs to another user. */

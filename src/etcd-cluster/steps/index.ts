@@ -13,6 +13,7 @@ import { setMemberMoves } from './member-moves.ts';
 import { setMemberRenewed } from './member-renewed.ts';
 import { setMembersBack } from './members-back.ts';
 import { setMembersReady } from './members-ready.ts';
+import { setMembersRestarted } from './members-restarted.ts';
 import { setObject } from './object.ts';
 import { setRemoved } from './removed.ts';
 import { setRestored } from './restored.ts';
@@ -28,6 +29,7 @@ export const setStepKinds: readonly Step<StoredParams, SetView>[] = [
   setCertificatesReady,
   setMembersReady,
   setMembersBack,
+  setMembersRestarted,
   setBegunAnew,
   setFounded,
   setMemberJoins,

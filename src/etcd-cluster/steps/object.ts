@@ -78,7 +78,7 @@ export function changeOf(fact: Extract<ObjectFact, { is: 'known' }>, object: str
 }
 
 /** Deletes an object and creates it again. The objects that it owned stay, and then belong to the new one. */
-async function makeAnew(world: World, on: HostId, live: KubeObject, wanted: KubeObject): Promise<void> {
+export async function makeAnew(world: World, on: HostId, live: KubeObject, wanted: KubeObject): Promise<void> {
   const { apiVersion, kind, metadata } = live;
   const { name, uid, namespace = 'default' } = metadata;
   await removeObject(world, on, live, { propagation: 'Orphan', ...(uid === undefined ? {} : { uid }) });

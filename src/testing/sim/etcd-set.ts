@@ -60,6 +60,11 @@ interface Pod {
   waitsUntilMs?: number;
 }
 
+interface PodTemplate {
+  metadata?: KubeObject['metadata'];
+  spec?: { securityContext?: { runAsUser?: number }; containers?: readonly { image: string }[] };
+}
+
 interface ClaimTemplate {
   metadata: { name: string };
   spec: { storageClassName?: string };
@@ -146,8 +151,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   /** Schedules a pod on a node that has no other member. */
   function place(pod: string, state: Pod): void {
     if (nodeOf(pod) !== undefined) return;
-    const { spec } = JSON.parse(state.revision) as { spec: unknown };
-    const node = nodes.nodeFor(spec, claimsOf(pod), [...pods.keys()].map(nodeOf));
+    const node = nodes.nodeFor(templateIn(state.revision).spec, claimsOf(pod), [...pods.keys()].map(nodeOf));
     if (node === undefined) return;
     state.node = node;
     nodes.bind(claimsOf(pod), node);
@@ -164,7 +168,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       place(pod, state);
       if (state.runs || state.node === undefined || lacksImage(state) || nowMs < (state.waitsUntilMs ?? 0)) continue;
       if (isDenied(state)) state.waitsUntilMs = nowMs + BACK_OFF_MS;
-      const words = isDenied(state) ? 'open /data/.touch: permission denied' : members.start(pod);
+      const words = isDenied(state) ? 'open /data/.touch: permission denied' : (wrongFlag(state) ?? members.start(pod));
       state.runs = words === '';
       state.startedAt = now().toISOString();
       state.lastWords = words || state.lastWords;
@@ -174,13 +178,16 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   }
 
   function isDenied({ revision }: Pod): boolean {
-    const { spec } = JSON.parse(revision) as { spec?: { securityContext?: { runAsUser?: number } } };
-    return rules.owner !== null && spec?.securityContext?.runAsUser !== rules.owner;
+    return rules.owner !== null && templateIn(revision).spec?.securityContext?.runAsUser !== rules.owner;
+  }
+
+  /** Returns the message with which etcd exits if `snapshot-count` is no number. */
+  function wrongFlag({ revision }: Pod): string | undefined {
+    return /--snapshot-count=\D/.test(revision) ? 'invalid value for flag -snapshot-count: parse error' : undefined;
   }
 
   function lacksImage({ revision }: Pod): boolean {
-    const { spec } = JSON.parse(revision) as { spec?: { containers?: readonly { image: string }[] } };
-    return spec?.containers?.some(isMissing) === true;
+    return templateIn(revision).spec?.containers?.some(isMissing) === true;
   }
 
   /** Updates the Secrets that are mounted in the pods: at once for odd ordinals, once a minute for even ones. */
@@ -259,7 +266,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
 
   function podObject(pod: string): KubeObject {
     const revision = pods.get(pod)?.revision ?? '{}';
-    const { metadata, spec } = JSON.parse(revision) as Partial<KubeObject>;
+    const { metadata, spec } = templateIn(revision);
     const labels = { app: name, 'controller-revision-hash': revision };
     const { annotations = {} } = metadata ?? {};
     const nodeName = nodeOf(pod);
@@ -498,6 +505,8 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       ),
     /** Empties the vault, to simulate a user who does not have it. */
     loseVault: () => clearVault(vault),
+    /** Tells the invariants that the user has removed this etcd on purpose. */
+    wasReset: () => members.forget(),
     /** Deletes the ConfigMap that marks the bootstrap as complete. */
     forgetFounding: () => {
       store.remove({ apiVersion: 'v1', kind: 'ConfigMap', name: `${name}-founded`, namespace });
@@ -507,6 +516,11 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       const node = store.find({ apiVersion: 'v1', kind: 'Node', name: nodeOf(pod) ?? '' });
       if (node !== undefined) store.put({ ...node, spec: { unschedulable: true } }, 'somebody');
       return () => nodes.add(Number(node?.metadata.name.replace('node-', '') ?? 0));
+    },
+    /** Deletes all pods, as after a power cut. The controller creates them again. */
+    evictAll: () => {
+      for (const pod of pods.keys()) removePod(pod);
+      for (let n = 0; n < 3; n += 1) tick();
     },
     /** Erases the volume of a member, and deletes its pod. */
     wipe: (pod: string) => {
@@ -529,6 +543,8 @@ function accepts(trusted: string | undefined, shown: string): boolean {
 }
 
 const keyIn = remembered(publicKeySha256);
+
+const templateIn = remembered((revision): PodTemplate => JSON.parse(revision));
 
 /** Returns the TLS settings of a pod template that is given as JSON. */
 const formIn = remembered((revision) => formOfPod(JSON.parse(revision)));

@@ -7,7 +7,9 @@ interface Member {
   id: string;
   /** The member's peer URL. */
   url: string;
+  /** etcd lists the names of its first members from the beginning. A member that joins has no name before its first start. */
   name: string;
+  hasStarted: boolean;
   isLearner: boolean;
 }
 
@@ -56,6 +58,12 @@ export class SetMembers {
     this.#data.delete(pod);
   }
 
+  /** Forgets the cluster after a reset, so that the next bootstrap counts as the first one. */
+  forget(): void {
+    this.#members.clear();
+    this.#hadQuorum = false;
+  }
+
   /** Makes the volume of a pod appear empty until the returned function is called. */
   unmount(pod: string): () => void {
     const data = this.#data.get(pod);
@@ -73,11 +81,8 @@ export class SetMembers {
     if (this.#token !== token) this.#members.clear();
     this.#token = token;
     const known = [...this.#members.values()].map(({ name }) => name);
-    for (const [name, url] of urls) {
-      if (known.includes(name)) continue;
-      const member = this.#add(url, false);
-      this.#members.set(member.id, { ...member, name });
-    }
+    for (const [name, url] of urls)
+      if (!known.includes(name)) this.#add({ url, name, hasStarted: true, isLearner: false });
     const own = [...this.#members.values()].find(({ name }) => name === pod);
     if (own !== undefined) this.#data.set(pod, own.id);
   }
@@ -102,18 +107,18 @@ export class SetMembers {
       return `discovery failed: couldn't find local name "${pod}" in the initial cluster configuration`;
     const known = [...this.#members.values()].find(({ url }) => this.#isUrlOf(pod, url));
     if (settings.INITIAL_CLUSTER_STATE === 'new') {
-      if (known !== undefined && known.name === '') return this.#begin(pod, known);
+      if (known?.hasStarted === false) return this.#begin(pod, known);
       if (known !== undefined && this.#anyQuorum()) return 'member has already been bootstrapped';
       if (this.#hadQuorum) this.wrong.push(`one-founding: ${pod} has founded a second cluster`);
       else this.#members.clear();
-      for (const url of list.values()) this.#add(url, false);
+      for (const [name, url] of list) this.#add({ url, name, hasStarted: false, isLearner: false });
       const own = [...this.#members.values()].findLast(({ url }) => this.#isUrlOf(pod, url));
       return own === undefined ? 'no member' : this.#begin(pod, own);
     }
     const urls = [...this.#members.values()].map(({ url }) => url).toSorted();
     if (known === undefined || urls.join() !== [...list.values()].toSorted().join())
       return 'error validating peerURLs: unmatched member while checking PeerURLs';
-    if (known.name !== '') this.wrong.push(`no-write-lost: ${pod} votes without the data that it had`);
+    if (known.hasStarted) this.wrong.push(`no-write-lost: ${pod} votes without the data that it had`);
     return this.#begin(pod, known);
   }
 
@@ -141,7 +146,7 @@ export class SetMembers {
             return 'etcdserver: unhealthy cluster';
           if ([...this.#members.values()].some(({ isLearner }) => isLearner))
             return 'etcdserver: too many learner members';
-          const { id } = this.#add(url, true);
+          const { id } = this.#add({ url, name: '', hasStarted: false, isLearner: true });
           return { id, members: this.#listed() };
         }),
       memberPromote: (endpoint, id) => ask(endpoint, () => this.#promote(id)),
@@ -202,12 +207,12 @@ export class SetMembers {
 
   #begin(pod: string, member: Member): string {
     this.#data.set(pod, member.id);
-    this.#members.set(member.id, { ...member, name: pod });
+    this.#members.set(member.id, { ...member, name: pod, hasStarted: true });
     return '';
   }
 
-  #add(url: string, isLearner: boolean): Member {
-    const member = { id: `m${this.#added}`, url, name: '', isLearner };
+  #add(added: Omit<Member, 'id'>): Member {
+    const member = { id: `m${this.#added}`, ...added };
     this.#added += 1;
     this.#members.set(member.id, member);
     return member;
@@ -231,11 +236,11 @@ export class SetMembers {
   }
 
   #listed(): EtcdMember[] {
-    return [...this.#members.values()].map(({ id, name, url, isLearner }) => ({
+    return [...this.#members.values()].map(({ id, name, url, hasStarted, isLearner }) => ({
       id,
       name,
       peerUrls: [url],
-      clientUrls: [],
+      clientUrls: hasStarted ? [url.replace(':2380', ':2379')] : [],
       isLearner,
     }));
   }

@@ -14,7 +14,8 @@ import {
 } from '../etcd-set-cases.ts';
 import { drawSetRotation, type SetRotates, setRotates, setRotationLine } from './etcd-set-rotations.ts';
 
-const NO_IMAGE = ', image: { repository: nowhere/etcd }';
+export const NO_IMAGE = ', image: { repository: nowhere/etcd }';
+export const WRONG_FLAG = ', extraArgs: [{ name: snapshot-count, value: many }]';
 /** The simulation has eight nodes, and an etcd needs up to five. */
 const SPARE_NODES = 3;
 
@@ -34,20 +35,20 @@ const fields = {
     '{ size: 16Gi, storageClass: zonal }',
     '{ size: 16Gi, storageClass: fast, wal: { size: 2Gi, storageClass: fast } }',
   ],
-  more: ['', ', extraArgs: [{ name: snapshot-count, value: "5000" }]', NO_IMAGE],
+  more: ['', ', extraArgs: [{ name: snapshot-count, value: "5000" }]', NO_IMAGE, WRONG_FLAG],
 } as const;
 
 /** What etcd.yaml says. */
 export type SetFile = { readonly [Field in keyof typeof fields]: (typeof fields)[Field][number] };
 
 export function firstFile(r: Rng): SetFile {
-  const more = r.chance(0.1) ? NO_IMAGE : '';
+  const more = r.chance(0.15) ? r.pick([NO_IMAGE, WRONG_FLAG] as const) : '';
   return { replicas: r.pick([3, 3, 5, 1]), tls: r.pick(fields.tls), storage: r.pick(fields.storage), more };
 }
 
 /** Returns etcd.yaml without its mistake; the same object if it has none. */
 export function corrected(file: SetFile): SetFile {
-  return file.more === NO_IMAGE ? { ...file, more: '' } : file;
+  return file.more === NO_IMAGE || file.more === WRONG_FLAG ? { ...file, more: '' } : file;
 }
 
 export function fileText(file: SetFile): string {
@@ -85,7 +86,7 @@ export type SetEvent =
   | { is: 'gitops'; back?: number }
   | { is: 'wipe' | 'mount-late' | 'cordon'; pod: string }
   | { is: 'lose-node'; pod: string; forGood?: boolean }
-  | { is: 'nodes-back' | 'lose-ca' | 'mesh' }
+  | { is: 'nodes-back' | 'lose-ca' | 'mesh' | 'evict-all' }
   | { is: 'quota'; on: boolean }
   | { is: 'wait'; seconds: number };
 
@@ -114,6 +115,7 @@ export const setFeatures = {
       ? { is: 'nodes-back' }
       : { is: 'lose-node', pod: podOf(r, life), forGood: r.chance(0.4) },
   'lost CAs': () => ({ is: 'lose-ca' }),
+  'power cuts': () => ({ is: 'evict-all' }),
   meshes: () => ({ is: 'mesh' }),
   quotas: (r) => ({ is: 'quota', on: r.chance(0.6) }),
   minutes: (r) => ({ is: 'wait', seconds: r.pick([5, 30, 90]) }),
@@ -141,18 +143,19 @@ export async function happensToSet(life: SetLife, event: SetEvent): Promise<void
   else if (event.is === 'mesh') sim.rules.mesh = true;
   else if (event.is === 'nodes-back') for (const bringBack of life.lostNodes.splice(0)) bringBack();
   else if (event.is === 'lose-ca') sim.loseCa();
+  else if (event.is === 'evict-all') sim.evictAll();
   else if (event.is === 'quota') sim.rules.quota = event.on;
   else if (event.is === 'wait') sim.pass(event.seconds);
 }
 
-/** Runs `keelson restore`. A restore that fails must have seen that before it has ended the members. */
+/** Runs `keelson restore`. A restore that fails must have seen that before it has ended the members. Only a start shows whether etcd accepts a flag. */
 async function restores(life: SetLife, { killedAt, reconciled }: Extract<SetEvent, { is: 'restore' }>): Promise<void> {
   const { sim, file, applied } = life;
   const ready = await readyIn(sim);
   if (reconciled === true) sim.reconcile({ replicas: applied[0].replicas });
   const ended = await restored(sim, fileText(file), sim.start(killedAt));
   sim.reconcile(null);
-  if (ended.startsWith('failed') && ready.length > 0 && (await readyIn(sim)).length === 0)
+  if (ended.startsWith('failed') && file.more !== WRONG_FLAG && ready.length > 0 && (await readyIn(sim)).length === 0)
     sim.wrong.push(`comes-to-its-end: a restore has ended all members, and has then ${ended}`);
 }
 
@@ -177,6 +180,8 @@ export function setLineOf(event: SetEvent): string {
       const killed = event.killedAt === undefined ? '' : ` (killed at write ${event.killedAt})`;
       return `keelson ${event.is}${killed}${'reconciled' in event && event.reconciled ? ', while GitOps sets the replicas' : ''}`;
     }
+    case 'evict-all':
+      return 'all pods are deleted';
     case 'mesh':
       return 'a service mesh puts its container into the pods';
     case 'rotate':

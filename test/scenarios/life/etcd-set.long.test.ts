@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type SetEvent, type SetFile, setLineOf } from './etcd-set-events.ts';
+import { NO_IMAGE, type SetEvent, type SetFile, setLineOf, WRONG_FLAG } from './etcd-set-events.ts';
 import { liveSetAgain, liveSetSeed } from './etcd-set-play.ts';
 import { shrinkSet } from './shrink.ts';
 
@@ -22,6 +22,10 @@ const five: SetFile = {
   more: '',
 };
 
+const failing: SetFile = { ...five, replicas: 3, more: NO_IMAGE };
+
+const goneForGood = (pod: string): SetEvent => ({ is: 'lose-node', pod, forGood: true });
+
 /** Leaves the pod's member as a learner that runs. */
 function halfJoined(pod: string): SetEvent[] {
   return [
@@ -31,8 +35,10 @@ function halfJoined(pod: string): SetEvent[] {
   ];
 }
 
+type Found = [what: string, first: SetFile, events: readonly SetEvent[]];
+
 /** The sequences with which lives have found faults. */
-const found: readonly [string, SetFile, readonly SetEvent[]][] = [
+const found: readonly Found[] = [
   [
     'members leave although one of them has lost its data',
     five,
@@ -71,6 +77,35 @@ const found: readonly [string, SetFile, readonly SetEvent[]][] = [
     'a join is interrupted, and then the learner and the member after it leave',
     { ...five, tls: '{ issuer: keelson }' },
     [...halfJoined('etcd-3'), { is: 'edit', to: { replicas: 3 } }],
+  ],
+  ['the first apply fails, and then a node is gone for good', failing, [goneForGood('etcd-1')]],
+  ['the first apply fails, and GitOps applies the corrected manifests', failing, [{ is: 'gitops' }]],
+  [
+    'the first apply fails, and then most nodes are gone for good',
+    failing,
+    [goneForGood('etcd-0'), goneForGood('etcd-1')],
+  ],
+  [
+    'a restore is asked for after an apply with a wrong image',
+    five,
+    [{ is: 'edit', to: { more: NO_IMAGE } }, { is: 'apply' }, { is: 'take-back' }, { is: 'restore' }],
+  ],
+  ...([3, 5] as const).map(
+    (replicas): Found => [
+      `${replicas} members move to other volumes with a wrong flag, and one that has not moved restarts`,
+      { ...five, replicas },
+      [
+        { is: 'edit', to: { storage: '{ size: 16Gi, storageClass: zonal }', more: WRONG_FLAG } },
+        { is: 'apply' },
+        { is: 'mount-late', pod: 'etcd-1' },
+      ],
+    ],
+  ),
+  ['the node of the only member is gone for good', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
+  [
+    'cert-manager loses its CA again, before the members have certificates of the second one',
+    { ...five, replicas: 3, tls: '{ clients: true, peers: true }' },
+    [{ is: 'edit', to: { more: NO_IMAGE } }, { is: 'lose-ca' }, { is: 'apply' }, { is: 'lose-ca' }],
   ],
 ];
 
