@@ -8,7 +8,18 @@ import { createIssuer } from '../../src/pki/issuer.ts';
 import { makeKeyPair } from '../../src/pki/keys.ts';
 import { manualClock } from '../../src/testing/manual-clock.ts';
 import type { SimSet } from '../../src/testing/sim/etcd-set.ts';
-import { apply, begun, configOf, founded, planned, restored, textOf, titles, WITH_BACKUPS } from './etcd-set-cases.ts';
+import {
+  apply,
+  begun,
+  configOf,
+  founded,
+  planned,
+  restored,
+  textOf,
+  titles,
+  tracked,
+  WITH_BACKUPS,
+} from './etcd-set-cases.ts';
 
 const call = { on: KUBERNETES, signal: new AbortController().signal };
 const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'etcd', namespace: 'default' };
@@ -250,11 +261,6 @@ describe('a namespace whose pods may call nobody', () => {
 });
 
 describe('an etcd that Argo CD tracks by label', () => {
-  const tracked = (object: KubeObject): KubeObject => {
-    const labels = { ...object.metadata.labels, 'app.kubernetes.io/instance': 'platform' };
-    return { ...object, metadata: { ...object.metadata, labels } };
-  };
-
   it('is keelson’s own, and stays tracked', async () => {
     const sim = await begun({ from: null });
     sim.kubectlApply(etcdSetObjects(configOf(textOf({}))).map(tracked));

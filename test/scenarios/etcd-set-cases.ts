@@ -27,11 +27,17 @@ const NO_TLS = '{ clients: false, peers: false }';
 
 export const BACKUP = ', backup: { image: "tools:1", schedule: 6h, to: [{ kind: ssh, url: "backup@10.0.0.9:/srv" }] }';
 
-export function textOf({ replicas = 3, tls = NO_TLS, storage = '{ size: 8Gi }', more = '' }): string {
+export function textOf({
+  replicas = 3,
+  tls = NO_TLS,
+  storage = '{ size: 8Gi }',
+  more = '',
+  version = 'v3.6.8',
+}): string {
   return `apiVersion: keelson.dev/v1alpha1
 kind: EtcdCluster
 metadata: { name: etcd }
-spec: { replicas: ${replicas}, version: v3.6.8, storage: ${storage}, tls: ${tls}${more} }
+spec: { replicas: ${replicas}, version: ${version}, storage: ${storage}, tls: ${tls}${more} }
 `;
 }
 
@@ -150,14 +156,20 @@ export async function reset(sim: SimSet, text: string): Promise<string> {
   return ended;
 }
 
+interface BackupOrigin {
+  clusterUid?: string;
+  etcdVersion?: string;
+  retired?: { folder: string; isThere: boolean };
+}
+
 /** Gives the etcd the data of a backup, until the process is killed. Returns how the run ended. */
 export async function restored(
   sim: SimSet,
   text: string,
   process: SimProcess = sim.start(),
-  { clusterUid = '', ...more }: { clusterUid?: string; retired?: { folder: string; isThere: boolean } } = {},
+  { clusterUid = '', etcdVersion = '3.6.8', ...more }: BackupOrigin = {},
 ): Promise<string> {
-  const backup = { file: 'b', sha256: '', bytes: 1, cluster: 'default.etcd', clusterUid, etcdVersion: '3.6.8' };
+  const backup = { file: 'b', sha256: '', bytes: 1, cluster: 'default.etcd', clusterUid, etcdVersion };
   const at = process.clock.now().toISOString();
   const intent = { backup: { ...backup, createdAt: '2025-12-31T00:00:00Z', revision: '7' }, at, ...more };
   const { result } = await planEtcdCluster(contextOf(process, text), signal, intent);
@@ -188,6 +200,12 @@ export async function applyKilled(sim: SimSet, text: string, killedAt?: number):
 
 export const titles = (plan: Awaited<ReturnType<typeof planned>>) =>
   'steps' in plan ? plan.steps.map(({ title }) => title) : plan;
+
+/** Returns an object with the label by which Argo CD tracks it. */
+export function tracked(object: KubeObject): KubeObject {
+  const labels = { ...object.metadata.labels, 'app.kubernetes.io/instance': 'platform' };
+  return { ...object, metadata: { ...object.metadata, labels } };
+}
 
 export const newSet = (): SimSet => simSet('etcd', { issuer, authorities });
 

@@ -44,6 +44,15 @@ describe('a restore during a rolling update', () => {
     expect(await readyIn(sim)).toEqual(ALL);
   });
 
+  it('works after an apply has corrected the settings, although most members have lost their data', async () => {
+    const sim = await founded(WITH_BACKUPS);
+    await apply(sim, textOf({ more: `, image: { repository: nowhere/etcd }${BACKUP}` }));
+    for (const pod of ['etcd-0', 'etcd-1']) sim.wipe(pod);
+    expect(await restored(sim, WITH_BACKUPS)).toBe('set.update-unfinished');
+    await apply(sim, WITH_BACKUPS);
+    expect(await restored(sim, WITH_BACKUPS)).toBe('done');
+  });
+
   it('goes on with the settings of etcd.yaml', async () => {
     expect(await restored(await pending(withCount('5000')), withCount('5000'))).toBe('done');
   });
@@ -77,6 +86,15 @@ describe('members that all exit because of a setting', () => {
     expect(await planned(await stopped(), textOf({ storage, more: BACKUP }))).toEqual(['set.change']);
   });
 
+  it('are repaired before they are upgraded', async () => {
+    const older = (text: string) => text.replace('v3.6.8', 'v3.5.32');
+    const sim = await founded(older(WITH_BACKUPS));
+    sim.kubectlApply(etcdSetObjects(configOf(older(WRONG))));
+    await restored(sim, older(WRONG), sim.start(), { etcdVersion: '3.5.32' });
+    expect(await planned(sim, WITH_BACKUPS)).toEqual(['set.change']);
+    expect(await apply(sim, older(WITH_BACKUPS))).toBe('done');
+  });
+
   it('are left alone if most of them have lost their data', async () => {
     const sim = await founded();
     for (const pod of ALL) sim.wipe(pod);
@@ -84,7 +102,17 @@ describe('members that all exit because of a setting', () => {
   });
 });
 
-describe('a first apply that is interrupted while one member has no node', () => {
+it('members that only wait for their nodes keep the settings that work', async () => {
+  const sim = await founded(WITH_BACKUPS);
+  const uncordon = ALL.map((pod) => sim.cordon(pod));
+  sim.evictAll();
+  expect(await apply(sim, WRONG)).toBe('set.others-not-ready');
+  for (const bringBack of uncordon) bringBack();
+  sim.pass(10);
+  expect(await readyIn(sim)).toEqual(ALL);
+});
+
+describe('a first apply that is interrupted when etcd has a quorum', () => {
   async function withQuorum(text: string, nodes: number): Promise<SimSet> {
     const sim = await begun({ from: null });
     sim.keepNodes(nodes);
@@ -94,14 +122,26 @@ describe('a first apply that is interrupted while one member has no node', () =>
     return sim;
   }
 
-  it('waits for that member, which could not start after the founding', async () => {
+  it('waits for a member without a node, which could not start after the founding', async () => {
     const plan = await planned(await withQuorum(textOf({}), 2), textOf({}));
     expect(titles(plan)).toEqual(['wait until all members are ready', 'let no member start without data from now on']);
   });
 
-  it('ends with fewer members in etcd.yaml', async () => {
-    const sim = await withQuorum(textOf({ replicas: 5 }), 4);
+  it('keeps the quorum if etcd.yaml gets a wrong flag', async () => {
+    const sim = await withQuorum(WITH_BACKUPS, 2);
+    expect(await apply(sim, WRONG)).toMatch(/^failed/);
+    expect(await readyIn(sim)).toEqual(['etcd-0', 'etcd-1']);
+  });
+
+  it.each([3, 4])('ends with three members in etcd.yaml, and %i nodes', async (nodes) => {
+    const sim = await withQuorum(textOf({ replicas: 5 }), nodes);
     expect(await apply(sim, textOf({}))).toBe('done');
     expect([await readyIn(sim), titles(await planned(sim, textOf({}))), sim.wrong]).toEqual([ALL, [], []]);
+  });
+
+  it('needs a backup, and no reset, if most nodes are gone but one volume is left', async () => {
+    const sim = await withQuorum(WITH_BACKUPS, 3);
+    for (const pod of ['etcd-0', 'etcd-1']) sim.loseNode(pod);
+    expect(await planned(sim, WITH_BACKUPS)).toEqual(['set.quorum-lost']);
   });
 });

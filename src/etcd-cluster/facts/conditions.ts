@@ -19,7 +19,12 @@ export function isObserved({ metadata, status }: KubeObject): boolean {
 export function hasLatest(set: KubeObject, pod: KubeObject | undefined): boolean {
   const { updateRevision } = (set.status ?? {}) as SetStatus;
   if (!isObserved(set)) return false;
-  return pod?.metadata.labels?.['controller-revision-hash'] === updateRevision;
+  return revisionOf(pod) === updateRevision;
+}
+
+/** Returns the name of the settings from which the controller has created a pod. */
+export function revisionOf(pod: KubeObject | undefined): string | undefined {
+  return pod?.metadata.labels?.['controller-revision-hash'];
 }
 
 interface Conditions {

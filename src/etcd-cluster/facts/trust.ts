@@ -39,9 +39,9 @@ export async function readOldTrust(
   signal: AbortSignal,
 ): Promise<readonly OldTrust[]> {
   const [issuer, other] = tls.issuers;
-  // The CA in the vault changes only by a rotation. While the issuer changes, all members are restarted anyway.
-  if (issuer === undefined || issuer === KEELSON || other !== undefined) return [];
-  const known = leavesOf(config, tls).flatMap(({ secret }) => secrets.get(secret) ?? []);
+  // The CA in the vault changes only by a rotation.
+  if (issuer === undefined || issuer === KEELSON) return [];
+  const known = leavesOf(config, { ...tls, issuers: [issuer] }).flatMap(({ secret }) => secrets.get(secret) ?? []);
   const cas = known.map(({ ca }) => ca);
   const issuedAt = Math.max(...known.map(({ certificate }) => beginOf(certificate)));
   const renewedAt = Math.max(...cas.map(beginOf));
@@ -51,7 +51,9 @@ export async function readOldTrust(
   const read = pods.map(async (pod): Promise<OldTrust[]> => {
     const { name } = pod.metadata;
     const start = startOf(pod);
-    if (start > Math.max(issuedAt, renewedAt)) return [];
+    // While the issuer changes, members load a bundle of CAs, so a late start does not show that they trust the present one.
+    const isFresh = other === undefined ? start > Math.max(issuedAt, renewedAt) : !Number.isFinite(start);
+    if (isFresh) return [];
     const endpoint = memberEndpoint(config, name);
     const isRefused = isRefusal(await etcd.status(endpoint, signal));
     const isAsked = formOfPod(pod).peers === 'tls' && (isRefused || !isOneCa);
@@ -60,7 +62,9 @@ export async function readOldTrust(
       ...(isRefused ? ['clients' as const] : []),
       ...(refusesPeers ? ['peers' as const] : []),
     ];
-    return start < renewedAt - CLOCKS_MS || refuses.length > 0 ? [{ pod: name, refuses }] : [];
+    // While the issuer changes, all members are restarted anyway.
+    const isOld = other === undefined && start < renewedAt - CLOCKS_MS;
+    return isOld || refuses.length > 0 ? [{ pod: name, refuses }] : [];
   });
   return (await Promise.all(read)).flat();
 }

@@ -251,4 +251,4 @@ export function isClaimOf({ metadata }: EtcdClusterConfig, claim: string): boole
   return new RegExp(`^etcd-(?:data|wal)-${metadata.name}-\\d+$`).test(claim);
 }
 
-export { hasLatest, isObserved, isReady, isTrue } from './conditions.ts';
+export { hasLatest, isObserved, isReady, isTrue, revisionOf } from './conditions.ts';

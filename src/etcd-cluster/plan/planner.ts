@@ -12,14 +12,16 @@ import {
   isCurrent,
   isMadeAnew,
   isMissed,
+  isReady,
   keyOf,
+  lossOf,
   memberOf,
   movesBecause,
   setFacts,
   statefulSetIn,
   withoutSet,
 } from '../state/set.ts';
-import { stoppedByOldSettings } from '../state/settings.ts';
+import { doubtAboutSettings, stoppedByOldSettings } from '../state/settings.ts';
 import { setBackup } from '../steps/backup.ts';
 import { setBegunAnew } from '../steps/begun-anew.ts';
 import { setCertificate } from '../steps/certificate.ts';
@@ -44,6 +46,7 @@ import { setVolumeGrown } from '../steps/volume-grown.ts';
 import { type Candidate, sealed } from './candidates.ts';
 import { setRefusals, setWarnings } from './refusals.ts';
 
+const trust: Candidate = { step: setTrust, params: {}, why: 'members read it when they start' };
 const foundingEnds: Candidate = {
   step: setFounded,
   params: {},
@@ -79,7 +82,7 @@ function objectSteps(view: SetView): Candidate[] {
       ? [{ step: setCertificatesReady, params: {}, why: 'the members do not start without them' }]
       : []),
     ...ownLeaves(view).map(issued),
-    { step: setTrust, params: {}, why: 'members read it when they start' },
+    trust,
     { step: setBegunAnew, params: {}, why: 'the founding has failed, and etcd.yaml was changed since' },
     // The step before this one removes the StatefulSet, even if that already has the new settings.
     { ...object(set, 'it makes the members'), view: failedFounding(view) === null ? view : withoutSet(view) },
@@ -151,14 +154,18 @@ function restFollows({ desired: { config, standing } }: SetView): Candidate {
  */
 function trustBack(view: SetView): Candidate[] {
   const { desired } = view;
-  const restarts = podNames(desired.config, desired.standing).toReversed();
+  const restarts = podNames(desired.config, desired.standing)
+    .filter((pod) => lossOf(view, pod) === null)
+    .toReversed();
   return [
+    ...(desired.tls.issuers.length > 1 ? [trust] : []),
     ...restarts.map((pod) => ({
       step: setTrustRenewed,
       params: { pod },
       why: 'members accept the certificates of now',
     })),
-    restFollows(view),
+    // A member that has lost its data is ready only after the next plan has replaced it.
+    ...(restarts.length === desired.standing ? [restFollows(view)] : []),
   ];
 }
 
@@ -187,6 +194,9 @@ export function neededFirst(view: SetView): readonly Candidate[] {
       ...objectSteps(view),
       { step: setMembersRestarted, params: { pods }, why: 'a rolling update would wait for them' },
     ];
+  // A restore refuses settings that do not work. They are corrected even without a quorum, because a restore may be the only way on.
+  const isStuck = !setFacts(view).pods.some(isReady) && doubtAboutSettings(view) !== null;
+  if (isStuck && view.desired.founded && hasNewSettings(view) && !isMadeAnew(view)) return objectSteps(view);
   if (isTrustCut(view)) return trustBack(view);
   const missed = podNames(view.desired.config, view.desired.standing).filter((pod) => isMissed(view, pod));
   if (missed.length > 0)

@@ -63,9 +63,14 @@ const nodesGone: Refusal = (view) => {
   const members = claims.filter(({ metadata }) => metadata.name.startsWith('etcd-data-')).length;
   if (members - stranded.length >= (view.desired.founded ? 1 : quorumOf(members))) return [];
   const message = `the volumes of ${stranded.join(' and ')} are on nodes that the cluster no longer has`;
-  const action =
-    'Bring the nodes back. If they are gone for good: run keelson reset, then keelson apply. If this etcd had data, restore a backup by its name.';
-  return [finding('set.volumes-gone', 'error', message, { action })];
+  const reset = 'run keelson reset, then keelson apply';
+  const [code, otherwise] =
+    stranded.length === members
+      ? (['set.volumes-gone', `${reset}. If this etcd had data, restore a backup by its name`] as const)
+      : (['set.quorum-lost', `restore a backup. Only if this etcd has never had data, ${reset}`] as const);
+  return [
+    finding(code, 'error', message, { action: `Bring the nodes back. If they are gone for good, ${otherwise}.` }),
+  ];
 };
 
 /** Refuses a storage class that does not exist: the volume would never be created, and its member would wait for ever. */

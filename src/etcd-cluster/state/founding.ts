@@ -2,6 +2,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { hasLatest, isObserved, isReady, type SetView } from '../facts/view.ts';
 import { namesOf } from '../render/names.ts';
 import { hasNewSettings, isMadeAnew, keyOf, objectFact, setFacts, statefulSetIn } from './set.ts';
+import { findsItsLog } from './settings.ts';
 
 /** The volume claims of one bootstrap are assumed to be created within this time of each other. */
 const TOGETHER_MS = 60_000;
@@ -20,16 +21,25 @@ function haveAllStarted(view: SetView): boolean {
   return members?.every(({ clientUrls }) => clientUrls.length > 0) ?? (pods.length === replicas && pods.every(isReady));
 }
 
-/** Whether the bootstrap has made an etcd that is changed like any other: all members have started, or a quorum has, and etcd.yaml now lists other members. */
+/** Whether the bootstrap has made an etcd that is changed like any other. An etcd with a quorum may have clients, so it is never stopped to begin anew. */
 function hasBegun(view: SetView): boolean {
-  return haveAllStarted(view) || (setFacts(view).members !== null && wantsOthers(view));
+  return setFacts(view).members !== null || haveAllStarted(view);
 }
 
-/** Whether the bootstrap is marked as complete before all other steps. It does not wait for a member whose node is gone, because a quorum can replace that one. */
+/**
+ * Whether the bootstrap is marked as complete before all other steps. A member that has never started cannot start afterwards, and is replaced. So the mark
+ * waits for such a member, unless its node is gone or etcd.yaml has changed.
+ */
 export function foundingEndsNow(view: SetView): boolean {
-  if (view.desired.founded || failedFounding(view) !== null) return false;
-  const { members, stranded } = setFacts(view);
-  return hasBegun(view) || (members !== null && stranded !== null && stranded.length > 0);
+  if (view.desired.founded || !hasBegun(view)) return false;
+  return haveAllStarted(view) || (setFacts(view).stranded ?? []).length > 0 || isOutdated(view);
+}
+
+/** Whether the StatefulSet or its pods differ from etcd.yaml. */
+function isOutdated(view: SetView): boolean {
+  const { live } = statefulSetIn(view);
+  const isOld = live !== null && isObserved(live) && setFacts(view).pods.some((pod) => !hasLatest(live, pod));
+  return isOld || wantsOthers(view) || hasNewSettings(view) || isMadeAnew(view);
 }
 
 /** Returns the view as it is once the bootstrap is marked as complete. */
@@ -45,23 +55,23 @@ export function afterFounding(view: SetView): SetView {
  */
 export function failedFounding(view: SetView): FailedFounding | null {
   const { live } = statefulSetIn(view);
-  const { claims, pods, members } = setFacts(view);
+  const { claims, pods } = setFacts(view);
   if (view.desired.founded || hasBegun(view)) return null;
   const unbound = claims.filter((claim) => !hasVolume(claim));
   if (live === null)
     return pods.length > 0 || unbound.length === 0 ? null : { empty: emptyOf(claims), mayHoldData: false };
-  const isOld = isObserved(live) && pods.some((pod) => !hasLatest(live, pod));
+  if (!isOutdated(view)) return null;
   const others = wantsOthers(view);
-  if (!isOld && !others && !hasNewSettings(view) && !isMadeAnew(view)) return null;
-  const neverServed = members === null && neverHadQuorum(claims);
+  const neverServed = neverHadQuorum(claims);
   return { empty: others && neverServed ? emptyOf(claims) : unbound, mayHoldData: others && !neverServed };
 }
 
-/** Whether the number of members or their peer URLs have changed in etcd.yaml since the bootstrap began. */
+/** Whether the number of members, their peer URLs or the place of their log have changed in etcd.yaml since the bootstrap began. */
 function wantsOthers(view: SetView): boolean {
   const { config } = view.desired;
   const fact = objectFact(view, `ConfigMap ${namesOf(config).bootstrap}`);
   if (statefulSetIn(view).live?.spec.replicas !== config.spec.replicas) return true;
+  if (setFacts(view).pods.some((pod) => !findsItsLog(view, pod))) return true;
   return (
     fact?.is === 'known' && fact.live !== null && JSON.stringify(fact.live.data) !== JSON.stringify(fact.would.data)
   );

@@ -158,11 +158,15 @@ export function lacksImage(pod: KubeObject): boolean {
   return etcdIn(pod)?.state?.waiting?.reason?.includes('Image') === true;
 }
 
-/** Whether the kubelet has tried to run etcd in this pod, and etcd does not run. */
-export function hasFailed(pod: KubeObject | undefined): boolean {
-  if (pod === undefined || isRunning(pod)) return false;
-  const { state, lastState } = etcdIn(pod) ?? {};
-  return lacksImage(pod) || [state, lastState].some((one) => one?.terminated !== undefined);
+/** Whether an earlier etcd container of this pod has exited. */
+export function hasExited(pod: KubeObject): boolean {
+  return etcdIn(pod)?.lastState?.terminated !== undefined;
+}
+
+/** Whether etcd exits again and again. One exit does not count, because a restart of the node looks the same. */
+export function isCrashing(pod: KubeObject): boolean {
+  const { waiting, terminated } = etcdIn(pod)?.state ?? {};
+  return waiting?.reason === 'CrashLoopBackOff' || (terminated !== undefined && hasExited(pod));
 }
 
 /** Matches the message with which etcd exits when its volume belongs to another user. */
@@ -194,13 +198,13 @@ export function lossOf(view: SetView, pod: string): 'data' | 'node' | 'membershi
   return etcd === undefined || isListed ? null : 'membership';
 }
 
-/** Returns the members that are above the configured number, and that are learners or have lost their data or their node. They leave etcd first, because they cannot vote. */
+/** Returns the members that are above the configured number, and that are learners, have never started, or have lost their data or their node. They leave etcd first, because they cannot vote. */
 export function lostLeavers(view: SetView): readonly string[] {
   const { config, standing } = view.desired;
   const leaving = podNames(config, standing).slice(config.spec.replicas);
   return leaving.filter((pod) => {
     const member = memberOf(view, pod);
-    return member !== undefined && (member.isLearner || lossOf(view, pod) !== null);
+    return member !== undefined && (member.isLearner || member.clientUrls.length === 0 || lossOf(view, pod) !== null);
   });
 }
 

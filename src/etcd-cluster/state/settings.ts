@@ -1,10 +1,12 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { hasLatest, isObserved, type SetView } from '../facts/view.ts';
-import { claimsOf, podNames } from '../render/names.ts';
+import { hasLatest, isObserved, revisionOf, type SetView } from '../facts/view.ts';
+import { podNames } from '../render/names.ts';
+import { formOfPod } from '../render/tls-form.ts';
 import {
-  hasFailed,
+  hasExited,
   hasNewSettings,
+  isCrashing,
   isCurrent,
   isReady,
   isRunning,
@@ -18,39 +20,40 @@ import {
 } from './set.ts';
 
 /**
- * Returns the voters that do not run with their old settings, if a rolling update cannot give them the new ones. Such an update begins with the last member, and
- * restarts a member only while all others are ready. Returns none if so many members have lost their data that no settings bring the quorum back.
+ * Returns the members that do not run because of their old settings, if a rolling update cannot give them the new ones. Such an update begins with the last
+ * voter, and restarts a member only while all others are ready. Returns none if so many members have lost their data that no settings bring the quorum back.
  */
 export function stoppedByOldSettings(view: SetView): readonly string[] {
   const { config, founded, standing } = view.desired;
   const members = podNames(config, standing);
-  const withData = members.filter((pod) => lossOf(view, pod) === null);
-  const serves = setFacts(view).pods.some(isReady);
-  if (!founded || standing === 1 || (!serves && withData.length < quorumOf(standing))) return [];
-  const old = members.filter((pod) => !isCurrent(view, pod));
-  // A pod that waits for a node is no fault of the settings, unless no member with these settings runs.
-  const noneRuns = !serves && !old.some((pod) => isRunning(podIn(view, pod)));
-  const stopped = old.filter(
-    (pod) => withData.includes(pod) && !memberOf(view, pod)?.isLearner && (noneRuns || hasFailed(podIn(view, pod))),
-  );
-  return serves && stopped.every((pod) => pod === old.at(-1)) ? [] : stopped;
+  const withData = members.filter((name) => lossOf(view, name) === null);
+  const down = members.filter((name) => !isReady(podIn(view, name)));
+  if (!founded || standing === 1 || (down.length === standing && withData.length < quorumOf(standing))) return [];
+  const old = members.filter((name) => !isCurrent(view, name));
+  const isRolled = (name: string) =>
+    down.length === 1 && name === old.at(-1) && memberOf(view, name)?.isLearner !== true;
+  return old.filter((name) => withData.includes(name) && !isRolled(name) && mayStartAnew(view, podIn(view, name)));
 }
 
-/** Whether a member looks for its log in the same place with the new settings. Otherwise it would seem to have lost its data. */
-export function findsItsLog(view: SetView, name: string): boolean {
-  const pod = podIn(view, name);
-  const isApart =
-    pod === undefined
-      ? claimsOf(setFacts(view).claims, name).some(({ metadata }) => metadata.name.startsWith('etcd-wal-'))
-      : hasLogVolume(pod);
-  return isApart === (view.desired.config.spec.storage.wal !== undefined);
+/** Whether other settings may let a pod's member start. A member that only waits for its node is left alone, because its settings are known to work. */
+function mayStartAnew(view: SetView, pod: KubeObject | undefined): boolean {
+  if (pod === undefined || isReady(pod)) return false;
+  const ready = setFacts(view).pods.filter(isReady);
+  // Only a quorum can give a member another peer URL.
+  if (ready.length === 0 && (formOfPod(pod).peers === 'tls') !== (view.desired.tls.peers === 'tls')) return false;
+  const member = memberOf(view, pod.metadata.name);
+  const hasNeverStarted = member?.isLearner === false && member.clientUrls.length === 0 && !isRunning(pod);
+  const isProven = ready.some((other) => revisionOf(other) === revisionOf(pod));
+  return lacksImage(pod) || hasNeverStarted || (isCrashing(pod) && !isProven);
 }
 
-function hasLogVolume({ spec }: KubeObject): boolean {
+/** Whether a member looks for its log in the same place with the settings of etcd.yaml. Otherwise it would seem to have lost its data. */
+export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
   const { containers = [] } = (spec ?? {}) as {
     containers?: readonly { volumeMounts?: readonly { name: string }[] }[];
   };
-  return containers.some(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => name === 'etcd-wal'));
+  const isApart = containers.some(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => name === 'etcd-wal'));
+  return isApart === (view.desired.config.spec.storage.wal !== undefined);
 }
 
 /**
@@ -62,7 +65,8 @@ export function doubtAboutSettings(view: SetView): string | null {
   const { pods } = setFacts(view);
   if (live === null || !isObserved(live)) return null;
   const latest = pods.filter((pod) => hasLatest(live, pod));
-  if (latest.length === pods.length || latest.some(isRunning)) return null;
+  if (latest.length === pods.length || latest.some((pod) => isReady(pod) || (isRunning(pod) && !hasExited(pod))))
+    return null;
   const serves = pods.some(isReady);
   const failed = latest.find((pod) => lacksImage(pod) || (serves && lossOf(view, pod.metadata.name) === null));
   if (failed !== undefined) return `${failed.metadata.name} does not start with them: ${whyNotReady(failed)}`;

@@ -29,7 +29,7 @@ export const setBegunAnew = defineStep<Record<string, never>, Readonly<Record<st
     const { name } = view.desired.config.metadata;
     if (failed.mayHoldData) {
       const action =
-        'Restore the old spec.replicas and spec.tls. Or remove this etcd with keelson reset, and create it again with keelson apply.';
+        'Restore the old spec.replicas, spec.tls and spec.storage.wal. Or remove this etcd with keelson reset, and create it again with keelson apply.';
       const message = `the first keelson apply of ${name} has not finished, and its members may have data that does not fit etcd.yaml`;
       return { is: 'blocked', finding: finding('set.change', 'error', message, { action }) };
     }

@@ -59,6 +59,7 @@ async function restart(world: World, view: SetView, on: HostId, pod: string): Pr
   await removeObject(world, on, { apiVersion: 'v1', kind: 'Pod', metadata: { name: pod, namespace } });
 }
 
+/** Gives a learner its vote. First ends its permission to start without data, so that it can never vote with an empty volume. */
 export async function promote(
   world: World,
   view: SetView,
@@ -66,6 +67,14 @@ export async function promote(
   pod: string,
   { through, id }: { through: EtcdEndpoint; id: string },
 ): Promise<void> {
+  await waitFor(world, async () => {
+    // A member that joins has no name in the list before it has started.
+    const listed = await world.etcd.members(through, world.signal, { linearizable: true });
+    if (listed.is === 'ok' && listed.value.members.some((one) => one.id === id && one.name !== '')) return null;
+    const otherwise = listed.is === 'ok' ? 'it is starting' : listed.message;
+    return `${pod} has no vote yet: ${whyNotStarted(await podNow(world, view, on, pod)) ?? otherwise}`;
+  });
+  await admit(world, view, on, 'none');
   await waitFor(world, async () => {
     const promoted = await world.etcd.memberPromote(through, id, world.signal);
     if (promoted.is === 'ok') return null;

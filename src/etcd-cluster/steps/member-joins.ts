@@ -4,7 +4,7 @@ import type { SetView } from '../facts/view.ts';
 import { isReachedBy, podNames } from '../render/names.ts';
 import { lossOf, memberOf, movesBecause, statefulSetIn } from '../state/set.ts';
 import { added, isRunningAs, join, promote, removals } from './joining.ts';
-import { admit, membersThrough, ordinalOf, podParam, removeMember, throughOther } from './membership.ts';
+import { membersThrough, ordinalOf, podParam, removeMember, throughOther } from './membership.ts';
 
 /** Adds a pod to etcd, as a new member or in place of a member that has lost its data. */
 export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetView>({
@@ -61,6 +61,5 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetVi
       // The pod gets new volumes unless its volumes are already empty, because the data of a removed member can never be used again.
       await join(world, view, on, pod, { through, newVolumes: lossOf(view, pod) !== 'data' });
     }
-    await admit(world, view, on, 'none');
   },
 });

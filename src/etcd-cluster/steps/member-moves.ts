@@ -4,7 +4,7 @@ import type { SetView } from '../facts/view.ts';
 import { isReachedBy } from '../render/names.ts';
 import { movesBecause, statefulSetIn } from '../state/set.ts';
 import { added, join, removals, waitUntilReady } from './joining.ts';
-import { admit, letAnotherLead, membersThrough, podParam, removeMember, throughOther } from './membership.ts';
+import { letAnotherLead, membersThrough, podParam, removeMember, throughOther } from './membership.ts';
 
 /**
  * Moves a member to new volumes, for changes that an existing volume does not allow, such as another storage class. A new member replaces the old one, and
@@ -40,7 +40,6 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetVi
       await removeMember(world, through, pod, own.id);
     }
     await join(world, view, on, pod, { through, newVolumes: true });
-    await admit(world, view, on, 'none');
     // The next member may move only after this one is ready.
     await waitUntilReady(world, view, on, pod);
   },

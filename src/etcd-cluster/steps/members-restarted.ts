@@ -1,15 +1,29 @@
 import { KeelsonError } from '../../model/errors.ts';
-import { finding } from '../../model/finding.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { minorOf } from '../../model/version.ts';
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
-import { isReady, lossOf, memberOf, podIn, statefulSetIn, whyAway } from '../state/set.ts';
-import { findsItsLog, stoppedByOldSettings } from '../state/settings.ts';
+import { VERSION } from '../render/stateful-set.ts';
+import {
+  isCurrent,
+  isMissed,
+  isReady,
+  lossOf,
+  memberOf,
+  podIn,
+  setFacts,
+  statefulSetIn,
+  whyAway,
+  whyNotReady,
+} from '../state/set.ts';
+import { findsItsLog } from '../state/settings.ts';
 import { makeAnew } from './object.ts';
 import { removeObject } from './writes.ts';
 
 /**
- * Gives the new settings to stopped members that a rolling update would never reach. `pods` lists them, separated by commas. The step stops no running member.
+ * Gives the new settings to stopped members that a rolling update would never reach. `pods` lists them, separated by commas. The step stops no member that serves.
  *
  * A lower partition would also restart the members above these. So the StatefulSet is made anew: the controller then forgets the former settings, and creates
  * every missing pod with the new ones.
@@ -23,41 +37,61 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
   title: () => 'start the stopped members with the new settings',
   reads: () => ['kube'],
   judge: ({ pods }, view): Check => {
-    const stopped = stoppedAmong(pods, view);
-    const misled = stopped.find((pod) => !findsItsLog(view, pod));
-    if (misled !== undefined) {
-      const message = `${misled} does not run, and would not find its log after the change of spec.storage.wal`;
-      const action =
-        'Take back the change of spec.storage.wal, and run keelson apply. Make that change when all members are ready.';
-      return { is: 'blocked', finding: finding('set.change', 'error', message, { action }) };
-    }
+    const stopped = outdatedAmong(pods, view);
+    const refused = stopped.length === 0 ? null : unfit(view, stopped);
+    if (refused !== null) return { is: 'blocked', finding: refused };
     if (stopped.length > 0)
       return {
         is: 'needed',
-        changes: stopped.map((pod) => ({ summary: `restart ${pod}, which does not run: ${whyAway(view, pod)}` })),
-        effect: 'The StatefulSet is made anew. Running members stay, and all members keep their data.',
+        changes: stopped.map((pod) => ({
+          summary: `restart ${pod.metadata.name}, which does not run: ${whyNotReady(pod)}`,
+        })),
+        effect:
+          'All members keep their data. Running members stay, and get the new settings when their pods are made again.',
       };
-    // A later plan replaces members that have lost their data, and promotes learners.
-    const waiting = pods
-      .split(',')
-      .filter((pod) => !isReady(podIn(view, pod)) && lossOf(view, pod) === null && !memberOf(view, pod)?.isLearner);
+    const waiting = pods.split(',').filter((pod) => !isReady(podIn(view, pod)) && !needsLaterPlan(view, pod));
     if (waiting.length === 0) return { is: 'satisfied' };
     return { is: 'needed', changes: waiting.map((pod) => ({ summary: `${pod} is not ready: ${whyAway(view, pod)}` })) };
   },
   apply: async ({ pods }, world, view, on) => {
-    const stopped = stoppedAmong(pods, view);
+    const stopped = outdatedAmong(pods, view);
     if (stopped.length === 0) return;
     const { live } = statefulSetIn(view);
     const wanted = view.desired.objects.find(({ kind }) => kind === 'StatefulSet');
     if (live === null || wanted === undefined) throw new KeelsonError('internal', 'there is no StatefulSet to change');
     await makeAnew(world, on, live, wanted);
-    for (const pod of stopped.flatMap((name) => podIn(view, name) ?? [])) {
+    for (const pod of stopped) {
       const { uid } = pod.metadata;
       await removeObject(world, on, pod, uid === undefined ? {} : { uid });
     }
   },
 });
 
-function stoppedAmong(pods: string, view: SetView): string[] {
-  return stoppedByOldSettings(view).filter((pod) => pods.split(',').includes(pod));
+/** Returns the pods that still have old settings, and are not ready. A crashing container runs for moments, so its state is not asked again. */
+function outdatedAmong(pods: string, view: SetView): KubeObject[] {
+  const outdated = pods.split(',').filter((pod) => !isCurrent(view, pod));
+  return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));
+}
+
+/** Whether the member becomes ready only when it is replaced, is promoted, or gets another URL in etcd. */
+function needsLaterPlan(view: SetView, pod: string): boolean {
+  return lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || isMissed(view, pod);
+}
+
+/** Refuses changes that stopped members must not get together with the repair. */
+function unfit(view: SetView, stopped: readonly KubeObject[]): Finding | null {
+  const takeBack = (field: string, message: string): Finding =>
+    finding('set.change', 'error', message, {
+      action: `Take back the change of ${field}, and run keelson apply. Make that change when all members are ready.`,
+    });
+  const misled = stopped.find((pod) => !findsItsLog(view, pod))?.metadata.name;
+  if (misled !== undefined)
+    return takeBack(
+      'spec.storage.wal',
+      `${misled} does not run, and would not find its log after the change of spec.storage.wal`,
+    );
+  const { version } = view.desired.config.spec;
+  const present = statefulSetIn(view).live?.metadata.annotations?.[VERSION] ?? version;
+  if (minorOf(present) === minorOf(version) || setFacts(view).pods.some(isReady)) return null;
+  return takeBack('spec.version', `no member serves, so the data cannot be saved before the upgrade to ${version}`);
 }

@@ -41,6 +41,15 @@ export class CertManager {
     }
   }
 
+  /** Gives an issuer of the user's another CA, and issues its certificates again. */
+  renew(issuer: string, ca: string): void {
+    this.#others.set(issuer, ca);
+    for (const certificate of this.#store.all('Certificate')) {
+      const spec = certificate.spec as CertificateSpec;
+      if (spec.issuerRef.name === issuer) this.#issue(certificate, spec);
+    }
+  }
+
   #issue({ metadata }: KubeObject, { secretName, isCA, issuerRef, secretTemplate }: CertificateSpec): void {
     const namespace = metadata.namespace ?? '';
     const ca = isCA ? this.#next() : this.#caOf(issuerRef, namespace);

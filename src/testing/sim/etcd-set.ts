@@ -121,6 +121,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   const trustedNow = () => ({ [peers]: trusted(peers), [clients]: trusted(clients) });
   const issued = () => ({ [peers]: caIn(peers), [clients]: caIn(clients) });
   const shows = (pod: string, secret: string): string => pods.get(pod)?.shows[secret] ?? '';
+  const versionOf = (pod: string): string => /etcd:v([\d.]+)/.exec(pods.get(pod)?.revision ?? '')?.[1] ?? '3.6.8';
   const members = new SetMembers(name, {
     running: () => [...pods].flatMap(([pod, { runs }]) => (runs ? [pod] : [])),
     speechOf: (pod) => formIn(pods.get(pod)?.revision ?? '{}').peers,
@@ -132,7 +133,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       [...pods.values()].some(({ revision }) => formIn(revision).clients === 'plain') ||
       (accepts(`${caIn(clients)}${trusted(clients)}`, shows(pod, clients)) &&
         (shows(pod, clients) === '' || accepts(pods.get(pod)?.trusts[clients], caIn(clients)))),
-    versionOf: (pod) => /etcd:v([\d.]+)/.exec(pods.get(pod)?.revision ?? '')?.[1] ?? '3.6.8',
+    versionOf,
     bootstrap: () => ({ ...dataOf('ConfigMap', `${name}-bootstrap`), ...dataOf('ConfigMap', `${name}-founded`) }),
   });
 
@@ -167,6 +168,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
     for (const [pod, state] of pods) {
       place(pod, state);
       if (state.runs || state.node === undefined || lacksImage(state) || nowMs < (state.waitsUntilMs ?? 0)) continue;
+      if (lacksSecret(state)) continue;
       if (isDenied(state)) state.waitsUntilMs = nowMs + BACK_OFF_MS;
       const words = isDenied(state) ? 'open /data/.touch: permission denied' : (wrongFlag(state) ?? members.start(pod));
       state.runs = words === '';
@@ -184,6 +186,13 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   /** Returns the message with which etcd exits if `snapshot-count` is no number. */
   function wrongFlag({ revision }: Pod): string | undefined {
     return /--snapshot-count=\D/.test(revision) ? 'invalid value for flag -snapshot-count: parse error' : undefined;
+  }
+
+  /** Whether the pod mounts a Secret that does not exist. The kubelet does not start such a pod. */
+  function lacksSecret({ revision }: Pod): boolean {
+    return [peers, clients].some(
+      (secret) => revision.includes(`"${secret}"`) && dataOf('Secret', secret) === undefined,
+    );
   }
 
   function lacksImage({ revision }: Pod): boolean {
@@ -204,7 +213,9 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
     if (set === undefined) return;
     const updateRevision = revisionOf(set);
     const { partition } = set.spec.updateStrategy.rollingUpdate;
-    const all = [...pods].every(([pod, { revision }]) => revision === updateRevision && members.serves(pod));
+    const all =
+      pods.size >= wanted &&
+      [...pods].every(([pod, { revision }]) => revision === updateRevision && members.serves(pod));
     if (all || currentRevision === '') currentRevision = updateRevision;
     const status = { observedGeneration: set.metadata.generation, updateRevision };
     store.put({ ...set, status }, 'the controller');
@@ -253,11 +264,11 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       );
       return;
     }
-    const waiting = lacksImage(state) ? { reason: 'ErrImagePull' } : { reason: 'CrashLoopBackOff' };
+    const reason = lacksSecret(state) ? 'ContainerCreating' : lacksImage(state) ? 'ErrImagePull' : 'CrashLoopBackOff';
     const message = state.lastWords === REMOVED ? {} : { message: state.lastWords };
     const etcd = {
       name: 'etcd',
-      state: state.runs ? { running: { startedAt: state.startedAt } } : { waiting },
+      state: state.runs ? { running: { startedAt: state.startedAt } } : { waiting: { reason } },
       lastState: state.lastWords === '' ? {} : { terminated: message },
     };
     const containerStatuses = rules.mesh ? [{ name: 'linkerd-proxy', state: { running: {} } }, etcd] : [etcd];
@@ -483,6 +494,10 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       store.remove({ apiVersion: 'v1', kind: 'Secret', name: `${name}-ca`, namespace });
       tick();
     },
+    /** Gives an issuer of the user's the CA `pem`. cert-manager then issues its certificates again. */
+    renewCa: (issuerName: string, pem: string) => certManager.renew(issuerName, pem),
+    /** Returns the etcd versions of the members that serve. */
+    versions: () => [...pods.keys()].filter((pod) => members.serves(pod)).map(versionOf),
     /** Simulates using the vault of another etcd, which has a different CA. */
     swapVault: () => {
       if (vault.ca !== null) vault.ca = { ...vault.ca, certificate: authorities[0] ?? '' };

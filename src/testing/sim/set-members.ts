@@ -118,7 +118,8 @@ export class SetMembers {
     const urls = [...this.#members.values()].map(({ url }) => url).toSorted();
     if (known === undefined || urls.join() !== [...list.values()].toSorted().join())
       return 'error validating peerURLs: unmatched member while checking PeerURLs';
-    if (known.hasStarted) this.wrong.push(`no-write-lost: ${pod} votes without the data that it had`);
+    if (known.hasStarted && !known.isLearner)
+      this.wrong.push(`no-write-lost: ${pod} votes without the data that it had`);
     return this.#begin(pod, known);
   }
 

@@ -1,11 +1,12 @@
 import { rng } from '../../../src/testing/sim/random.ts';
-import { apply, found, planned, readyIn, reset, restored, titles } from '../etcd-set-cases.ts';
+import { apply, found, planned, readyIn, reset, titles } from '../etcd-set-cases.ts';
 import {
   corrected,
   fileText,
   firstFile,
   happensToSet,
   newSetLife,
+  restoredIn,
   type SetEvent,
   type SetFile,
   type SetLife,
@@ -86,11 +87,13 @@ async function heal(life: SetLife, trace: string[]): Promise<readonly string[]> 
     failures += 1;
     const hasQuorum = (await readyIn(sim)).length * 2 > life.applied[0].replicas;
     if (ended.includes('rotate.not-ready')) life.file = { ...life.file, tls: '{ issuer: keelson }' };
-    else if (ended.includes('set.change')) [life.file] = life.applied;
+    // An upgrade cannot be taken back once all members have the new version.
+    else if (ended.includes('set.change'))
+      life.file = life.file === life.applied[0] ? { ...life.file, version: 'v3.6.8' } : life.applied[0];
     else if (ended.includes('set.volumes-gone')) trace.push(`reset: ${await reset(sim, text)}`);
     else if (ended.includes('restore.begun') || (failures > 1 && !hasQuorum)) {
       if (!life.mayNeedBackup) return [`quorum-kept: no data was lost, and only a backup helps after ${ended}`];
-      trace.push(`restore: ${await restored(sim, text)}`);
+      trace.push(`restore: ${await restoredIn(life)}`);
     }
   }
   const [first = 'nothing'] = titles(await planned(sim, fileText(life.file)));

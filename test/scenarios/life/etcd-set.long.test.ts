@@ -17,12 +17,15 @@ it('an etcd on Kubernetes lives as keelson promises', async () => {
 
 const five: SetFile = {
   replicas: 5,
+  version: 'v3.6.8',
   tls: '{ clients: false, peers: false }',
   storage: '{ size: 8Gi, storageClass: elastic }',
   more: '',
 };
 
-const failing: SetFile = { ...five, replicas: 3, more: NO_IMAGE };
+const three: SetFile = { ...five, replicas: 3 };
+const company: SetFile = { ...five, tls: '{ issuer: { kind: ClusterIssuer, name: company } }' };
+const failing: SetFile = { ...three, more: NO_IMAGE };
 
 const goneForGood = (pod: string): SetEvent => ({ is: 'lose-node', pod, forGood: true });
 
@@ -81,11 +84,6 @@ const found: readonly Found[] = [
   ['the first apply fails, and then a node is gone for good', failing, [goneForGood('etcd-1')]],
   ['the first apply fails, and GitOps applies the corrected manifests', failing, [{ is: 'gitops' }]],
   [
-    'the first apply fails, and then most nodes are gone for good',
-    failing,
-    [goneForGood('etcd-0'), goneForGood('etcd-1')],
-  ],
-  [
     'a restore is asked for after an apply with a wrong image',
     five,
     [{ is: 'edit', to: { more: NO_IMAGE } }, { is: 'apply' }, { is: 'take-back' }, { is: 'restore' }],
@@ -101,6 +99,50 @@ const found: readonly Found[] = [
       ],
     ],
   ),
+  [
+    'one member has a wrong flag, and another one loses its data',
+    five,
+    [{ is: 'edit', to: { more: WRONG_FLAG } }, { is: 'apply' }, { is: 'wipe', pod: 'etcd-3' }],
+  ],
+  [
+    'members move to other volumes with a wrong image',
+    three,
+    [{ is: 'edit', to: { storage: '{ size: 16Gi, storageClass: zonal }', more: NO_IMAGE } }, { is: 'apply' }],
+  ],
+  [
+    'the first apply of one member fails, and then its log gets a volume',
+    { ...failing, replicas: 1 },
+    [{ is: 'edit', to: { storage: '{ size: 16Gi, storageClass: fast, wal: { size: 2Gi, storageClass: fast } }' } }],
+  ],
+  ...[12, 13, 14, 15].map(
+    (killedAt): Found => [
+      `a join is killed at write ${killedAt}, and the new member’s disk is mounted late`,
+      three,
+      [
+        goneForGood('etcd-0'),
+        { is: 'apply', killedAt },
+        { is: 'wait', seconds: 5 },
+        { is: 'mount-late', pod: 'etcd-0' },
+      ],
+    ],
+  ),
+  ...[19, 20].map(
+    (killedAt): Found => [
+      `the change to a new CA is killed at write ${killedAt}, and cert-manager loses that CA, too`,
+      { ...three, tls: '{ clients: true, peers: true }' },
+      [{ is: 'lose-ca' }, { is: 'apply', killedAt }, { is: 'lose-ca' }],
+    ],
+  ),
+  [
+    'a member loses its data, and the company’s CA gets another key',
+    company,
+    [{ is: 'wipe', pod: 'etcd-1' }, { is: 'renew-ca' }],
+  ],
+  [
+    'the company’s CA gets another key while members change to cert-manager’s',
+    { ...company, replicas: 3 },
+    [{ is: 'edit', to: { tls: '{ clients: false, peers: true }' } }, { is: 'apply', killedAt: 31 }, { is: 'renew-ca' }],
+  ],
   ['the node of the only member is gone for good', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
   [
     'cert-manager loses its CA again, before the members have certificates of the second one',

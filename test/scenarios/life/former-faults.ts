@@ -68,7 +68,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'members go on trusting a CA that has another key': {
     lives: 'etcd-cluster',
     file: 'etcd-cluster/plan/planner.ts',
-    edits: [["{ step: setTrust, params: {}, why: 'members read it when they start' },", '']],
+    edits: [['    trust,\n', '']],
   },
   'pods of a failed founding are never made anew': {
     lives: 'etcd-cluster',
@@ -79,6 +79,31 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
     lives: 'etcd-cluster',
     file: 'etcd-cluster/steps/restored.ts',
     edits: [['await proveRestore(world, view, on, members);', '']],
+  },
+  'what kubectl has set stays in the StatefulSet': {
+    lives: 'etcd-cluster',
+    file: 'etcd-cluster/steps/writes.ts',
+    edits: [['{ force: true, whole }', '{ force: true }']],
+  },
+  'members go on trusting the former key of the company’s CA': {
+    lives: 'etcd-cluster',
+    file: 'etcd-cluster/facts/trust.ts',
+    edits: [['if (isFresh) return [];', 'return [];']],
+  },
+  'a zone without a node counts as the loss of its volumes': {
+    lives: 'etcd-cluster',
+    file: 'etcd-cluster/facts/volumes.ts',
+    edits: [['spec.local !== undefined || NAMES_NODE.test(key)', 'true']],
+  },
+  'objects with the label of GitOps count as foreign': {
+    lives: 'etcd-cluster',
+    file: 'etcd-cluster/render/names.ts',
+    edits: [['owner === undefined ? by', 'true ? by']],
+  },
+  'the StatefulSet’s version stands for that of the members': {
+    lives: 'etcd-cluster',
+    file: 'etcd-cluster/plan/refusals.ts',
+    edits: [['const now = lowest ?? ', 'const now = ']],
   },
   'a mesh’s container is taken for etcd’s': {
     lives: 'etcd-cluster',
