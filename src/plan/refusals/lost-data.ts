@@ -28,49 +28,66 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   if (foundingMembers(view, intent).length > 0) return [];
   const members = presentMembers(view);
   const gone = members.filter(({ host }) => lossOf(view, host) === 'data');
-  const { dataDir } = view.desired.config.spec.etcd;
-  const aside = gone.filter(({ host }) => isBetween(view, host));
   const former = view.desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));
-  // If a leaving member still has its data, the other members can join it again.
-  const isHeld = former.some(({ host }) => holdsData(view, host));
   const half = [...view.desired.members, ...former].filter(({ host }) => isHalfRestored(view, host));
   if (half.length > 0) return half.map(({ host }) => halfRestored(host));
-  const formerAside = former.filter(({ host }) => isBetween(view, host));
-  if (members.length === 0 && !isHeld && formerAside.length > 0)
-    return [unfinished('safety.all-data-gone', formerAside)];
-  // Whether cluster.yaml lists only new machines, and the former ones are gone or empty.
-  const isReplaced = members.length === 0 && former.every(({ host }) => isEmpty(view, host) && !isSilent(view, host));
-  if ((gone.length > 0 || isReplaced) && gone.length === members.length && !isHeld) {
-    if (aside.length > 0) return [unfinished('safety.all-data-gone', aside)];
-    return [
-      refusal(
-        'safety.all-data-gone',
-        `no machine of ${view.desired.cluster.name} has data in ${dataDir} any more: only a backup can bring it back`,
-      ),
-    ];
-  }
+  const losses = { members, gone, aside: gone.filter(({ host }) => isBetween(view, host)), former };
+  const total = totalLoss(view, losses);
+  if (total !== null) return [total];
   // API servers work, so etcd has a quorum. Its member list can be read after the plan.
-  if (mendsFirst(view)) return [];
-  // A safety rule checks the quorum right before a member is replaced. Here it is enough that a quorum is possible.
+  return mendsFirst(view) ? [] : withoutQuorum(view, losses);
+};
+
+interface Losses {
+  /** The members that cluster.yaml lists. */
+  members: readonly Member[];
+  /** The listed members without data. */
+  gone: readonly Member[];
+  /** The listed members whose data an unfinished restore has moved aside. */
+  aside: readonly Member[];
+  /** The members that cluster.yaml no longer lists. */
+  former: readonly Member[];
+}
+
+/** Returns the finding if no machine has data in use. */
+function totalLoss(view: View, { members, gone, aside, former }: Losses): Finding | null {
+  // If a leaving member still has its data, the other members can join it again.
+  if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
+  const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
+  if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
+  // If cluster.yaml lists only new machines, the former ones must be known to be empty.
+  if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
+  const { cluster, config } = view.desired;
+  const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
+  return refusal('safety.all-data-gone', message);
+}
+
+/** Finds the members without data if the others cannot have a quorum. A safety rule checks the actual quorum right before a member is replaced. */
+function withoutQuorum(view: View, losses: Losses): Finding[] {
+  const { gone, aside, former } = losses;
   const all = voters(view);
   const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);
   const able = all.filter(({ host }) => lossOf(view, host) !== 'data' && !emptied.includes(host));
   if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
   if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
   if (isBeginning(view)) return gone.map(lostTooEarly);
-  // keelson repairs nothing on leaving machines, so their members may be down for a reason that it could end.
+  // A leaving member without data counts against the quorum, too.
+  const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
+  return lost.map(({ host }) => {
+    const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
+    return { ...refusal('safety.data-gone', message, host), ...listAgain(view, losses) };
+  });
+}
+
+/** Advises to list leaving members again if they can bring the quorum back. keelson repairs nothing on leaving machines. */
+function listAgain(view: View, { members, gone, former }: Losses): { action?: string } {
   const held = former.filter(({ host }) => holdsData(view, host) && memberHealth(view, host) !== null);
   const kept = members.length - gone.length;
   const isRestored = held.some(({ host }) => host === restoredOn(view));
   const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
-  const listAgain = `Add ${list(held.map(({ host }) => host))} to cluster.yaml again, and run keelson apply. When etcd works, keelson apply can remove machines.`;
-  // A leaving member without data counts against the quorum, too.
-  const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
-  return lost.map(({ host }) => {
-    const message = `${host} has lost etcd’s data in ${dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
-    return { ...refusal('safety.data-gone', message, host), ...(helps ? { action: listAgain } : {}) };
-  });
-};
+  const action = `Add ${list(held.map(({ host }) => host))} to cluster.yaml again, and run keelson apply. When etcd works, keelson apply can remove machines.`;
+  return helps ? { action } : {};
+}
 
 function isEmpty({ facts }: View, host: HostId): boolean {
   const data = facts.hosts.get(host)?.etcdData;

@@ -1,3 +1,4 @@
+import { abandonedBalancer } from '../../refusals/abandoned-balancer.ts';
 import { allMoved } from '../../refusals/all-moved.ts';
 import { authority } from '../../refusals/authority.ts';
 import { changes } from '../../refusals/changes.ts';
@@ -53,6 +54,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   etcdVersion,
   unknownMembers,
   unknownPeers,
+  abandonedBalancer,
   clusterChanges,
   leaving,
   upgradeMembers,
