@@ -1,4 +1,5 @@
-import { fileText, setLineOf } from '../../test/scenarios/life/etcd-set-events.ts';
+import { setLineOf } from '../../test/scenarios/life/etcd-set-events.ts';
+import { fileText } from '../../test/scenarios/life/etcd-set-file.ts';
 import { liveSetSeed } from '../../test/scenarios/life/etcd-set-play.ts';
 import { lineOf } from '../../test/scenarios/life/events.ts';
 import { liveSeed } from '../../test/scenarios/life/play.ts';

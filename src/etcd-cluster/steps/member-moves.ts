@@ -21,14 +21,8 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetVi
   judge: ({ pod }, view): Check => {
     const why = movesBecause(view, pod);
     if (why === null) return { is: 'satisfied' };
-    if (statefulSetIn(view).live?.spec.replicas === 1)
-      return {
-        is: 'blocked',
-        finding: refusal(
-          'set.change',
-          `${why}. ${pod} has the only copy of the data: first run keelson apply with more replicas and the old storage settings`,
-        ),
-      };
+    const first = neededBefore(view, pod);
+    if (first !== null) return { is: 'blocked', finding: refusal('set.change', `${why}. ${first}`) };
     return { is: 'needed', changes: [...removals(view, pod, `because ${why}`), added(pod)] };
   },
   apply: async ({ pod }, world, view, on) => {
@@ -44,3 +38,12 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetVi
     await waitUntilReady(world, view, on, pod);
   },
 });
+
+/** Returns what the user must do first if the member is alone when its turn comes; null if it can copy the data from others. */
+function neededBefore(view: SetView, pod: string): string | null {
+  if (statefulSetIn(view).live?.spec.replicas === 1)
+    return `${pod} has the only copy of the data: first run keelson apply with more replicas and the old storage settings`;
+  if (view.desired.config.spec.replicas === 1)
+    return `${pod} would have the only copy of the data: first run keelson apply with the old replicas and the new storage settings`;
+  return null;
+}

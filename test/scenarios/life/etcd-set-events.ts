@@ -3,67 +3,12 @@ import { createIssuer } from '../../../src/pki/issuer.ts';
 import { manualClock } from '../../../src/testing/manual-clock.ts';
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
 import type { Rng } from '../../../src/testing/sim/random.ts';
-import {
-  applyKilled,
-  BACKUP,
-  configOf,
-  newSet,
-  planned,
-  readyIn,
-  restored,
-  textOf,
-  titles,
-  tracked,
-} from '../etcd-set-cases.ts';
+import { applyKilled, configOf, newSet, planned, readyIn, restored, titles, tracked } from '../etcd-set-cases.ts';
+import { corrected, fields, fileText, NO_IMAGE, type SetFile, WRONG_FLAG } from './etcd-set-file.ts';
 import { drawSetRotation, type SetRotates, setRotates, setRotationLine } from './etcd-set-rotations.ts';
 
-export const NO_IMAGE = ', image: { repository: nowhere/etcd }';
-export const WRONG_FLAG = ', extraArgs: [{ name: snapshot-count, value: many }]';
 /** The simulation has eight nodes, and an etcd needs up to five. */
 const SPARE_NODES = 3;
-
-/** The values that operators write into etcd.yaml, by field. */
-const fields = {
-  replicas: [3, 5, 1],
-  version: ['v3.6.8', 'v3.5.32'],
-  tls: [
-    '{ clients: false, peers: false }',
-    '{ clients: true, peers: true }',
-    '{ clients: false, peers: true }',
-    '{ issuer: keelson }',
-    '{ issuer: { kind: ClusterIssuer, name: company } }',
-  ],
-  storage: [
-    '{ size: 8Gi, storageClass: elastic }',
-    '{ size: 16Gi, storageClass: elastic }',
-    '{ size: 16Gi, storageClass: zonal }',
-    '{ size: 16Gi, storageClass: fast, wal: { size: 2Gi, storageClass: fast } }',
-  ],
-  more: ['', ', extraArgs: [{ name: snapshot-count, value: "5000" }]', NO_IMAGE, WRONG_FLAG],
-} as const;
-
-/** What etcd.yaml says. */
-export type SetFile = { readonly [Field in keyof typeof fields]: (typeof fields)[Field][number] };
-
-export function firstFile(r: Rng): SetFile {
-  const more = r.chance(0.15) ? r.pick([NO_IMAGE, WRONG_FLAG] as const) : '';
-  return {
-    replicas: r.pick([3, 3, 5, 1]),
-    tls: r.pick(fields.tls),
-    storage: r.pick(fields.storage),
-    more,
-    version: r.chance(0.25) ? 'v3.5.32' : 'v3.6.8',
-  };
-}
-
-/** Returns etcd.yaml without its mistake; the same object if it has none. */
-export function corrected(file: SetFile): SetFile {
-  return file.more === NO_IMAGE || file.more === WRONG_FLAG ? { ...file, more: '' } : file;
-}
-
-export function fileText(file: SetFile): string {
-  return textOf({ ...file, more: `${file.more}${BACKUP}` });
-}
 
 /** An etcd on Kubernetes, and what its operator has. */
 export interface SetLife {

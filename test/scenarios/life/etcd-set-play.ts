@@ -1,17 +1,7 @@
 import { rng } from '../../../src/testing/sim/random.ts';
 import { apply, found, planned, readyIn, reset, titles } from '../etcd-set-cases.ts';
-import {
-  corrected,
-  fileText,
-  firstFile,
-  happensToSet,
-  newSetLife,
-  restoredIn,
-  type SetEvent,
-  type SetFile,
-  type SetLife,
-  setFeatures,
-} from './etcd-set-events.ts';
+import { happensToSet, newSetLife, restoredIn, type SetEvent, type SetLife, setFeatures } from './etcd-set-events.ts';
+import { corrected, fileText, firstFile, type SetFile } from './etcd-set-file.ts';
 import { endSetRotation } from './etcd-set-rotations.ts';
 
 const MOST_COMMANDS = 10;

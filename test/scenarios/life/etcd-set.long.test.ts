@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { NO_IMAGE, type SetEvent, type SetFile, setLineOf, WRONG_FLAG } from './etcd-set-events.ts';
+import { type SetEvent, setLineOf } from './etcd-set-events.ts';
+import { NO_IMAGE, type SetFile, WRONG_FLAG } from './etcd-set-file.ts';
 import { liveSetAgain, liveSetSeed } from './etcd-set-play.ts';
 import { shrinkSet } from './shrink.ts';
 
@@ -23,6 +24,7 @@ const five: SetFile = {
   more: '',
 };
 
+const WITH_LOG = '{ size: 16Gi, storageClass: fast, wal: { size: 2Gi, storageClass: fast } }';
 const three: SetFile = { ...five, replicas: 3 };
 const company: SetFile = { ...five, tls: '{ issuer: { kind: ClusterIssuer, name: company } }' };
 const failing: SetFile = { ...three, more: NO_IMAGE };
@@ -112,7 +114,7 @@ const found: readonly Found[] = [
   [
     'the first apply of one member fails, and then its log gets a volume',
     { ...failing, replicas: 1 },
-    [{ is: 'edit', to: { storage: '{ size: 16Gi, storageClass: fast, wal: { size: 2Gi, storageClass: fast } }' } }],
+    [{ is: 'edit', to: { storage: WITH_LOG } }],
   ],
   ...[12, 13, 14, 15].map(
     (killedAt): Found => [
@@ -142,6 +144,14 @@ const found: readonly Found[] = [
     'the company’s CA gets another key while members change to cert-manager’s',
     { ...company, replicas: 3 },
     [{ is: 'edit', to: { tls: '{ clients: false, peers: true }' } }, { is: 'apply', killedAt: 31 }, { is: 'renew-ca' }],
+  ],
+  [
+    'one member is to stay and to get other volumes, and it loses its data',
+    three,
+    [
+      { is: 'edit', to: { replicas: 1, storage: WITH_LOG } },
+      { is: 'wipe', pod: 'etcd-0' },
+    ],
   ],
   ['the node of the only member is gone for good', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
   [
