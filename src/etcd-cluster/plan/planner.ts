@@ -12,7 +12,6 @@ import {
   isCurrent,
   isMadeAnew,
   isMissed,
-  isReady,
   keyOf,
   lossOf,
   memberOf,
@@ -21,7 +20,7 @@ import {
   statefulSetIn,
   withoutSet,
 } from '../state/set.ts';
-import { doubtAboutSettings, stoppedByOldSettings } from '../state/settings.ts';
+import { stoppedByOldSettings } from '../state/settings.ts';
 import { setBackup } from '../steps/backup.ts';
 import { setBegunAnew } from '../steps/begun-anew.ts';
 import { setCertificate } from '../steps/certificate.ts';
@@ -194,9 +193,6 @@ export function neededFirst(view: SetView): readonly Candidate[] {
       ...objectSteps(view),
       { step: setMembersRestarted, params: { pods }, why: 'a rolling update would wait for them' },
     ];
-  // A restore refuses settings that do not work. They are corrected even without a quorum, because a restore may be the only way on.
-  const isStuck = !setFacts(view).pods.some(isReady) && doubtAboutSettings(view) !== null;
-  if (isStuck && view.desired.founded && hasNewSettings(view) && !isMadeAnew(view)) return objectSteps(view);
   if (isTrustCut(view)) return trustBack(view);
   const missed = podNames(view.desired.config, view.desired.standing).filter((pod) => isMissed(view, pod));
   if (missed.length > 0)

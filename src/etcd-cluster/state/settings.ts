@@ -1,5 +1,4 @@
 import type { KubeObject } from '../../model/kube-object.ts';
-import { quorumOf } from '../../model/quorum.ts';
 import { hasLatest, isObserved, revisionOf, type SetView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
@@ -21,18 +20,17 @@ import {
 
 /**
  * Returns the members that do not run because of their old settings, if a rolling update cannot give them the new ones. Such an update begins with the last
- * voter, and restarts a member only while all others are ready. Returns none if so many members have lost their data that no settings bring the quorum back.
+ * voter, and restarts a member only while all others are ready.
  */
 export function stoppedByOldSettings(view: SetView): readonly string[] {
   const { config, founded, standing } = view.desired;
   const members = podNames(config, standing);
-  const withData = members.filter((name) => lossOf(view, name) === null);
   const down = members.filter((name) => !isReady(podIn(view, name)));
-  if (!founded || standing === 1 || (down.length === standing && withData.length < quorumOf(standing))) return [];
+  if (!founded || standing === 1) return [];
   const old = members.filter((name) => !isCurrent(view, name));
   const isRolled = (name: string) =>
     down.length === 1 && name === old.at(-1) && memberOf(view, name)?.isLearner !== true;
-  return old.filter((name) => withData.includes(name) && !isRolled(name) && mayStartAnew(view, podIn(view, name)));
+  return old.filter((name) => lossOf(view, name) === null && !isRolled(name) && mayStartAnew(view, podIn(view, name)));
 }
 
 /** Whether other settings may let a pod's member start. A member that only waits for its node is left alone, because its settings are known to work. */

@@ -1,15 +1,18 @@
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { quorumOf } from '../../model/quorum.ts';
 import { minorOf } from '../../model/version.ts';
 import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
+import { podNames } from '../render/names.ts';
 import { VERSION } from '../render/stateful-set.ts';
 import {
   isCurrent,
   isMissed,
   isReady,
+  isRunning,
   lossOf,
   memberOf,
   podIn,
@@ -73,9 +76,12 @@ function outdatedAmong(pods: string, view: SetView): KubeObject[] {
   return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));
 }
 
-/** Whether the member becomes ready only when it is replaced, is promoted, or gets another URL in etcd. */
+/** Whether the member may become ready only when it is replaced, is promoted, gets another URL in etcd, or is restored. */
 function needsLaterPlan(view: SetView, pod: string): boolean {
-  return lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || isMissed(view, pod);
+  if (lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || isMissed(view, pod)) return true;
+  const { config, standing } = view.desired;
+  const withData = podNames(config, standing).filter((name) => lossOf(view, name) === null);
+  return withData.length < quorumOf(standing) && isRunning(podIn(view, pod));
 }
 
 /** Refuses changes that stopped members must not get together with the repair. */

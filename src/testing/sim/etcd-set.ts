@@ -169,6 +169,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       place(pod, state);
       if (state.runs || state.node === undefined || lacksImage(state) || nowMs < (state.waitsUntilMs ?? 0)) continue;
       if (lacksSecret(state)) continue;
+      Object.assign(state, { trusts: trustedNow(), shows: issued() });
       if (isDenied(state)) state.waitsUntilMs = nowMs + BACK_OFF_MS;
       const words = isDenied(state) ? 'open /data/.touch: permission denied' : (wrongFlag(state) ?? members.start(pod));
       state.runs = words === '';

@@ -153,6 +153,11 @@ const found: readonly Found[] = [
       { is: 'wipe', pod: 'etcd-0' },
     ],
   ],
+  [
+    'the one member that is left gets a wrong image, and GitOps applies the manifests for five',
+    five,
+    [{ is: 'edit', to: { replicas: 1, more: NO_IMAGE } }, { is: 'apply' }, { is: 'gitops' }],
+  ],
   ['the node of the only member is gone for good', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
   [
     'cert-manager loses its CA again, before the members have certificates of the second one',
