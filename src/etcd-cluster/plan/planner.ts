@@ -13,6 +13,7 @@ import {
   isMadeAnew,
   isMissed,
   keyOf,
+  lacksController,
   lossOf,
   memberOf,
   movesBecause,
@@ -157,7 +158,7 @@ function trustBack(view: SetView): Candidate[] {
     .filter((pod) => lossOf(view, pod) === null)
     .toReversed();
   return [
-    ...(desired.tls.issuers.length > 1 ? [trust] : []),
+    ...(desired.tls.issuers.length > 1 && setFacts(view).trust.missing.length === 0 ? [trust] : []),
     ...restarts.map((pod) => ({
       step: setTrustRenewed,
       params: { pod },
@@ -187,6 +188,7 @@ export function neededFirst(view: SetView): readonly Candidate[] {
   // Voters whose pods are missing are started first, because etcd may have no quorum without them.
   if (areTakenAway(view))
     return [{ step: setMembersBack, params: {}, why: 'they vote, and have their data' }, restFollows(view)];
+  if (lacksController(view)) return [...objectSteps(view), restFollows(view)];
   const pods = stoppedByOldSettings(view).join();
   if (pods !== '')
     return [

@@ -62,6 +62,13 @@ export function areTakenAway(view: SetView): boolean {
   return founded && live !== null && (live.spec.replicas < standing || leftByRestore(view) === 'whole');
 }
 
+/** Whether a member's pod was deleted after an interrupted run had removed the StatefulSet, so that nothing creates the pod again. */
+export function lacksController(view: SetView): boolean {
+  const { founded, standing } = view.desired;
+  const { pods } = setFacts(view);
+  return founded && statefulSetIn(view).live === null && pods.length > 0 && pods.length < standing;
+}
+
 /** Returns the facts, or empty ones while they are unknown. Steps are checked only when the facts are known. */
 export function setFacts({ facts }: SetView): SetFacts {
   return facts.kube.is === 'known' ? facts.kube.value : NOTHING;

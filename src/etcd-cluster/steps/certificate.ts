@@ -10,6 +10,7 @@ import { nameParam } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
 import { type SetLeaf, secretObject } from '../render/certificates.ts';
+import { formOfPod, KEELSON } from '../render/tls-form.ts';
 import { leafProblem, ownLeaves, replacedLeaves } from '../state/certificates.ts';
 import { keyOf, setFacts } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
@@ -48,7 +49,7 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
           `the members trust another CA than the one of this vault, which would issue certificate ${leaf.name}`,
         ),
       };
-    if (known !== undefined && ca === null)
+    if (known !== undefined && ca === null && !isFirstUse(view))
       return {
         is: 'blocked',
         finding: refusal(
@@ -96,6 +97,13 @@ function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
   const known = publicKeySha256(secrets.get(secret)?.ca ?? '');
   const isChange = view.desired.tls.issuers.length > 1 || known === publicKeySha256(rotation?.other ?? '');
   return pods.length > 0 && !isChange && known !== null && ca !== null && known !== publicKeySha256(ca);
+}
+
+/** Whether members begin a change to keelson's CA. A Secret that exists then is left from an earlier change, and shows no lost vault. */
+function isFirstUse(view: SetView): boolean {
+  const { pods } = setFacts(view);
+  const isUnknown = pods.length > 0 && pods.every((pod) => !formOfPod(pod).issuers.includes(KEELSON));
+  return view.desired.tls.issuers[1] === KEELSON && isUnknown;
 }
 
 function base64(text: string): string {

@@ -116,17 +116,22 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   };
   const [peers, clients] = [`${name}-server-tls`, `${name}-client-tls`];
   const secretAt = (port: number): string => (port === ports.peer ? peers : clients);
-  const caIn = (secret: string): string => Buffer.from(dataOf('Secret', secret)?.['ca.crt'] ?? '', 'base64').toString();
+  const textIn = (secret: string, key: string) =>
+    Buffer.from(dataOf('Secret', secret)?.[key] ?? '', 'base64').toString();
+  const caIn = (secret: string): string => textIn(secret, 'ca.crt');
   const trusted = (secret: string): string => dataOf('ConfigMap', `${name}-trust`)?.['ca.crt'] ?? caIn(secret);
   const trustedNow = () => ({ [peers]: trusted(peers), [clients]: trusted(clients) });
   const issued = () => ({ [peers]: caIn(peers), [clients]: caIn(clients) });
   const shows = (pod: string, secret: string): string => pods.get(pod)?.shows[secret] ?? '';
+  /** Returns the certificate that a pod serves. A certificate of a former CA is represented by that CA. */
+  const leafOf = (pod: string, secret: string): string =>
+    shows(pod, secret) === caIn(secret) ? textIn(secret, 'tls.crt') : shows(pod, secret);
   const versionOf = (pod: string): string => /etcd:v([\d.]+)/.exec(pods.get(pod)?.revision ?? '')?.[1] ?? '3.6.8';
   const members = new SetMembers(name, {
     running: () => [...pods].flatMap(([pod, { runs }]) => (runs ? [pod] : [])),
     speechOf: (pod) => formIn(pods.get(pod)?.revision ?? '{}').peers,
     accepts: (pod, other) => accepts(pods.get(pod)?.trusts[peers], shows(other, peers)),
-    shows: (pod, port) => shows(pod, port === 'peer' ? peers : clients),
+    shows: (pod, port) => leafOf(pod, port === 'peer' ? peers : clients),
     // keelson reloads its trusted CAs before each connection, so the current ones are used here.
     isTrusted: (pod) =>
       // While any member has no TLS for clients, all members accept plain connections, so no certificate is checked.

@@ -144,7 +144,8 @@ async function renewsCa(sim: SimSet): Promise<void> {
     validitySeconds: 86_400,
   });
   sim.renewCa('company', ca.certificate);
-  sim.pass(2);
+  // All kubelets bring the certificates, so that the next command is not blamed for their effect.
+  sim.pass(62);
 }
 
 /** Restores a backup of the version in etcd.yaml. Returns how the run ended. */

@@ -158,6 +158,30 @@ const found: readonly Found[] = [
     five,
     [{ is: 'edit', to: { replicas: 1, more: NO_IMAGE } }, { is: 'apply' }, { is: 'gitops' }],
   ],
+  [
+    'the company’s CA gets another key, and the only member is to change to cert-manager’s',
+    { ...company, replicas: 1 },
+    [{ is: 'renew-ca' }, { is: 'edit', to: { tls: '{ clients: true, peers: true }' } }],
+  ],
+  [
+    'a change of issuer is killed, and GitOps applies the manifests of before',
+    { ...five, tls: '{ issuer: keelson }' },
+    [{ is: 'edit', to: { tls: '{ clients: true, peers: true }' } }, { is: 'apply', killedAt: 39 }, { is: 'gitops' }],
+  ],
+  [
+    'a change of the CA is killed, and keelson is to become the issuer',
+    { ...five, tls: '{ clients: false, peers: true }' },
+    [{ is: 'lose-ca' }, { is: 'apply', killedAt: 25 }, { is: 'edit', to: { tls: '{ issuer: keelson }' } }],
+  ],
+  [
+    'a pod is deleted after a killed run has removed the StatefulSet',
+    { ...three, tls: '{ clients: false, peers: true }' },
+    [
+      { is: 'edit', to: { storage: '{ size: 16Gi, storageClass: zonal }' } },
+      { is: 'apply', killedAt: 11 },
+      { is: 'mount-late', pod: 'etcd-1' },
+    ],
+  ],
   ['the node of the only member is gone for good', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
   [
     'cert-manager loses its CA again, before the members have certificates of the second one',
