@@ -1,10 +1,13 @@
+import { etcdSetObjects } from '../../../src/etcd-cluster/render/index.ts';
 import { rng } from '../../../src/testing/sim/random.ts';
-import { apply, found, planned, readyIn, reset, titles } from '../etcd-set-cases.ts';
+import { apply, configOf, found, planned, readyIn, reset, titles } from '../etcd-set-cases.ts';
 import { happensToSet, newSetLife, restoredIn, type SetEvent, type SetLife, setFeatures } from './etcd-set-events.ts';
 import { corrected, fileText, firstFile, type SetFile } from './etcd-set-file.ts';
 import { endSetRotation } from './etcd-set-rotations.ts';
 
 const MOST_COMMANDS = 10;
+/** One in this many lives begins with rendered manifests, which GitOps applies before the first `apply`. */
+const BEGUN_BY_GITOPS = 5;
 
 /** How the life of an etcd on Kubernetes went. */
 export interface SetLived {
@@ -46,6 +49,10 @@ async function live(
   const life = newSetLife(first);
   const { wrong } = life.sim;
   const events: SetEvent[] = [];
+  if (seed % BEGUN_BY_GITOPS === 0) {
+    life.sim.kubectlApply(etcdSetObjects(configOf(fileText(first))));
+    life.sim.pass(30);
+  }
   const trace = [await apply(life.sim, fileText(first))];
   for (let event = next(life); event !== undefined && wrong.length === 0; event = next(life)) {
     events.push(event);
