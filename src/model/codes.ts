@@ -1417,7 +1417,8 @@ export const errorCodes = {
   'safety.member-removed': {
     exit: 5,
     when: 'A machine in cluster.yaml was removed from the member list of etcd, and cannot rejoin with its old data. keelson can add it as a new member only while etcd has a quorum, and etcd has none now.',
-    action: 'Bring the other members back first. When etcd has a quorum, run keelson apply: it adds this member again.',
+    action:
+      'Bring the other members back first. When etcd has a quorum, run keelson apply: it adds this member again. If too many members have lost their data, run keelson restore.',
   },
   'safety.cluster-id': {
     exit: 5,

@@ -8,6 +8,7 @@ import { kubeadmBegan } from '../../state/cluster-complete.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { trustsAnother, trustsOurs } from '../../state/node-remains.ts';
+import { clustersAside } from '../../state/set-aside-data.ts';
 import { oldKeys } from './old-keys.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -53,6 +54,8 @@ function joinedByHand(view: View, { host, name, role }: Node): Finding[] {
   if (facts?.record.is !== 'known' || facts.record.value.is !== 'absent') return [];
   const state = facts.node.is === 'known' ? facts.node.value : null;
   if (state === null || isKnownMachine(view, host) || !trustsOurs(view, host)) return [];
+  // Only a restore moves data aside, so this machine has lost its record. The advice below would delete that data.
+  if (clustersAside(view, host).length > 0) return [];
   if ([...traces(state), ...keys(facts)].length === 0) return [];
   const registered = registeredAs(view, host) ?? name;
   const isWorker = !kubeadmBegan(state);

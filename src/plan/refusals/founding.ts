@@ -2,6 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { refusal } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { givenUpBy } from '../../state/given-up.ts';
 import { holdsData } from '../../state/new-member.ts';
@@ -30,22 +31,26 @@ export const founding: PlanRefusal = (view) => {
     if (record !== null && view.desired.cluster.uid === null) return [];
     // keelson's record survives a manual `kubeadm reset`. So it may still name the lost etcd cluster that this bootstrap replaces, which is accepted.
     const isGivenUp = !holdsData(view, host) && givenUpBy(view.desired.cluster.token) === record?.etcdClusterId;
-    if (record?.etcdClusterId !== undefined && !isGivenUp) {
-      return [
-        refusal(
-          'safety.vault-old',
-          `${host} belongs to etcd cluster ${record.etcdClusterId}, but this vault does not know that cluster`,
-          host,
-        ),
-      ];
-    }
+    if (record?.etcdClusterId !== undefined && !isGivenUp) return [unknownCluster(view, host, record.etcdClusterId)];
     // Stacked members are nodes, and `foreignNodes` already checks nodes for the files of another control plane.
     const stacked = view.desired.config.spec.etcd.topology === 'stacked';
     return [...dataFindings(view, host, record !== null), ...(stacked ? [] : strangers(view, host))];
   });
 };
 
-function dataFindings(view: View, host: View['desired']['members'][number]['host'], recorded: boolean): Finding[] {
+/** Returns the finding for a record of an unknown etcd cluster. During a restore keelson cannot tell an old vault from a machine that has missed an earlier restore. */
+function unknownCluster(view: View, host: HostId, id: string): Finding {
+  const found = refusal(
+    'safety.vault-old',
+    `${host} belongs to etcd cluster ${id}, but this vault does not know that cluster`,
+    host,
+  );
+  if (holdsData(view, host) || givenUpBy(view.desired.cluster.token) === undefined) return found;
+  const action = `Restore the newest copy of the vault folder. If this copy is the newest, ${host} has missed an earlier restore: delete ${paths.record} there, and run the same command again.`;
+  return { ...found, action };
+}
+
+function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
   const data = view.facts.hosts.get(host)?.etcdData;
   if (data?.is !== 'known') return [];
   const { dataDir } = view.desired.config.spec.etcd;
@@ -74,7 +79,7 @@ function dataFindings(view: View, host: View['desired']['members'][number]['host
 }
 
 /** Finds static pods and CA keys of another control plane. */
-function strangers(view: View, host: View['desired']['members'][number]['host']): Finding[] {
+function strangers(view: View, host: HostId): Finding[] {
   const files = view.facts.hosts.get(host)?.files;
   if (files?.is !== 'known') return [];
   const managed = new Set(files.value.at.keys());

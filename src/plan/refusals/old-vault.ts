@@ -14,18 +14,21 @@ import type { PlanRefusal } from './types.ts';
  * such a vault. keelson would then compare their data with a cluster that no longer exists.
  */
 export const oldVault: PlanRefusal = (view) => {
-  const { cluster, machines } = view.desired;
+  const { cluster, machines, leaving } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
   if (!isFounded(phase) || present === null) return [];
   const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view)].slice(0, 1);
   if (rotated.length > 0) return rotated;
-  const recorded = machines.flatMap(({ id: host }) => {
+  // If cluster.yaml lists only new machines, only the leaving ones show a restore.
+  const restored = leaving.map(({ host }) => host).filter((host) => clustersAside(view, host).includes(present));
+  const hosts = [...machines.map(({ id }) => id), ...restored];
+  const recorded = hosts.flatMap((host) => {
     const fact = view.facts.hosts.get(host)?.record;
     const record = fact?.is === 'known' && fact.value.is === 'record' ? fact.value.record : undefined;
     return record?.etcdClusterId === undefined ? [] : [{ host, id: record.etcdClusterId }];
   });
   // The ids of the clusters that restores have replaced. A restore moves the old data to a directory that is named after the old cluster's id.
-  const ended = new Set(machines.flatMap(({ id }) => clustersAside(view, id)));
+  const ended = new Set(hosts.flatMap((host) => clustersAside(view, host)));
   const later = recorded.filter(({ id }) => id !== present && !ended.has(id));
   // After a restore the machines get the new id one by one. A machine that was unreachable during the restore has the old id until it joins again.
   const isOld = ended.has(present) || (restoredOn(view) === undefined && !recorded.some(({ id }) => id === present));

@@ -57,6 +57,8 @@ export class SimCluster {
   readonly backups: VaultStore[] = [];
   readonly journals = new Map<RunId, RunEvent[]>();
   readonly destroyed = new Set<HostId>();
+  /** The machines that nobody reached while cluster.yaml did not list them. */
+  readonly takenForDead = new Set<HostId>();
   readonly violations: string[] = [];
   readonly trace: string[] = [];
   /** The name of the operator's computer on which new keelson processes start. */

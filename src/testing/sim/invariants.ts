@@ -30,7 +30,7 @@ export function checkState(sim: SimCluster): [Invariant, string][] {
     'one-founding': foundings(sim),
     'keys-in-place': keys(sim),
     'one-authority': authorities(sim),
-    'one-virtual-ip': separateHolders(sim.machines.values()),
+    'one-virtual-ip': separateHolders(sim),
     'others-left-alone': foreign(sim),
     'versions-fit': [...sim.kube.skews],
     'servers-back': [...sim.kube.endedTooEarly],

@@ -1,22 +1,33 @@
+import type { HostId } from '../../model/ids.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
+import type { SimCluster } from './cluster.ts';
 import type { SimMachine } from './machine.ts';
 
 /**
  * Finds pairs of machines that would both hold the virtual IP, because their keepalived processes ignore each other's adverts. Uses the configuration that each
  * process has loaded. keepalived's health check is not simulated; the tests on real machines cover it.
  */
-export function separateHolders(machines: Iterable<SimMachine>): string[] {
-  const groups = [...machines].flatMap((machine) => {
-    const unit = machine.units.get('keepalived.service');
-    const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
-    return config === undefined ? [] : [{ machine, peers: keepalivedPeers(config) }];
-  });
+export function separateHolders(sim: SimCluster): string[] {
+  const groups = [...sim.machines.values()]
+    .filter(({ id }) => !countsAsDead(sim, id))
+    .flatMap((machine) => {
+      const unit = machine.units.get('keepalived.service');
+      const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
+      return config === undefined ? [] : [{ machine, peers: keepalivedPeers(config) }];
+    });
   return groups.flatMap(({ machine, peers }, n) =>
     groups
       .slice(n + 1)
       .filter((other) => !hear(machine, peers, other.machine, other.peers))
       .map((other) => `${machine.id} and ${other.machine.id} both hold the virtual IP: they do not hear each other`),
   );
+}
+
+/** keelson takes a leaving machine for dead if nobody reaches it. The guide says to wipe it before it returns, so its keepalived does not count from then on. */
+function countsAsDead(sim: SimCluster, id: HostId): boolean {
+  if (sim.lists(id)) sim.takenForDead.delete(id);
+  else if (sim.links.isIsolated(id)) sim.takenForDead.add(id);
+  return sim.takenForDead.has(id);
 }
 
 export const KEEPALIVED_CONFIG = '/etc/keepalived/keepalived.conf';

@@ -40,6 +40,10 @@ export class SimLinks {
     return this.#awayFromPeers.delete(id) || was;
   }
 
+  isIsolated(id: HostId): boolean {
+    return this.#awayFromOperator.has(id) && this.#awayFromPeers.has(id);
+  }
+
   fromOperator(id: HostId): boolean {
     return !this.#awayFromOperator.has(id);
   }

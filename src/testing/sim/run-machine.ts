@@ -76,7 +76,7 @@ function boundHost(machine: SimMachine, binding: WriteBinding, { runAll, reached
         if (machine.fence !== binding.fence)
           throw new KeelsonError('lock.lost', `another run has taken over ${id}`, { host: id });
         sim.watch.received(id, binding, what);
-        for (const both of separateHolders(sim.machines.values())) sim.violate('one-virtual-ip', both);
+        for (const both of separateHolders(sim)) sim.violate('one-virtual-ip', both);
         machine.last = { ...binding };
         const result = onAccountOf(actor, () => act(portion));
         machine.last = { ...binding, exitCode: exitCode(result) };

@@ -212,6 +212,21 @@ const found: readonly Found[] = [
     shape: of('3'),
     events: [strikes({ is: 'command-fails', host: 'etcd-0', builder: 'units', fault: 'no-fork', times: 2 }), restores],
   },
+  {
+    what: 'a control plane keeps the record from before a restore, and then the restored data is lost',
+    shape: of('stacked-3+1'),
+    events: [
+      reset('cp-0'),
+      { is: 'from-member' },
+      reset('cp-1'),
+      strikes({ is: 'drift', host: 'cp-2', drift: 'remove host record' }),
+    ],
+  },
+  {
+    what: 'a colleague whose vault is from before a restore replaces all control planes',
+    shape: of('stacked-3+1'),
+    events: [restores, colleague('desk-3'), edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] })],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

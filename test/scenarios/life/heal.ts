@@ -38,7 +38,7 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
   [/^safety\.quorum$/, withLeavers],
   [/^safety\.quorum$/, withThird],
   [
-    /^(?:safety\.(?:(?:all-)?data-gone|cluster-id)|step\.not-settled|safety\.(?:quorum|others-unhealthy|unknown-fact))$/,
+    /^(?:safety\.(?:(?:all-)?data-gone|cluster-id|member-removed)|step\.not-settled|safety\.(?:quorum|others-unhealthy|unknown-fact))$/,
     restore,
   ],
   // Only the newest vault knows what an interrupted run has begun.
@@ -102,7 +102,9 @@ async function followsAdvice(life: Life, action: string, host?: string): Promise
     return withLeavers(life) || (action.includes('under its name') && sameNames(life));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
   if (action.includes('kubeadm reset on')) kubeadmReset(life.sim, host);
-  else if (action.startsWith('Run kubeadm certs renew all')) await renewAll(life.sim, hostId(host));
+  else if (action.includes('has missed an earlier restore')) {
+    if (!newestCheckout(life)) life.sim.machines.get(hostId(host))?.remove(paths.record);
+  } else if (action.startsWith('Run kubeadm certs renew all')) await renewAll(life.sim, hostId(host));
   else if (!action.startsWith('Put the recorded machine back')) return false;
   else if (!newestCheckout(life)) newMachine(life, host);
   return true;
@@ -208,6 +210,8 @@ async function restore(life: Life): Promise<boolean> {
   life.backsUpSince = null;
   if (codeOf(ended) === 'lock.held') return unlock(life);
   if (codeOf(ended) === 'load-balancer.unknown-peer') return withoutDeadPeers(life);
+  const { action = '', host } = ended.is === 'failed' ? ended.error.toJSON() : {};
+  if (codeOf(ended) === 'safety.vault-old' && (await followsAdvice(life, action, host))) return true;
   // The message says to list the machines again, or to restore the old value.
   return /^(?:change\.|restore\.may-live)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
 }

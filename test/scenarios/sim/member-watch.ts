@@ -1,6 +1,7 @@
 import type { HostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMember } from '../../../src/testing/sim/raft.ts';
+import { recordedIn } from '../../../src/testing/sim/vault.ts';
 
 const LOOK_MS = 500;
 /** The age from which everybody knows that a member is away. */
@@ -113,7 +114,7 @@ export class MemberWatch {
     const { vault, machines, journals } = this.#sim;
     const away = [...machines.keys()].filter((id) => !this.#sim.answers(id));
     if (journals.size !== this.#lastRun.count) this.#lastRun = { count: journals.size, away };
-    const recorded = vault.inventory?.hosts.map(({ name }) => name) ?? [];
+    const recorded = recordedIn(vault).map(({ name }) => name);
     for (const id of this.#recorded)
       if (
         !recorded.includes(id) &&
