@@ -58,6 +58,15 @@ describe('a restore during a rolling update', () => {
   });
 });
 
+it('a killed restore ends when it is run again, although it has removed the volumes of members whose nodes are gone', async () => {
+  const sim = await founded(WITH_BACKUPS);
+  for (const pod of ['etcd-0', 'etcd-1']) sim.loseNode(pod);
+  expect(await restored(sim, WITH_BACKUPS, sim.start(17))).toBe('killed');
+  expect(await restored(sim, WITH_BACKUPS)).toBe('done');
+  expect(await apply(sim, WITH_BACKUPS)).toBe('done');
+  expect([await readyIn(sim), sim.wrong]).toEqual([ALL, []]);
+});
+
 describe('members that all exit because of a setting', () => {
   async function stopped(): Promise<SimSet> {
     const sim = await pending(WRONG);

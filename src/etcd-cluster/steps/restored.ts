@@ -7,6 +7,7 @@ import { waitUntil } from '../../steps/lib/wait.ts';
 import { readPods, type SetView } from '../facts/view.ts';
 import { claimsOf, podNames } from '../render/names.ts';
 import { type RestoredMember, receiver, restorePod, restorePodName } from '../render/restore-pod.ts';
+import { claimTemplates } from '../render/stateful-set.ts';
 import { formOfSet } from '../render/tls-form.ts';
 import {
   isReady,
@@ -169,7 +170,9 @@ async function scaleAway(world: World, view: SetView, on: HostId): Promise<void>
  * restored member can run. In that case the pod is deleted, to free the node.
  */
 async function untilPlaced(world: World, view: SetView, on: HostId): Promise<void> {
-  const [restored, lost] = [membersToRestore(view), lostMembers(view)];
+  const restored = membersToRestore(view);
+  // An interrupted restore may have removed the volumes of lost members already, so every member that is not restored counts.
+  const lost = podNames(view.desired.config, view.desired.standing).filter((pod) => !restored.includes(pod));
   const wait = { withinMs: PLACED_MS, everyMs: POLL_MS, mayStop: true, tells: true };
   await waitUntil(world, wait, async () => {
     const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
@@ -177,7 +180,14 @@ async function untilPlaced(world: World, view: SetView, on: HostId): Promise<voi
     const waiting = restored.filter((pod) => !placed.some(({ metadata }) => metadata.name === pod));
     if (waiting.length === 0) return null;
     for (const pod of placed.filter(({ metadata }) => lost.includes(metadata.name))) {
-      await removeClaims(world, view, on, pod.metadata.name);
+      // The controller has created these claims after the view was read.
+      for (const { metadata } of claimTemplates(view.desired.config)) {
+        const claim = {
+          name: `${metadata.name}-${pod.metadata.name}`,
+          namespace: view.desired.config.metadata.namespace,
+        };
+        await removeObject(world, on, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: claim });
+      }
       await removeObject(world, on, pod);
     }
     return `${waiting.join(' and ')} waits for a node`;
