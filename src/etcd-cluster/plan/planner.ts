@@ -84,7 +84,7 @@ function objectSteps(view: SetView): Candidate[] {
     ...ownLeaves(view).map(issued),
     trust,
     { step: setBegunAnew, params: {}, why: 'the founding has failed, and etcd.yaml was changed since' },
-    // The step before this one removes the StatefulSet, even if that already has the new settings.
+    // A failed bootstrap loses its StatefulSet in the step before, even if the StatefulSet already has the new settings.
     { ...object(set, 'it makes the members'), view: failedFounding(view) === null ? view : withoutSet(view) },
   ];
 }

@@ -24,7 +24,7 @@ export const fields = {
   more: ['', ', extraArgs: [{ name: snapshot-count, value: "5000" }]', NO_IMAGE, WRONG_FLAG],
 } as const;
 
-/** What etcd.yaml says. */
+/** A `SetFile` holds the values of etcd.yaml. */
 export type SetFile = { readonly [Field in keyof typeof fields]: (typeof fields)[Field][number] };
 
 export function firstFile(r: Rng): SetFile {

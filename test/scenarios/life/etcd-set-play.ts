@@ -6,7 +6,7 @@ import { corrected, fileText, firstFile, type SetFile } from './etcd-set-file.ts
 import { endSetRotation } from './etcd-set-rotations.ts';
 
 const MOST_COMMANDS = 10;
-/** One in this many lives begins with rendered manifests, which GitOps applies before the first `apply`. */
+/** GitOps applies the rendered manifests before the first `apply` if the seed is a multiple of this number. */
 const BEGUN_BY_GITOPS = 5;
 
 /** How the life of an etcd on Kubernetes went. */
