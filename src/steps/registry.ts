@@ -1,3 +1,5 @@
+import type { View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
 import { backupKey } from './backup/backup-key.ts';
 import { backupMade } from './backup/backup-made.ts';
 import { backupSchedule } from './backup/backup-schedule.ts';
@@ -55,7 +57,7 @@ import { nodeNetwork } from './kubernetes/node/node-network.ts';
 import { nodeSettings } from './kubernetes/node/node-settings.ts';
 import { nodesReady } from './kubernetes/node/nodes-ready.ts';
 import { podSubnet } from './kubernetes/node/pod-subnet.ts';
-import type { Step, StepTraits } from './lib/types.ts';
+import type { Service, Step, StepTraits } from './lib/types.ts';
 import { kubeVip } from './load-balancer/kube-vip.ts';
 import { loadBalancer } from './load-balancer/load-balancer.ts';
 import { loadBalancerLeave } from './load-balancer/load-balancer-leave.ts';
@@ -218,8 +220,13 @@ export const stepKinds: readonly Step[] = [
   vaultRetire,
 ];
 
-const known = new Map(stepKinds.map(({ kind, traits }) => [kind, traits]));
+const known = new Map(stepKinds.map((step) => [step.kind, step]));
 
 export function traitsOf({ kind }: { kind: string }): StepTraits {
-  return known.get(kind) ?? {};
+  return known.get(kind)?.traits ?? {};
+}
+
+/** Returns the services that a planned step stops on its machine. */
+export function stoppedBy(step: { kind: string; params: unknown; on: HostId }, view: View): readonly Service[] {
+  return known.get(step.kind)?.bind(step.params, step.on).stops(view) ?? [];
 }

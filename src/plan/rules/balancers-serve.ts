@@ -1,13 +1,13 @@
 import { refusal } from '../../model/finding.ts';
 import { balancerProblem, balancerServices } from '../../state/reboot.ts';
-import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
+import { stoppedBy } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 
 /** A load balancer machine may reboot only while another one can take over the virtual IP. If it is the only one, the reboot is allowed, and the plan shows it. */
-export const balancersServe: SafetyRule = ({ kind, on, title }, view) => {
-  const balancers = balancerServices(view);
-  if (kind !== machineRebooted.kind || !balancers.includes(on) || balancerProblem(view, on) !== null) return [];
-  const others = balancers.filter((host) => host !== on);
+export const balancersServe: SafetyRule = (step, view) => {
+  const { on, title } = step;
+  if (!stoppedBy(step, view).includes('load-balancer') || balancerProblem(view, on) !== null) return [];
+  const others = balancerServices(view).filter((host) => host !== on);
   const problems = others.map((host) => ({ host, why: balancerProblem(view, host) }));
   const [first] = problems;
   if (first === undefined || problems.some(({ why }) => why === null)) return [];

@@ -161,6 +161,7 @@ export const formerValuesCleared = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `clear the former values of objects from etcd’s database on ${on}`,
   reads: () => ['etcd', 'vault'],
   judge: (_params, view, on) => {

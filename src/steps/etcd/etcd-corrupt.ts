@@ -21,6 +21,7 @@ export const etcdCorrupt = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
+  stops: () => [],
   title: () => 'take members with wrong data out of etcd, and let it take writes again',
   reads: () => ['etcd'],
   judge: (_params, view) => {

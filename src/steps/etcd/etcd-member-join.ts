@@ -52,6 +52,7 @@ export const etcdMemberReplace = defineStep({
   attempts: 3,
   settleMs: 30_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `let etcd on ${on} begin anew, with the data of the others`,
   reads: etcdMemberReads,
   judge: (_params, view, on) => {

@@ -30,6 +30,7 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
   attempts: 3,
   settleMs: 15_000,
   parse: nodeParams,
+  stops: () => [],
   title: ({ host }) => `remove ${host} from the members of etcd`,
   // `machineId` is set when a new machine has taken over the host name. The etcd data on the new machine shows whether it has already joined etcd.
   reads: ({ host, machineId }) => [

@@ -104,6 +104,9 @@ export const etcdMemberRun = defineStep({
   // this takes up to 2 minutes.
   settleMs: 300_000,
   parse: noParams,
+  // The API server beside a stacked member is unavailable while the member restarts. A bootstrap has no clients yet.
+  stops: (_params, { desired: { config, cluster } }) =>
+    config.spec.etcd.topology === 'stacked' && cluster.phase === 'handed-over' ? ['kube-apiserver'] : [],
   title: (_params, on) => `let the kubelet run etcd on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },

@@ -27,6 +27,7 @@ export const etcdSpace = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
+  stops: () => [],
   title: () => 'make room in etcd, and let it take writes again',
   reads: () => ['etcd'],
   judge: (_params, view) =>
@@ -69,6 +70,7 @@ export const etcdDefragment = defineStep({
   attempts: 1,
   settleMs: 10_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `defragment etcd’s database on ${on}`,
   reads: () => ['etcd'],
   judge: (_params, view, on) => {

@@ -18,6 +18,7 @@ export const oldDataRemoved = defineStep({
   attempts: 2,
   settleMs: 5_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `remove from ${on} what earlier restores have put aside`,
   reads: (_params, on) => [{ on, fact: 'etcdData' }],
   judge: (_params, view, on) => needed(oldFolders(view, on).map((path) => ({ summary: `remove ${path}` }))),

@@ -44,6 +44,7 @@ export const foundingStop = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `stop etcd on ${on}, to bootstrap it again`,
   reads: (_params, on) => traceReads(on),
   judge: (_params, view, on) => {
@@ -65,6 +66,7 @@ export const foundingClear = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `remove the data of etcd on ${on}, which never had a quorum`,
   reads: (_params, on) => traceReads(on),
   judge: (_params, view, on) => {

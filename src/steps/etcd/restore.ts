@@ -37,6 +37,7 @@ export const restoreStop = defineStep<StopParams, StopParams>({
   attempts: 2,
   settleMs: 10_000,
   parse: textParams('from', 'restore'),
+  stops: () => [],
   title: (_params, on) => `stop what uses etcd’s data on ${on}, and put the data aside`,
   reads: (_params, on) => (['files', 'node', 'etcdData', 'etcdProcess'] as const).map((fact) => ({ on, fact })),
   judge: ({ from, restore }, view, on) => {
@@ -101,6 +102,7 @@ export const etcdRestored = defineStep<BackupParams, BackupParams>({
   attempts: 2,
   settleMs: 10_000,
   parse: backupParams,
+  stops: () => [],
   title: ({ file }, on) => `restore etcd on ${on} from ${file}`,
   reads: (_params, on) => [
     ...(['files', 'manifests', 'etcdData', 'etcdProcess', 'machine', 'record'] as const).map((fact) => ({ on, fact })),

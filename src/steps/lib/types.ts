@@ -1,3 +1,4 @@
+import type { Component } from '../../desired/components.ts';
 import type { FactRef, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -68,6 +69,9 @@ export interface StepTraits {
   later?: (view: View) => Later | null;
 }
 
+/** A service of which the cluster needs at least one working instance. */
+export type Service = Component | 'load-balancer';
+
 /** A step's params in the form in which saved plans store them. A step's id is a digest of exactly these strings. */
 export type StoredParams = Readonly<Record<string, string>>;
 
@@ -86,6 +90,8 @@ export interface StepKind<P, V = View> extends Omit<StepLimits, 'settleMs'> {
   title: (params: P, on: HostId) => string;
   /** The facts that `judge` needs. An unknown fact blocks the step. */
   reads: (params: P, on: HostId) => readonly FactRef[];
+  /** Returns the services that the step stops on its machine. The safety rules allow this only while other machines provide them. */
+  stops?: (params: P, view: V, on: HostId) => readonly Service[];
   judge: (params: P, view: V, on: HostId) => Check;
   apply: (params: P, world: World, view: V, on: HostId) => Promise<void>;
 }
@@ -94,6 +100,7 @@ export interface BoundStep<V = View> extends StepLimits {
   kind: string;
   title: string;
   reads: readonly FactRef[];
+  stops: (view: V) => readonly Service[];
   judge: (view: V) => Check;
   apply: (world: World, view: V) => Promise<void>;
 }
@@ -110,9 +117,12 @@ export interface Step<S extends StoredParams = StoredParams, V = View> {
   bind: (params: unknown, on: HostId) => BoundStep<V>;
 }
 
+/** A step on machines that is not safe must state what it stops, even if that is nothing. */
+type StatesStops<V> = V extends View ? { risk: 'safe' } | { stops: unknown } : unknown;
+
 /** Defines a kind of step. If the type parameter `S` is omitted, the step takes no params. */
 export function defineStep<P, S extends StoredParams = Readonly<Record<string, never>>, V = View>(
-  kind: StepKind<P, V>,
+  kind: StepKind<P, V> & StatesStops<V>,
 ): Step<S, V> {
   return {
     kind: kind.kind,
@@ -126,6 +136,7 @@ export function defineStep<P, S extends StoredParams = Readonly<Record<string, n
         settleMs: typeof kind.settleMs === 'number' ? kind.settleMs : kind.settleMs(params),
         title: kind.title(params, on),
         reads: kind.reads(params, on),
+        stops: (view) => kind.stops?.(params, view, on) ?? [],
         judge: (view) => kind.judge(params, view, on),
         apply: (world, view) => kind.apply(params, world, view, on),
       };

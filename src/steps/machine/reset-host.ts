@@ -47,6 +47,7 @@ export const resetHost = defineStep<Params, Params>({
   attempts: 2,
   settleMs: 10_000,
   parse: (params) => ({ scope: wordParam(params, 'scope', ['cluster', 'host', 'leaving']) }),
+  stops: () => [],
   title: (_params, on) => `remove what keelson made on ${on}`,
   reads: ({ scope }, on) => [
     { on, fact: 'record' },

@@ -1,4 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { components } from '../../desired/components.ts';
 import { machineProbe } from '../../facts/machine.ts';
 import { askFact } from '../../facts/probe.ts';
 import type { View } from '../../facts/types.ts';
@@ -11,7 +12,7 @@ import { reboot } from '../../ports/commands/reboot.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isLeader } from '../../state/quorum.ts';
-import { machineFacts, notBack } from '../../state/reboot.ts';
+import { balancerServices, machineFacts, notBack } from '../../state/reboot.ts';
 import { isClosed, uncordon } from '../kubernetes/node/cordon.ts';
 import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
@@ -42,6 +43,10 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
   attempts: 2,
   settleMs: 60_000,
   parse: textParams('from'),
+  stops: (_params, view, on) => [
+    ...(view.desired.controlPlanes.has(on) ? components : []),
+    ...(balancerServices(view).includes(on) ? ['load-balancer' as const] : []),
+  ],
   title: (_params, on) => `reboot ${on}`,
   reads: (_params, on) => [{ on, fact: 'machine' }, { on, fact: 'units' }, 'etcd', 'kube', 'vault'],
   judge: ({ from }, view, on): Check => {

@@ -28,6 +28,7 @@ export const trustPublished = defineStep({
   // API servers publish their CAs at least once a minute.
   settleMs: 90_000,
   parse: noParams,
+  stops: () => [],
   title: () => 'give pods and extension API servers the cluster’s present keys',
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {

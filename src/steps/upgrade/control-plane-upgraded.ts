@@ -53,6 +53,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
   attempts: 1,
   settleMs: 120_000,
   parse: hopParams,
+  stops: () => components,
   title: ({ to }, on) => `bring the control plane ${on} to Kubernetes ${to}`,
   reads: (_params, on) => [
     { on, fact: 'files' },

@@ -29,6 +29,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
   attempts: 2,
   settleMs: 60_000,
   parse: hopParams,
+  stops: () => [],
   title: ({ to }, on) => `bring the worker ${on} to Kubernetes ${to}`,
   reads: (_params, on) => [
     { on, fact: 'files' },

@@ -87,6 +87,7 @@ function thingKind(params: ThingParams): Step {
     attempts: params.attempts ?? 1,
     settleMs: params.settleMs ?? 1000,
     parse: (p) => p as ThingParams,
+    stops: () => [],
     title: (p, on) => `do ${p.name} on ${on}`,
     reads: (p, on) => [
       ...(on === OPERATOR ? (['vault'] as const) : [{ on, fact: 'files' } as const]),

@@ -52,6 +52,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
   attempts: 1,
   settleMs: 10_000,
   parse: (params) => ({ component: wordParam(params, 'component', components) }),
+  stops: ({ component }) => [component],
   title: ({ component }, on) => `run ${component} on ${on} as configured`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, { on, fact: 'components' }, 'kube', 'vault'],
   judge: ({ component }, view, on): Check => {

@@ -24,6 +24,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   attempts: 2,
   settleMs: 10_000,
   parse: (params) => ({ name: wordParam(params, 'name', componentKubeconfigs) }),
+  stops: ({ name }) => [userOf(name) ?? []].flat(),
   title: ({ name }, on) => `renew the certificate in ${name}.conf on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, { on, fact: 'components' }, 'kube', 'vault'],
   judge: ({ name }, view, on): Check => {

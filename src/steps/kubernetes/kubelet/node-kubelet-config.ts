@@ -49,6 +49,8 @@ export const nodeKubeletConfig = defineStep({
   attempts: 1,
   settleMs: 10_000,
   parse: noParams,
+  stops: (_params, view, on) =>
+    view.desired.controlPlanes.has(on) && nodeRestartReplacesPods(view, on) ? ['kube-apiserver'] : [],
   title: (_params, on) => `run the kubelet of ${on} as configured`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on): Check => {
@@ -88,7 +90,7 @@ export async function restartKubelet(world: World, view: View, on: HostId, confi
 }
 
 /** Whether this step would replace the containers of the machine's pods. */
-export function nodeRestartReplacesPods(view: View, on: HostId): boolean {
+function nodeRestartReplacesPods(view: View, on: HostId): boolean {
   const file = wantedFile(view, on);
   return file !== null && restartReplacesPods(view, on, file.content);
 }

@@ -33,6 +33,7 @@ export const kubeProxyConfig = defineStep({
   attempts: 1,
   settleMs: 5_000,
   parse: noParams,
+  stops: () => [],
   title: () => 'run kube-proxy as configured',
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {

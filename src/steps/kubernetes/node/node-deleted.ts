@@ -17,6 +17,7 @@ export const nodeDeleted = defineStep<NodeParams, StoredNode>({
   attempts: 3,
   settleMs: 120_000,
   parse: nodeParams,
+  stops: () => [],
   title: ({ host }) => `delete the Node ${host}`,
   reads: () => ['kube'],
   judge: (params, view): Check => {

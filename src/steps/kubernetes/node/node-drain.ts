@@ -56,6 +56,7 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
     ...nodeParams(params),
     machine: Reflect.has(Object(params), 'machine') ? wordParam(params, 'machine', ['up', 'away']) : 'up',
   }),
+  stops: () => [],
   title: ({ host, machine }) =>
     machine === 'up' ? `move the pods away from ${host}` : `give up the pods of ${host}, which is dead`,
   reads: () => ['kube'],

@@ -15,6 +15,7 @@ export const podSubnet = defineStep({
   attempts: 1,
   settleMs: 60_000,
   parse: noParams,
+  stops: () => [],
   title: (_params, on) => `restart pods on ${on} that have addresses of another node`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube'],
   judge: (_params, view, on): Check => {
