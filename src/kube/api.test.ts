@@ -186,10 +186,46 @@ describe('get', () => {
   it('says how long to stay away', async () => {
     server.answer({
       status: 429,
-      headers: { 'retry-after': '7' },
+      headers: { 'retry-after': '70' },
       body: failure(429, 'TooManyRequests', 'too many requests'),
     });
-    expect(await api.get(call, node)).toMatchObject({ is: 'refused', status: 429, retryAfterSeconds: 7 });
+    expect(await api.get(call, node)).toMatchObject({ is: 'refused', status: 429, retryAfterSeconds: 70 });
+  });
+});
+
+describe('a busy server', () => {
+  const busy = (status: number, seconds: string) => ({
+    status,
+    headers: { 'retry-after': seconds },
+    body: failure(status, 'TooManyRequests', 'too many requests'),
+  });
+  const pause = () => expect.poll(clock.sleepers).toBe(1);
+
+  it.each([429, 503])('is read again after the time that it names with status %i', async (status) => {
+    server.answer(busy(status, '2'), { body: nodeObject('cp-0') });
+    const got = api.get(call, node);
+    await pause();
+    await clock.advance(1_999);
+    expect([clock.sleepers(), server.seen.length]).toEqual([1, 1]);
+    await clock.advance(1);
+    expect(await got).toMatchObject({ is: 'ok' });
+  });
+
+  it('is given up after ten seconds, and its answer is returned', async () => {
+    server.answer(busy(429, '5'));
+    const got = api.get(call, node);
+    for (const _ of [1, 2]) await pause().then(() => clock.advance(5_000));
+    expect(await got).toMatchObject({ is: 'refused', status: 429, message: 'too many requests' });
+    expect(server.seen).toHaveLength(3);
+  });
+
+  it('does not delay an abort', async () => {
+    server.answer(busy(429, '5'));
+    const stop = new AbortController();
+    const got = api.get({ ...call, signal: stop.signal }, node);
+    await pause();
+    stop.abort(new Error('Ctrl-C'));
+    await expect(got).rejects.toThrow('Ctrl-C');
   });
 });
 

@@ -2,6 +2,7 @@ import { type CallDeadline, type CallLimits, startCallDeadline } from '../net/de
 import { telling } from '../net/tls.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { accepts } from './accepts.ts';
+import { retryAfter } from './answers.ts';
 import type { Dial } from './connection.ts';
 import {
   answerFault,
@@ -22,7 +23,10 @@ export interface Request extends Ask {
 }
 
 export interface Asking {
-  /** Returns the server's answer with any status except 401. Rejects with the errors that are listed at `KubeApi`. */
+  /**
+   * Returns the server's answer with any status except 401. Repeats a read that is answered with `Retry-After`. Rejects
+   * with the errors that are listed at `KubeApi`.
+   */
   readonly ask: (call: KubeCall, request: Request) => Promise<Answer>;
   /** Returns the certificate that the server uses in a handshake, as PEM. */
   readonly look: (call: KubeCall) => Promise<string>;
@@ -30,6 +34,9 @@ export interface Asking {
   readonly renew: () => void;
   readonly close: () => void;
 }
+
+/** The total time that one read waits for a busy server. It is short, because another API server may answer at once. */
+const RETRY_SECONDS = 10;
 
 export function createAsking(options: LinksOptions & CallLimits): Asking {
   const links = createLinks(options);
@@ -71,8 +78,23 @@ export function createAsking(options: LinksOptions & CallLimits): Asking {
     }
   }
 
+  async function ask(call: KubeCall, request: Request): Promise<Answer> {
+    for (let waited = 0; ; ) {
+      const answer = await within(call, (deadline) => exchange(call, request, deadline));
+      const seconds = request.method === 'GET' ? secondsUntilRetry(answer) : null;
+      if (seconds === null || waited + seconds > RETRY_SECONDS) return answer;
+      waited += seconds;
+      try {
+        await options.clock.sleep(seconds * 1000, AbortSignal.any([call.signal, closing.signal]));
+      } catch {
+        call.signal.throwIfAborted();
+        throw closedFault(call.on);
+      }
+    }
+  }
+
   return {
-    ask: (call, request) => within(call, (deadline) => exchange(call, request, deadline)),
+    ask,
     look: (call) =>
       within(call, ({ signal, reached }) => lookAtCertificate(call.on, telling(options.dial, reached), signal)),
     accepts: (call, visitor) =>
@@ -86,6 +108,13 @@ export function createAsking(options: LinksOptions & CallLimits): Asking {
       links.close();
     },
   };
+}
+
+/** Returns null when the server has not asked for a retry. The statuses are those that client-go retries. */
+function secondsUntilRetry(answer: Answer): number | null {
+  const { retryAfterSeconds } = retryAfter(answer);
+  if (retryAfterSeconds === undefined || (answer.status !== 429 && answer.status < 500)) return null;
+  return Math.max(1, retryAfterSeconds);
 }
 
 async function send(link: HeldLink, request: Request, signal: AbortSignal) {

@@ -203,7 +203,7 @@ export type KubeTokenKeys = { is: 'ok'; ids: readonly string[] } | KubeRefused;
  * | `kube.answer` | the answer is too large, or no JSON | yes |
  *
  * When a reused connection has already ended, the adapter repeats reads and `apply`, but never other writes. Reads return the newest state, which needs etcd's
- * quorum.
+ * quorum. A read that is answered with `Retry-After` is repeated for up to ten seconds.
  */
 export interface KubeApi {
   readonly get: (call: KubeCall, ref: KubeRef) => Promise<KubeGot>;
