@@ -2,7 +2,7 @@ import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
-import { listAll } from '../ports/kube-list.ts';
+import { listAll, listFacts } from '../ports/kube-list.ts';
 import { nodeFact } from './kube.ts';
 
 /** An amount of resources: CPU in cores, and memory in bytes. */
@@ -54,12 +54,12 @@ export async function gatherLiveUse(
   };
   const [nodes, pods, quotas, bindings] = await Promise.all([
     list('v1', 'Node'),
-    list('v1', 'Pod'),
+    listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, {}, (pod) => [podUse(pod)]),
     list('v1', 'ResourceQuota'),
     list(RBAC, 'ClusterRoleBinding'),
   ]);
-  if (nodes === null || pods === null || quotas === null || bindings === null) return null;
-  const live = pods.map(podUse).filter(({ ended }) => !ended);
+  if (nodes === null || pods.is !== 'ok' || quotas === null || bindings === null) return null;
+  const live = pods.objects.filter(({ ended }) => !ended);
   // The pod network's namespaces are not reported as lacking a quota, because a quota could keep the network's pod from starting on a node.
   const limited = new Set(
     [...quotas, ...network.map(({ object }) => object)].map(({ metadata }) => metadata.namespace),

@@ -6,7 +6,7 @@ import { type Finding, finding } from '../model/finding.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { list } from '../model/text.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
-import { listAll } from '../ports/kube-list.ts';
+import { listFacts } from '../ports/kube-list.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 
 const MOST_NAMED = 10;
@@ -56,8 +56,6 @@ async function oldPods(kube: KubeApi, call: KubeCall, begunAt: string): Promise<
   const published = (info.is === 'ok' ? info.object.metadata.annotations?.[TRUSTED_SINCE] : undefined) ?? '';
   // Containers tell their start in whole seconds.
   const since = Date.parse(published > begunAt ? published : begunAt) - 1000;
-  const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { fields: 'status.phase=Running' });
-  if (listed.is !== 'ok') return null;
   const isOld = (pod: KubeObject): boolean => {
     const { spec, status } = pod as KubeObject & PodShape;
     const sources = (spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
@@ -67,5 +65,9 @@ async function oldPods(kube: KubeApi, call: KubeCall, begunAt: string): Promise<
       (status?.containerStatuses ?? []).some(({ state }) => Date.parse(state?.running?.startedAt ?? '') < since)
     );
   };
-  return listed.objects.filter(isOld).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+  const running = { fields: 'status.phase=Running' };
+  const listed = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, running, (pod) =>
+    isOld(pod) ? [`${pod.metadata.namespace}/${pod.metadata.name}`] : [],
+  );
+  return listed.is === 'ok' ? listed.objects : null;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../model/ids.ts';
 import type { KubeApi, KubeCall, KubePage, KubePageQuery } from './kube-api.ts';
-import { listAll } from './kube-list.ts';
+import { listAll, listFacts } from './kube-list.ts';
 
 const call: KubeCall = { on: hostId('cp-0'), signal: new AbortController().signal };
 const kind = { apiVersion: 'v1', kind: 'Node' };
@@ -28,11 +28,11 @@ const expired: KubePage = { is: 'expired', message: 'too old' };
 describe('listAll', () => {
   it('reads page after page of the same selection', async () => {
     const api = answering(page(['a', 'b'], 'x'), page(['c'], null));
-    const listed = await listAll(api, call, kind, { labels: 'l' }, { page: 2 });
+    const listed = await listAll(api, call, kind, { labels: 'l' });
     expect(listed).toMatchObject({ is: 'ok', objects: [{}, {}, { metadata: { name: 'c' } }] });
     expect(api.asked).toEqual([
-      { labels: 'l', limit: 2 },
-      { labels: 'l', limit: 2, continue: 'x' },
+      { labels: 'l', limit: 500 },
+      { labels: 'l', limit: 500, continue: 'x' },
     ]);
   });
 
@@ -48,10 +48,11 @@ describe('listAll', () => {
     expect(api.asked).toHaveLength(3);
   });
 
-  it('holds no more than it may', async () => {
-    const api = answering(page(['a', 'b'], 'x'));
-    expect(await listAll(api, call, kind, {}, { most: 3 })).toEqual({ is: 'too-many' });
-    expect(api.asked).toHaveLength(2);
+  it('keeps the facts of a list of any length, and leaves out objects that have none', async () => {
+    const names = Array.from({ length: 500 }, (_, n) => `${n}`);
+    const api = answering(...Array.from({ length: 300 }, () => page(names, 'x')), page(['7'], null));
+    const listed = await listFacts(api, call, kind, {}, ({ metadata }) => (metadata.name === '7' ? [7] : []));
+    expect(listed).toEqual({ is: 'ok', objects: Array.from({ length: 301 }, () => 7) });
   });
 
   it('passes on what the server refuses', async () => {

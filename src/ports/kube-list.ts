@@ -6,46 +6,44 @@ const PAGE = 500;
 /** The number of attempts to read a list. A list that expires repeatedly grows faster than it can be read. */
 const ATTEMPTS = 3;
 
-export type KubeListed =
-  | { is: 'ok'; objects: readonly KubeObject[] }
-  | Exclude<KubePage, { is: 'ok' }>
-  /** There are more objects than the caller can hold in memory. */
-  | { is: 'too-many' };
+export type KubeListed<T = KubeObject> = { is: 'ok'; objects: readonly T[] } | Exclude<KubePage, { is: 'ok' }>;
 
-/** Reads all objects of a kind, page by page, and starts again when a page has expired. Each page has the timeout of a whole call. */
-export async function listAll(
+/** Reads all objects of a kind, and keeps them whole. Use `listFacts` for a list that grows with the workloads. */
+export function listAll(
   api: Pick<KubeApi, 'list'>,
   call: KubeCall,
   kind: KubeKind,
   selection: KubeSelection = {},
-  { page = PAGE, most = 20_000 } = {},
 ): Promise<KubeListed> {
-  for (let attempt = 1; ; attempt++) {
-    const listed = await once(api, call, kind, selection, page, most);
-    if (listed.is !== 'expired' || attempt === ATTEMPTS) return listed;
-  }
+  return listFacts(api, call, kind, selection, (object) => [object]);
 }
 
-async function once(
+/**
+ * Reads all objects of a kind page by page, and keeps only what `factsOf` returns for each, so that a single page is in
+ * memory at a time. Starts again when a page has expired. Each page has the timeout of a whole call.
+ */
+export async function listFacts<T>(
   api: Pick<KubeApi, 'list'>,
   call: KubeCall,
   kind: KubeKind,
   selection: KubeSelection,
-  limit: number,
-  most: number,
-): Promise<KubeListed> {
-  const objects: KubeObject[] = [];
-  let next: string | null = null;
-  do {
-    const page: KubePage = await api.list(call, kind, {
-      ...selection,
-      limit,
-      ...(next === null ? {} : { continue: next }),
-    });
-    if (page.is !== 'ok') return page;
-    objects.push(...page.objects);
-    if (objects.length > most) return { is: 'too-many' };
-    next = page.continue;
-  } while (next !== null);
-  return { is: 'ok', objects };
+  factsOf: (object: KubeObject) => readonly T[],
+): Promise<KubeListed<T>> {
+  async function once(): Promise<KubeListed<T>> {
+    const objects: T[] = [];
+    let next: string | null = null;
+    do {
+      const from = next === null ? {} : { continue: next };
+      const page: KubePage = await api.list(call, kind, { ...selection, limit: PAGE, ...from });
+      if (page.is !== 'ok') return page;
+      objects.push(...page.objects.flatMap((object) => factsOf(object)));
+      next = page.continue;
+    } while (next !== null);
+    return { is: 'ok', objects };
+  }
+
+  for (let attempt = 1; ; attempt++) {
+    const listed = await once();
+    if (listed.is !== 'expired' || attempt === ATTEMPTS) return listed;
+  }
 }

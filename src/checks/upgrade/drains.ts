@@ -25,8 +25,8 @@ export function leavingPods({ view, change }: UpgradeInput, { pods }: Workloads)
 export const drains: UpgradeCheck = (input) => {
   const { workloads } = input.facts;
   if (workloads === 'not-asked') return [];
-  if (workloads === 'unread') {
-    const message = 'nobody can say whether all pods can leave their nodes: no API server lists them';
+  if ('unread' in workloads) {
+    const message = `drains and webhooks are not checked, because ${workloads.unread}`;
     return [finding('check.unknown', 'warning', message)];
   }
   const leaving = leavingPods(input, workloads);

@@ -13,7 +13,7 @@ import type { UpgradeCheck } from './types.ts';
  */
 export const webhooks: UpgradeCheck = (input) => {
   const { workloads } = input.facts;
-  if (typeof workloads === 'string') return [];
+  if (workloads === 'not-asked' || 'unread' in workloads) return [];
   const leaving = leavingPods(input, workloads);
   return workloads.webhooks.flatMap((hook): Finding[] => {
     const asking = leaving.filter((pod) => isAsked(hook, pod, workloads));

@@ -35,16 +35,16 @@ export async function gatherUpgrade(
   const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
   const workloads = async (): Promise<UpgradeFacts['workloads']> => {
     if (!drains) return 'not-asked';
-    if (cluster === null) return 'unread';
-    return (await readWorkloads(kube, { on: cluster.through, signal })) ?? 'unread';
+    if (cluster === null) return { unread: 'no API server answers' };
+    return readWorkloads(kube, { on: cluster.through, signal });
   };
   const [machines, certificates, deprecated, found] = await Promise.all([
     readMachines(view, { hosts, clock }, signal),
     gatherNodeCertificates(view, { hosts, kube, clock }, signal),
     apis ? readDeprecated(view, kube, signal) : ('not-asked' as const),
-    workloads().catch((): 'unread' => {
+    workloads().catch((error: unknown) => {
       signal.throwIfAborted();
-      return 'unread';
+      return { unread: asKeelsonError(error).message };
     }),
   ]);
   return { machines, certificates, workloads: found, deprecated };

@@ -4,13 +4,14 @@ import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import type { NodeCertificatesFact } from '../node-certificates.ts';
 import type { PreflightFacts } from '../preflight/types.ts';
 import type { KubePodFact } from '../types.ts';
+import type { Unread } from './unread.ts';
 
 /** The facts that are read only before a change of the Kubernetes version. */
 export interface UpgradeFacts {
   machines: ReadonlyMap<HostId, Pick<PreflightFacts, 'disks' | 'fitness'>>;
   certificates: ReadonlyMap<HostId, NodeCertificatesFact>;
-  /** The pods, and the objects that can block their eviction. `unread`: no API server has answered. `not-asked`: no node is drained. */
-  workloads: Workloads | 'unread' | 'not-asked';
+  /** The pods, and the objects that can block their eviction. `not-asked`: no node is drained. */
+  workloads: Workloads | Unread | 'not-asked';
   /** The deprecated APIs that clients use, as the API servers report them. `unread`: an API server did not answer. `not-asked`: the minor version does not change. */
   deprecated: readonly KubeDeprecatedUse[] | 'unread' | 'not-asked';
 }
@@ -19,6 +20,7 @@ type Labels = Readonly<Record<string, string>>;
 
 /** Everything in the cluster that decides whether pods can be evicted from a node and start on another node. */
 export interface Workloads {
+  /** The pods that are on a node and have not ended. */
   pods: readonly PlacedPod[];
   budgets: readonly PodBudget[];
   webhooks: readonly PodWebhook[];

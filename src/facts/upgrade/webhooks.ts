@@ -3,15 +3,17 @@ import type { LabelSelector } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import type { PodWebhook } from './types.ts';
+import { type Unread, unread } from './unread.ts';
 
-/** Returns the admission webhooks that run in the cluster and block the creation of pods while they are down. Returns null when the API server does not answer. */
-export async function readWebhooks(kube: KubeApi, call: KubeCall): Promise<readonly PodWebhook[] | null> {
+/** Returns the admission webhooks that run in the cluster and block the creation of pods while they are down. */
+export async function readWebhooks(kube: KubeApi, call: KubeCall): Promise<readonly PodWebhook[] | Unread> {
   const apiVersion = 'admissionregistration.k8s.io/v1';
   const [validating, mutating] = await Promise.all([
     listAll(kube, call, { apiVersion, kind: 'ValidatingWebhookConfiguration' }),
     listAll(kube, call, { apiVersion, kind: 'MutatingWebhookConfiguration' }),
   ]);
-  if (validating.is !== 'ok' || mutating.is !== 'ok') return null;
+  if (validating.is !== 'ok') return unread(call, 'the validating webhooks', validating);
+  if (mutating.is !== 'ok') return unread(call, 'the mutating webhooks', mutating);
   const found: PodWebhook[] = [];
   for (const object of [...validating.objects, ...mutating.objects]) {
     for (const hook of (object as HooksShape).webhooks ?? []) {
@@ -19,7 +21,7 @@ export async function readWebhooks(kube: KubeApi, call: KubeCall): Promise<reado
       if (ref === undefined || hook.failurePolicy === 'Ignore' || !isAskedForPods(hook)) continue;
       const service = { namespace: ref.namespace, name: ref.name };
       const got = await kube.get(call, { apiVersion: 'v1', kind: 'Service', ...service });
-      if (got.is === 'refused') return null;
+      if (got.is === 'refused') return unread(call, `the Service ${ref.namespace}/${ref.name}`, got);
       const selector = got.is === 'ok' ? (got.object as ServiceShape).spec?.selector : null;
       // A Service without a selector is skipped, because keelson cannot tell where its backends run.
       if (selector === undefined) continue;

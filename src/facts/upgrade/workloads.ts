@@ -1,27 +1,27 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { LabelSelector } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
-import { listAll } from '../../ports/kube-list.ts';
+import { listFacts } from '../../ports/kube-list.ts';
 import { podFact } from '../kube-pods.ts';
 import type { PlacedPod, PodBudget, Workloads } from './types.ts';
+import { type Unread, unread } from './unread.ts';
 import { readWebhooks } from './webhooks.ts';
 
-/** Reads all pods, and the disruption budgets and webhooks that can block a drain. Returns null when any request to the API server fails. */
-export async function readWorkloads(kube: KubeApi, call: KubeCall): Promise<Workloads | null> {
-  const list = (apiVersion: string, kind: string) => listAll(kube, call, { apiVersion, kind });
+/** Reads the pods that have not ended, and the disruption budgets and webhooks that can block a drain. */
+export async function readWorkloads(kube: KubeApi, call: KubeCall): Promise<Workloads | Unread> {
+  const list = <T>(apiVersion: string, kind: string, factsOf: (object: KubeObject) => readonly T[]) =>
+    listFacts(kube, call, { apiVersion, kind }, {}, factsOf);
   const [pods, budgets, namespaces, webhooks] = await Promise.all([
-    list('v1', 'Pod'),
-    list('policy/v1', 'PodDisruptionBudget'),
-    list('v1', 'Namespace'),
+    list('v1', 'Pod', placedPod),
+    list('policy/v1', 'PodDisruptionBudget', (object) => [podBudget(object)]),
+    list('v1', 'Namespace', ({ metadata }) => [[metadata.name, metadata.labels ?? {}] as const]),
     readWebhooks(kube, call),
   ]);
-  if (pods.is !== 'ok' || budgets.is !== 'ok' || namespaces.is !== 'ok' || webhooks === null) return null;
-  return {
-    pods: pods.objects.flatMap(placedPod),
-    budgets: budgets.objects.map(podBudget),
-    webhooks,
-    namespaces: new Map(namespaces.objects.map(({ metadata }) => [metadata.name, metadata.labels ?? {}])),
-  };
+  if (pods.is !== 'ok') return unread(call, 'the pods', pods);
+  if (budgets.is !== 'ok') return unread(call, 'the PodDisruptionBudgets', budgets);
+  if (namespaces.is !== 'ok') return unread(call, 'the namespaces', namespaces);
+  if ('unread' in webhooks) return webhooks;
+  return { pods: pods.objects, budgets: budgets.objects, webhooks, namespaces: new Map(namespaces.objects) };
 }
 
 type PodShape = KubeObject & {
@@ -29,15 +29,16 @@ type PodShape = KubeObject & {
   status?: { phase?: string; conditions?: readonly { type: string; status: string }[] };
 };
 
-/** Returns the pod's facts as a list with one entry. The list is empty if the pod is not scheduled on a node yet. */
+/** Returns the pod's facts as a list with one entry. The list is empty if the pod has ended, or is not scheduled yet. */
 function placedPod(object: KubeObject): PlacedPod[] {
   const { spec = {}, status = {} } = object as PodShape;
-  if (spec.nodeName === undefined) return [];
+  const fact = podFact(object);
+  if (spec.nodeName === undefined || fact.ended) return [];
   const ready = status.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
   const hasEmptyDir = spec.volumes?.some(({ emptyDir }) => emptyDir !== undefined) === true;
   const { labels = {} } = object.metadata;
   const runs = status.phase === 'Running';
-  return [{ ...podFact(object), node: spec.nodeName, labels, runs, ready, hasEmptyDir }];
+  return [{ ...fact, node: spec.nodeName, labels, runs, ready, hasEmptyDir }];
 }
 
 type BudgetShape = KubeObject & {

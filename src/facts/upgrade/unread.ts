@@ -1,0 +1,12 @@
+import type { KubeCall } from '../../ports/kube-api.ts';
+
+/** Facts that could not be read. */
+export interface Unread {
+  /** The reason, as a clause: `the API server on cp-0 does not return the pods: ...`. */
+  unread: string;
+}
+
+/** Returns the reason for an answer without the objects that were requested. */
+export function unread({ on }: KubeCall, what: string, { message }: { message: string }): Unread {
+  return { unread: `the API server on ${on} does not return ${what}: ${message}` };
+}
