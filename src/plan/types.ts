@@ -6,7 +6,8 @@ import type { ClusterKeyName } from '../ports/vault.ts';
 import type { Change, Later, Risk } from '../steps/lib/types.ts';
 
 export type Intent =
-  | { kind: 'apply'; restartFounding?: boolean }
+  /** `held` lists the nodes that this run does not upgrade. It is absent when there are none. */
+  | { kind: 'apply'; restartFounding?: boolean; held?: readonly HostId[] }
   /**
    * Restores a backup. `destroyed` lists unreachable machines that the user has declared permanently gone. `word` is a token unique to this restore. Data from
    * an earlier, interrupted restore has another token and is not used, because clients have seen newer data since.
