@@ -71,19 +71,21 @@ export class KubeStore {
       const setBy: Record<string, string[]> = {};
       for (const [path, names] of owners)
         for (const name of names) setBy[name] = [...(setBy[name] ?? []), path.replaceAll(SEPARATOR, ' ')];
-      return { object, setBy };
+      const envelope = this.#encrypted.get(keyOf(refOf(object)))?.envelope;
+      return { object, setBy, ...(envelope === undefined ? {} : { envelope }) };
     });
   }
 
   static restored(recorded: readonly RecordedObject[]): KubeStore {
     const store = new KubeStore();
     store.#objects.clear();
-    for (const { object, setBy } of recorded) {
+    for (const { object, setBy, envelope } of recorded) {
       const owners = new Map<string, Set<string>>();
       for (const [name, paths] of Object.entries(setBy))
         for (const path of paths.map((text) => text.replaceAll(' ', SEPARATOR)))
           owners.set(path, (owners.get(path) ?? new Set()).add(name));
       store.#objects.set(keyOf(refOf(object)), { object, owners });
+      if (envelope !== undefined) store.#encrypted.set(keyOf(refOf(object)), { kind: object.kind, envelope });
       store.#revision = Math.max(store.#revision, Number(object.metadata.resourceVersion));
     }
     return store;

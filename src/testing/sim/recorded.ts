@@ -85,4 +85,6 @@ export interface RecordedObject {
   object: KubeObject;
   /** The fields that each field manager has set. Each field is a path whose parts are separated by spaces. */
   setBy: Readonly<Record<string, readonly string[]>>;
+  /** The prefix of the object's value in etcd. Absent when the object is not encrypted. */
+  envelope?: string;
 }
