@@ -1374,6 +1374,12 @@ export const errorCodes = {
     when: 'A keelson reboot command was interrupted, and has not been resumed.',
     action: 'Run the same keelson reboot command again: it continues where it stopped.',
   },
+  'status.reboot-unknown': {
+    exit: 0,
+    when: 'keelson cannot tell whether a machine needs a reboot, so keelson reboot skips the machine unless you name it.',
+    action:
+      'On Red Hat and its relatives, install dnf-utils, and check that needs-restarting -r works. Otherwise run keelson reboot HOST after each update of the kernel or libc.',
+  },
   'status.reboot-asked': {
     exit: 0,
     when: 'The operating system of a machine reports that it needs a reboot to activate an installed update.',
