@@ -1,7 +1,8 @@
 import { makePlan } from '../../src/operations/run.ts';
-import type { Plan, PlanResult } from '../../src/plan/types.ts';
+import type { IntentOf, PlanResult } from '../../src/plan/types.ts';
+import { clusterKeyNames } from '../../src/ports/vault.ts';
 import type { ProcessOptions } from '../../src/testing/sim/process.ts';
-import { type Applied, apply } from '../scenarios/sim/apply.ts';
+import { type Applied, type ApplyOptions, apply } from '../scenarios/sim/apply.ts';
 import { policy, type Shape } from '../scenarios/sim/world.ts';
 import type { StoredCluster } from './stored-cluster.ts';
 
@@ -19,16 +20,19 @@ export async function planStored({ sim, open, process }: StoredCluster, file: st
   return result;
 }
 
-/** `keelson apply -f FILE`, also of a plan that was saved. */
+/** `keelson apply -f FILE`, also of a plan that was saved. With an intent, it runs one pass of that rotation. */
 export async function applyStored(
   { sim, open, process }: StoredCluster,
   file: string,
-  options: ProcessOptions & { approved?: Plan } = {},
+  options: ProcessOptions & Pick<ApplyOptions, 'approved' | 'intent'> = {},
 ): Promise<Applied> {
   await using context = await open(file);
   const { subject } = context;
-  const { approved, ...more } = options;
-  return sim.clock.drive(
-    apply(process(context, more), noShape, { subject, ...(approved === undefined ? {} : { approved }) }),
-  );
+  return sim.clock.drive(apply(process(context, options), noShape, { ...options, subject }));
 }
+
+/** The rotation that is paused after its second pass, by cluster. */
+export const pausedRotations: Readonly<Record<string, IntentOf<'rotate'>>> = {
+  'paused-etcd-ca': { kind: 'rotate' },
+  'paused-keys': { kind: 'rotate', keys: clusterKeyNames },
+};

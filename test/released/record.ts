@@ -12,7 +12,7 @@ import { planReport } from '../../src/operations/reports/plan-report.ts';
 import { writeSavedPlan } from '../../src/operations/saved-plan.ts';
 import { type Applied, describeApplied } from '../scenarios/sim/apply.ts';
 import { restoreWith } from '../scenarios/sim/restoring.ts';
-import { applyStored, intent, planStored } from './apply-stored.ts';
+import { applyStored, intent, pausedRotations, planStored } from './apply-stored.ts';
 import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 // Records clusters as this version leaves them, for all versions that follow: node test/released/record.ts NAME
@@ -40,6 +40,9 @@ for (const cluster of readdirSync(inputs)) {
   await (cluster === 'half-made' ? makeHalf(stored) : expectEnd('done', applyStored(stored, 'cluster.yaml')));
   if (cluster === 'half-restored') await restoreHalf(stored);
   if (cluster === 'kept') await backUp(stored);
+  const rotation = pausedRotations[cluster];
+  for (let pass = 1; rotation !== undefined && pass <= 2; pass += 1)
+    await expectEnd('done', applyStored(stored, 'cluster.yaml', { intent: rotation }));
   // A killed run leaves commands behind that come to their end.
   await sim.clock.advance(120_000);
   sim.kube.settle();
@@ -83,7 +86,9 @@ async function restoreHalf(stored: StoredCluster): Promise<void> {
   const file = await backUp(stored);
   stored.sim.ending = true;
   await using context = await stored.open('cluster.yaml');
-  const intent = await restoreIntent({ file, destroyed: [] }, 'identity.txt');
+  const read = await restoreIntent({ file, destroyed: [] }, 'identity.txt');
+  // The plan names the backup's file, and must not name a directory of this computer.
+  const intent = { ...read, backup: { ...read.backup, file: 'lab.backup' } };
   await expectEnd('done', stored.sim.clock.drive(restoreWith(stored.process(context), context.subject, intent)));
   stored.sim.ending = false;
 }

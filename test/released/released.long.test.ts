@@ -7,6 +7,7 @@ import { recorder } from '../../src/cli/io.ts';
 import { main } from '../../src/cli/main.ts';
 import { parseEtcdCluster } from '../../src/config/parse.ts';
 import { etcdSetObjects } from '../../src/etcd-cluster/render/index.ts';
+import { publicHalvesIn } from '../../src/model/trusted.ts';
 import { readSavedPlan } from '../../src/operations/saved-plan.ts';
 import { yamlText } from '../../src/render/yaml.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
@@ -14,7 +15,7 @@ import type { RecordedCluster } from '../../src/testing/sim/recorded.ts';
 import { expectGolden } from '../golden.ts';
 import { memoryFolder } from '../memory-folder.ts';
 import { describeApplied } from '../scenarios/sim/apply.ts';
-import { applyStored, planStored } from './apply-stored.ts';
+import { applyStored, pausedRotations, planStored } from './apply-stored.ts';
 import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 /** "CoreDNS grows with the cluster, and gets a disruption budget". */
@@ -38,6 +39,7 @@ const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readon
       DNS_SIZED,
     ],
   },
+  ae86eed2: {},
 };
 
 const releases = Object.keys(toldInReleaseNotes);
@@ -49,6 +51,10 @@ const withFile = (name: string) =>
 const clusters = withFile('cluster.yaml');
 const whole = clusters.filter(({ cluster }) => !cluster.startsWith('half-'));
 const halfMade = clusters.filter((one) => !whole.includes(one));
+const paused = clusters.flatMap((one) => {
+  const intent = pausedRotations[one.cluster];
+  return intent === undefined ? [] : [{ ...one, intent }];
+});
 const changed = withFile('changed.plan.json');
 
 const folder = mkdtempSync(join(memoryFolder, 'keelson-released-'));
@@ -106,6 +112,28 @@ it.each(halfMade)('$release, $cluster: what was interrupted goes on to its end',
   expect(describeApplied(await applyStored(stored, 'cluster.yaml'))).toBe('done');
   expect(await stepsOf(stored)).toEqual([]);
   expect([...stored.sim.check(), ...checkMade(stored.sim)]).toEqual([]);
+});
+
+it.each(paused)('$release, $cluster: the paused rotation goes on with its last pass', async ({ intent, ...one }) => {
+  const stored = await opened(copyOf(one));
+  const { sim } = stored;
+  const trusted = async (): Promise<readonly (readonly string[])[]> => {
+    await using context = await stored.open('cluster.yaml');
+    const vault = await context.ports.vault.read();
+    if (vault.is !== 'open') throw new Error(`the vault is ${vault.is}`);
+    return (intent.keys?.map((name) => vault.clusterKeys.get(name)) ?? [vault.caCertificate]).map((text) =>
+      publicHalvesIn(text ?? ''),
+    );
+  };
+  const envelopes = () => new Set(sim.kube.stores().flatMap((store) => [...store.envelopes('ConfigMap').values()]));
+  const [before, encrypted] = [await trusted(), envelopes()];
+  expect(before.map(({ length }) => length)).toEqual(before.map(() => 2));
+  expect(describeApplied(await applyStored(stored, 'cluster.yaml', { intent }))).toBe('done');
+  expect(await trusted()).toEqual(before.map(([next]) => [next]));
+  expect(envelopes()).toEqual(encrypted);
+  expect(encrypted).not.toContain('');
+  expect(await stepsOf(stored)).toEqual(toldInReleaseNotes[one.release]?.[one.cluster] ?? []);
+  expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
 });
 
 it.each(clusters)('$release, $cluster: the vault tells what was written into it', async (one) => {

@@ -1,14 +1,19 @@
 import { join } from 'node:path';
 import type { Ports } from '../../src/engine/types.ts';
 import { Secret } from '../../src/model/secret.ts';
+import { publicHalvesIn } from '../../src/model/trusted.ts';
 import { type Context, openContext } from '../../src/operations/open/context.ts';
 import { createIssuer } from '../../src/pki/issuer.ts';
 import type { Clock } from '../../src/ports/clock.ts';
-import type { VaultState } from '../../src/ports/vault.ts';
+import type { KeyRotation, KeyRotationRecord } from '../../src/ports/key-rotation.ts';
+import { formerSigns, type Rotation, type RotationRecord, type RotationState } from '../../src/ports/rotation.ts';
+import type { Vault } from '../../src/ports/vault.ts';
 import { SimCluster } from '../../src/testing/sim/cluster.ts';
 import type { ProcessOptions, SimProcess } from '../../src/testing/sim/process.ts';
 import type { RecordedCluster } from '../../src/testing/sim/recorded.ts';
 import { emptyVault, type VaultStore } from '../../src/testing/sim/vault.ts';
+
+const key = new Secret('on the disk');
 
 /** A cluster whose machines are simulated, and whose files on the operator's computer are real. */
 export interface StoredCluster {
@@ -37,7 +42,8 @@ export async function openStoredCluster(folder: string, recorded?: RecordedClust
     issuer,
     ...(recorded === undefined ? {} : { recorded }),
   });
-  sim.vault = contentOf(await context.ports.vault.read());
+  sim.vault = await contentOf(context.ports.vault);
+  sim.backups.push({ ...sim.vault });
   return {
     sim,
     open,
@@ -49,11 +55,12 @@ export async function openStoredCluster(folder: string, recorded?: RecordedClust
   };
 }
 
-/** The simulation's own copy. Private keys come from the disk alone. */
-function contentOf(state: VaultState): VaultStore {
+/** Returns the simulation's own copy of the vault. Private keys of CAs come from the disk alone. */
+async function contentOf(vault: Vault): Promise<VaultStore> {
+  const state = await vault.read();
   if (state.is === 'absent') return emptyVault();
   if (state.is === 'sealed') throw new Error(state.because);
-  const key = new Secret('on the disk');
+  const { encryption, rotation, keyRotation } = state;
   return {
     identity: state.identity,
     ca: state.caCertificate === undefined ? null : { certificate: state.caCertificate, key },
@@ -61,7 +68,29 @@ function contentOf(state: VaultState): VaultStore {
     inventory: state.inventory ?? null,
     joining: state.joining ?? [],
     told: state.told ?? null,
+    ...(encryption && { encryption: { state: encryption, keys: await vault.encryptionKeys() } }),
+    ...(rotation && { rotation: etcdRotation(rotation, state.caCertificate) }),
+    ...(keyRotation && { keyRotation: keysRotation(keyRotation, state.clusterKeys) }),
   };
+}
+
+function etcdRotation({ other, lent: _lent, ...rotation }: Rotation, trusted: string | undefined): RotationRecord {
+  const [former, next] = formerAndNext(rotation, trusted, other);
+  return { ...rotation, former: { certificate: former, key }, next: { certificate: next, key } };
+}
+
+function keysRotation({ others, ...rotation }: KeyRotation, trusted: ReadonlyMap<string, string>): KeyRotationRecord {
+  const keys = [...others].map(([name, other]) => {
+    const [former, next] = formerAndNext(rotation, trusted.get(name), other);
+    return [name, { former: { public: former, key }, next: { public: next, key } }] as const;
+  });
+  return { ...rotation, keys: new Map(keys) };
+}
+
+/** Returns the public halves of the old and the new key. The signing one comes first in `trusted`. */
+function formerAndNext(state: RotationState, trusted: string | undefined, other: string): [string, string] {
+  const [signs = ''] = publicHalvesIn(trusted ?? '');
+  return formerSigns(state) ? [signs, other] : [other, signs];
 }
 
 type Outside = SimCluster['clock']['outside'];
