@@ -173,8 +173,8 @@ it('certificates that end within a day, or have ended', () => {
 });
 
 it('workloads that nobody could read', () => {
-  expect(found({ facts: { ...facts, workloads: 'unread' } })).toEqual([
-    expect.stringMatching(/^warning check\.unknown -: /),
+  expect(found({ facts: { ...facts, workloads: { unread: 'no API server answers' } } })).toEqual([
+    expect.stringMatching(/^warning check\.unknown -: .* because no API server answers/),
   ]);
 });
 
