@@ -56,6 +56,8 @@ export interface Gate {
   /** Makes one call to the simulated world. If the process has died, the returned promise never settles. */
   readonly call: <T>(call: Call<T>) => Promise<T>;
   readonly calls: () => number;
+  /** Switches the numbering of calls on or off. A call without a number has no random delay, and no cut or `onCall` sees it. */
+  readonly numbers: (isOn: boolean) => void;
   readonly kill: () => void;
   /** Suspends the process for `ms`. During that time it sends no calls and receives no replies. */
   readonly pause: (ms: number) => void;
@@ -75,6 +77,7 @@ export function gate(options: GateOptions): Gate {
   const { clock, rng } = options;
   const cuts = new Map(options.cuts.map((c) => [c.at, c]));
   let count = 0;
+  let isNumbering = true;
   let isDead = false;
   let pausedUntil = 0;
   const { promise: death, resolve: settleDeath } = Promise.withResolvers<'died'>();
@@ -96,19 +99,19 @@ export function gate(options: GateOptions): Gate {
 
   async function call<T>(asked: Call<T>): Promise<T> {
     if (isDead) return NEVER;
-    count += 1;
-    const mine = count;
-    options.onCall?.(mine);
+    if (isNumbering) count += 1;
+    const mine = isNumbering ? count : null;
+    if (mine !== null) options.onCall?.(mine);
     if (isDead) return NEVER;
     asked.onIssue?.();
     const { host } = asked;
     // A random delay lets replies arrive out of order. A call that was already sent reaches its machine even while the process is suspended.
-    await clock.sleep(rng.below(4) + (host === null ? 0 : options.delayMs(host)));
+    await clock.sleep((mine === null ? 0 : rng.below(4)) + (host === null ? 0 : options.delayMs(host)));
     if (isDead) return NEVER;
     const held = asked.heldMs?.() ?? 0;
     if (held > 0) await sleep(Math.min(held, FLOCK_WAIT_MS));
     if (held > FLOCK_WAIT_MS && asked.onBusy !== undefined) return answered(asked.onBusy);
-    const cut = cuts.get(mine);
+    const cut = mine === null ? undefined : cuts.get(mine);
     if (cut === undefined) return answered(() => asked.effect(1));
     options.trace(
       `call ${mine}, ${asked.what}${host === null ? '' : ` on ${host}`}: ${cut.form}${cut.survived ? ', and the process lives on' : ''}`,
@@ -162,6 +165,9 @@ export function gate(options: GateOptions): Gate {
   return {
     call,
     calls: () => count,
+    numbers: (isOn) => {
+      isNumbering = isOn;
+    },
     kill,
     sleep,
     death,
