@@ -26,7 +26,6 @@ import {
   labelValue,
   loginName,
   machineAddress,
-  numberOrPercentage,
   operatorPath,
   preflightError,
   proxyJump,
@@ -39,6 +38,7 @@ import { Monitoring } from './fields/monitoring.ts';
 import { Network } from './fields/network.ts';
 import { MachineProxy, Registries } from './fields/registries.ts';
 import { Taint } from './fields/taint.ts';
+import { Upgrade } from './fields/upgrade.ts';
 import { said } from './yaml/problem-text.ts';
 
 // Each field has its description, default and example here: the JSON Schema and docs/reference/config.md are generated from them. Rules about several fields
@@ -365,7 +365,8 @@ const Timeouts = z
       examples: ['5m'],
     }),
     drain: wait.default('10m').meta({
-      description: 'How long pods may take to leave a node before it is removed.',
+      description:
+        'How long a drain may go on without any pod ending, and how long the evicted pods’ replacements may take to become ready.',
       examples: ['10m'],
     }),
   })
@@ -387,16 +388,6 @@ const Concurrency = z
       }),
   })
   .meta({ description: 'How much is done at a time.' });
-
-const Upgrade = z
-  .strictObject({
-    maxUnavailable: numberOrPercentage.optional().meta({
-      description:
-        'Workers that are drained and upgraded at a time, or rebooted by `keelson reboot`: a number, or a percentage of all workers, rounded down. One by one when absent; never more than `concurrency.hosts`. PodDisruptionBudgets are respected.',
-      examples: ['10%'],
-    }),
-  })
-  .meta({ description: 'How a running cluster gets another version of Kubernetes, and how it is rebooted.' });
 
 const Kubeadm = z
   .strictObject({

@@ -1,3 +1,4 @@
+import { turns } from './turns.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { OPERATOR, type StepId } from '../model/ids.ts';
 import type { Plan, PlannedStep } from '../plan/types.ts';
@@ -40,6 +41,7 @@ export async function executePlan<V>(plan: Plan, deps: EngineDeps<V>, signals: R
     cancel: signals.cancel,
     abort,
     gate: hostGates(),
+    turns: turns(),
     fenced,
     lost: new Set(),
     kept: lockKept(deps, fenced),
@@ -111,6 +113,7 @@ async function runAll<V>(
     ends.set(step.planned.id, end);
     if (end.outcome === 'failed' || end.outcome === 'unknown') failed.push(step.planned);
     else done.add(step.planned.id);
+    ctx.turns.ended(step.planned.id, done.has(step.planned.id));
     await recordEnd(step, end, ctx.log);
     running.delete(step.planned.id);
   }

@@ -1,3 +1,5 @@
+import { list } from '../model/text.ts';
+import type { Turns } from './turns.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type HostId, OPERATOR, type StepId } from '../model/ids.ts';
 import type { WriteHost } from '../ports/host.ts';
@@ -20,6 +22,7 @@ export interface RunContext<V> {
   /** Ends all steps at once. Only the first error is reported. `step` is the step in which it occurred. */
   abort: (error: KeelsonError, step?: StepId) => void;
   gate: (host: HostId) => HostGate;
+  turns: Turns;
   /** Machines that have this run's fencing number. */
   fenced: Set<HostId>;
   /** Machines that became unreachable during this run, even if they answer again. */
@@ -48,7 +51,7 @@ export function machineOf<V>(ctx: RunContext<V>, id: HostId): Machine {
  * the API servers and the vault, `kept` checks the lock before each write.
  */
 export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World {
-  const { pki, clock, random, holder } = ctx.deps;
+  const { pki, clock, random, holder, runLocally = noShell } = ctx.deps;
   const { etcd, kube, vault } = fencedPorts(ctx.deps, () => endsRun(ctx, step, ctx.kept));
   const host =
     on === OPERATOR
@@ -57,7 +60,11 @@ export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World
   const note = (text: string): void => ctx.log.note(step, text);
   const output = (text: string): void => ctx.log.output(step, text);
   const idle = AbortSignal.any([ctx.hard, ctx.cancel]);
-  return { host, etcd, kube, pki, vault, clock, random, signal: ctx.hard, idle, note, output };
+  const takeTurn: World['takeTurn'] = (turn) => {
+    const shared = turn.shares.length === 0 ? '' : `: it has pods of ${list(turn.shares)}`;
+    return ctx.turns.take(step, turn, () => note(`waiting until another node is done${shared}`), idle);
+  };
+  return { host, etcd, kube, pki, vault, clock, random, runLocally, takeTurn, signal: ctx.hard, idle, note, output };
 }
 
 /** Runs `call`, and aborts the whole run if it fails with `lock.lost`. So a step cannot continue by ignoring that error. */
@@ -83,6 +90,10 @@ function guarded<V>(host: WriteHost, ctx: RunContext<V>, step: StepId): WriteHos
     putFiles: (files, signal) => pass(() => host.putFiles(files, signal)),
     putArtefact: (artefact, signal) => pass(() => host.putArtefact(artefact, signal)),
   };
+}
+
+async function noShell(): Promise<never> {
+  throw new KeelsonError('internal', 'a step asked for a shell, and this run has none');
 }
 
 function operatorHost(): WriteHost {

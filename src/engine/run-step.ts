@@ -1,3 +1,4 @@
+import { traitsOf } from '../steps/registry.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
@@ -23,6 +24,9 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
   'drain.late',
   'drain.alone',
   'drain.alive',
+  'drain.worse-off',
+  'upgrade.command',
+  'upgrade.webhook',
   'interrupted',
   'kubeadm.component',
   'kubelet.ends',
@@ -63,6 +67,7 @@ async function attempt<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<StepEnd
   if (step.applies > 0)
     await ctx.log.record({ type: 'step.started', step: step.planned.id, attempt: step.applies + 1 });
   await applyOnce(step, ctx, ready.view);
+  if (traitsOf(step.planned).leavesNoTrace === true) return { outcome: 'changed' };
   const settled = await settle(step, ctx, ready.view);
   if (settled === 'settled') return { outcome: 'changed' };
   if (settled === 'again') return 'again';

@@ -1,3 +1,4 @@
+import type { RunLocally } from '../ports/world.ts';
 import type { FactRef, View } from '../facts/types.ts';
 import type { KeelsonError } from '../model/errors.ts';
 import type { RunEvent } from '../model/events.ts';
@@ -44,6 +45,8 @@ export interface Ports {
   bundleKubeadm: ReadHost | null;
   /** Queries the cluster's DNS during a run. If absent, the run's report says nothing about DNS. */
   dns?: AskDns;
+  /** Runs the command of `spec.upgrade.beforeBatch`. */
+  runLocally?: RunLocally;
 }
 
 /** Reads the facts in `refs` again, and returns a view that contains them. `seen` is the previous view. */

@@ -4,8 +4,10 @@ import { listAll } from '../ports/kube-list.ts';
 import type { KubePodFact } from './types.ts';
 
 const MIRROR = 'kubernetes.io/config.mirror';
+const CORDON = 'node.kubernetes.io/unschedulable';
 
 interface PodShape {
+  spec?: { tolerations?: readonly { key?: string; operator?: string; effect?: string }[] };
   status?: { phase?: string };
 }
 
@@ -18,6 +20,10 @@ export async function podsOn(kube: KubeApi, call: KubeCall, node: string): Promi
 export function podFact(object: KubeObject): KubePodFact {
   const { namespace = 'default', name, uid = '', ownerReferences = [], annotations = {} } = object.metadata;
   const { phase } = (object as PodShape).status ?? {};
+  const ignoresCordon = (object as PodShape).spec?.tolerations?.some(
+    ({ key = '', operator, effect = '' }) =>
+      (key === CORDON || (key === '' && operator === 'Exists')) && (effect === '' || effect === 'NoSchedule'),
+  );
   return {
     namespace,
     name,
@@ -26,5 +32,6 @@ export function podFact(object: KubeObject): KubePodFact {
     mirror: annotations[MIRROR] !== undefined,
     ended: phase === 'Succeeded' || phase === 'Failed',
     endsBy: object.metadata.deletionTimestamp ?? null,
+    ...(ignoresCordon === true ? { ignoresCordon } : {}),
   };
 }

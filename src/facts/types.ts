@@ -333,6 +333,8 @@ export interface KubePodFact {
   ended: boolean;
   /** The time by which the pod should have ended, by the API server's clock; null when the pod was not deleted. */
   endsBy: string | null;
+  /** Set if the pod tolerates a cordon, so that its replacement may be scheduled on the drained node again. */
+  ignoresCordon?: true;
 }
 
 /** The state of kubeadm's CoreDNS. */

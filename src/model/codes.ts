@@ -799,9 +799,9 @@ export const errorCodes = {
   // --- a machine leaves the cluster
   'drain.budget': {
     exit: 1,
-    when: 'A PodDisruptionBudget blocks the eviction of a pod. Either a drain has waited for all of spec.timeouts.drain, or the check before an upgrade has found that the budget would block a drain.',
+    when: 'A PodDisruptionBudget blocks the eviction of a pod. Either a drain has waited for all of spec.timeouts.drain, or the check before an upgrade or a reboot has found that the budget would block a drain.',
     action:
-      'Add a replica to the workload of the pod, or repair replicas that are not ready, or change the PodDisruptionBudget. Then run the same command again. Until then the node gets no new pods. If you were removing the node and now want to keep it, add its machine to cluster.yaml again.',
+      'Add a replica to the workload of the pod, or repair replicas that are not ready, or change the PodDisruptionBudget. Then run the same command again. A node that you were removing stays cordoned until then; to keep it, add its machine to cluster.yaml again.',
   },
   'drain.local-data': {
     exit: 0,
@@ -818,7 +818,13 @@ export const errorCodes = {
     exit: 5,
     when: 'keelson must drain a node to remove or upgrade it, but the node has pods without a controller. After their eviction, nothing would create these pods again.',
     action:
-      'Save the data of these pods and delete them, or create them with a controller such as a Deployment. Then run the same command again.',
+      'Save the data of these pods and delete them, or create them with a controller such as a Deployment. For an upgrade, you can also name them in spec.upgrade.accept. Then run the same command again.',
+  },
+  'drain.worse-off': {
+    exit: 1,
+    when: 'A node was upgraded or rebooted, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. keelson has stopped before the next node.',
+    action:
+      'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To go on without them, run kubectl annotate node NODE keelson.dev/awaited- before.',
   },
   'drain.alive': {
     exit: 5,
@@ -1699,9 +1705,14 @@ export const errorCodes = {
   },
   'upgrade.webhook': {
     exit: 5,
-    when: 'An admission webhook must approve new pods, but would be unavailable during the upgrade. Either all its pods are on one node that will be drained, or none of its pods is ready.',
+    when: 'An admission webhook must approve new pods, but would be unavailable while nodes are drained. Either a drain would evict its last ready pod, or none of its pods is ready.',
     action:
       'Run a second replica of the webhook on another node, or exclude the webhook’s own namespace in its namespaceSelector. Then run the same command again.',
+  },
+  'upgrade.command': {
+    exit: 1,
+    when: 'The command of spec.upgrade.beforeBatch or spec.upgrade.onDrainedNode has failed. keelson has stopped before the next node.',
+    action: 'Read the command’s output, and remove the cause. Then run the same keelson command again: it repeats your command.',
   },
   'upgrade.not-ready': {
     exit: 1,

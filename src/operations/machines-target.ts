@@ -7,6 +7,7 @@ import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { needsBackup, saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
+import { findBeforeDrains } from './drain-findings.ts';
 import { findLeftBehind } from './left-behind.ts';
 import type { Context } from './open/context.ts';
 import { probedRun } from './probed-run.ts';
@@ -79,7 +80,10 @@ async function planIntent(
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
   const { result, view } = made;
   let away = result.warnings;
-  const before = intent.kind === 'apply' ? await findBeforeUpgrade(made, ports, signal) : [];
+  const before = [
+    ...(intent.kind === 'apply' ? await findBeforeUpgrade(made, ports, signal) : []),
+    ...(await findBeforeDrains(made, ports, signal)),
+  ];
   const movesOn =
     intent.kind === 'rotate' && intent.undo !== true && result.ok && result.plan.steps[0]?.kind === keysMoved.kind;
   const behind = movesOn ? await findLeftBehind(view, ports.kube, signal) : [];

@@ -4,7 +4,7 @@ import { type Asks, isStale, MOST_CHANGES, notAll } from './apply.ts';
 import { refuseLocked } from './lock.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
-import { planOf } from './run.ts';
+import { planOf, refused } from './run.ts';
 import { runAndReport, type Tells } from './run-and-report.ts';
 import type { Planned, Target, Wanted } from './target.ts';
 
@@ -46,6 +46,8 @@ async function rebootOnce(target: Target, request: RebootRequest): Promise<RunRe
     return whole(report, planned, request);
   }
   await refuseLocked(planned.locked, (await target.operator('reboot')).isDead, signals.cancel);
+  const blocking = await reading(planned.unfit(signals.cancel));
+  if (blocking.length > 0) throw refused(blocking);
   request.plan?.(planned.report);
   if (!(await confirm(plan))) {
     note('No machine was rebooted.');
@@ -55,7 +57,7 @@ async function rebootOnce(target: Target, request: RebootRequest): Promise<RunRe
   return whole(await runAndReport(target, run, signals, request), planned, request);
 }
 
-/** Returns the plan that `reboot` would run. Changes nothing. */
+/** Returns the plan that `reboot` would run. Changes nothing. `unfit` lists the findings that would make `reboot` refuse it. */
 export async function previewReboot(
   target: Target,
   {
@@ -64,7 +66,8 @@ export async function previewReboot(
     ...which
   }: WhichMachines & Pick<Tells, 'reading'> & { signal?: AbortSignal },
 ): Promise<PlanReport> {
-  return (await reading(target.plan(wantedBy(which), { signal }))).report;
+  const planned = await reading(target.plan(wantedBy(which), { signal }));
+  return { ...planned.report, unfit: await reading(planned.unfit(signal)) };
 }
 
 function wantedBy({ hosts = [], all = false }: WhichMachines): Wanted {

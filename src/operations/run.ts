@@ -166,6 +166,7 @@ export async function runPlan(
           vault: ports.vault,
           clock,
           random: ports.random,
+          ...(ports.runLocally === undefined ? {} : { runLocally: ports.runLocally }),
           journal,
           emit: request.emit,
           limits,

@@ -72,6 +72,7 @@ export type BuilderName =
   | 'kubeadm-upgrade'
   | 'remove-upgrade'
   | 'reboot'
+  | 'users-command'
   | 'apply-sysctls'
   | 'leave-former-subnet'
   | 'check-load-balancer'

@@ -1,10 +1,25 @@
 import type { Clock } from './clock.ts';
 import type { EtcdAdmin } from './etcd-admin.ts';
-import type { WriteHost } from './host.ts';
+import type { CommandResult, WriteHost } from './host.ts';
 import type { Issuer } from './issuer.ts';
 import type { KubeApi } from './kube-api.ts';
 import type { Random } from './random.ts';
 import type { Vault } from './vault.ts';
+
+/** The conditions under which a step may begin its disruption, although other steps are in the middle of theirs. */
+export interface Turn {
+  /** Names of things that only one step at a time may disturb, such as a PodDisruptionBudget with little to spare. */
+  shares: readonly string[];
+  /** The number of steps that may have a turn at the same time, including this one. */
+  atOnce: number;
+}
+
+/** Runs a line of shell on the operator's computer, in the directory of cluster.yaml, with more environment variables. */
+export type RunLocally = (
+  line: string,
+  environment: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+) => Promise<CommandResult>;
 
 /** Everything that a step may use while it applies. */
 export interface World {
@@ -16,6 +31,9 @@ export interface World {
   readonly vault: Vault;
   readonly clock: Clock;
   readonly random: Random;
+  readonly runLocally: RunLocally;
+  /** Waits until no other running step stands in the way. The step keeps its turn until it has ended. */
+  readonly takeTurn: (turn: Turn) => Promise<void>;
   /** Aborted when everything must stop at once. */
   readonly signal: AbortSignal;
   /**

@@ -1,4 +1,5 @@
-import type { KubePodFact } from '../facts/types.ts';
+import type { KubePodFact, View } from '../facts/types.ts';
+import type { PlacedPod } from '../facts/upgrade/types.ts';
 
 /**
  * Whether a drain waits for the pod, by the same rules as in kubectl. A drain does not wait for a pod of a DaemonSet, which would be created again at once, nor
@@ -11,6 +12,25 @@ export function mustLeave(pod: KubePodFact): boolean {
 /** Whether the pod is lost with the node, because no controller would create it again. */
 export function isAlone(pod: KubePodFact): boolean {
   return mustLeave(pod) && pod.controller === null && pod.endsBy === null;
+}
+
+/** The reason for a drain. It decides what happens to a pod without a controller. */
+export type DrainPurpose = 'removal' | 'upgrade' | 'reboot';
+
+/** Whether `spec.upgrade.accept` names this budget or pod. */
+export function isAccepted({ desired }: View, { namespace, name }: { namespace: string; name: string }): boolean {
+  return (desired.config.spec.upgrade?.accept ?? []).some((pattern) =>
+    new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll(/\*+/g, '[^/]*')}$`).test(`${namespace}/${name}`),
+  );
+}
+
+/**
+ * Whether a pod without a controller stays on its drained node. It starts again with the machine after a reboot. An
+ * upgrade changes the kubelet under it, so the user must accept that. An accepted pod that will complete is awaited.
+ */
+export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
+  if (purpose === 'removal' || !isAlone(pod)) return false;
+  return isAccepted(view, pod) ? pod.completes !== true : purpose === 'reboot';
 }
 
 /** The longest time that a working kubelet needs to stop a pod after the pod's grace period. */

@@ -182,5 +182,7 @@ export function hasBegun(view: View, change: VersionChange): boolean {
 /** Whether the node must be drained before its kubelet changes. Kubernetes does not support changing a kubelet's minor version while pods run on the node. */
 export function isDrained(view: View, on: HostId, to: string): boolean {
   const present = isAwaited(view, on, 'kubelet') ? null : kubeletVersion(view, on);
-  return view.desired.nodes.length > 1 && present !== null && !isSameMinor(present, to);
+  if (view.desired.nodes.length <= 1 || present === null) return false;
+  // The user's command expects a drained node, also for a patch version.
+  return !isSameMinor(present, to) || (present !== to && view.desired.config.spec.upgrade?.onDrainedNode !== undefined);
 }

@@ -18,6 +18,8 @@ export function worldWith({ host, etcd, kube, pki, vault, clock, random, ...more
     vault: portWith('vault', vault),
     clock: portWith('clock', clock),
     random: portWith('random', random),
+    runLocally: portWith<World>('world').runLocally,
+    takeTurn: async () => {},
     signal,
     idle: signal,
     note: () => {},

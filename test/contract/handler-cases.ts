@@ -56,6 +56,7 @@ import { putBack } from '../../src/ports/commands/restore.ts';
 import { serviceReach } from '../../src/ports/commands/service-reach.ts';
 import { systemctl } from '../../src/ports/commands/services.ts';
 import { apt, importImage, packageLock } from '../../src/ports/commands/software.ts';
+import { usersCommand } from '../../src/ports/commands/users-command.ts';
 import type { LockHolder } from '../../src/ports/host.ts';
 import { manifestCommand, manifestImage } from '../../src/render/manifest.ts';
 import { withPatches } from '../../src/render/patches.ts';
@@ -231,6 +232,9 @@ export const contractCases = {
   ...nodeCases,
   ...upgradeCases,
   reboot: { heldBy: 'test/e2e/reboot.release.e2e.test.ts' },
+  'users-command': {
+    play: async (s) => [(await s.run(usersCommand('true'))).exitCode, (await s.run(usersCommand('false'))).exitCode],
+  },
   machine: {
     play: async (s) => {
       const fact = await ask(s, machineProbe);

@@ -10,7 +10,6 @@ import { health } from './health.ts';
 import { runtime } from './runtime.ts';
 import { settings } from './settings.ts';
 import type { UpgradeCheck, UpgradeInput } from './types.ts';
-import { webhooks } from './webhooks.ts';
 
 /** Runs the preflight checks that also apply to an upgrade. */
 const machines: UpgradeCheck = ({ view, facts }) =>
@@ -24,7 +23,6 @@ const checks: readonly UpgradeCheck[] = [
   runtime,
   certificates,
   drains,
-  webhooks,
   deprecated,
 ];
 

@@ -17,7 +17,8 @@ export const reboot: Handler = async (session, [named], options) =>
       await session.print(planDocument(report), () =>
         planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
       );
-      return report.result.ok ? 0 : exitOf(report.result.refusals);
+      const refusals = report.result.ok ? report.unfit : report.result.refusals;
+      return refusals.length === 0 ? 0 : exitOf(refusals);
     }
     const report = await operations.reboot(target, {
       ...tells,

@@ -58,6 +58,22 @@ export const dnsLabel = text(
   63,
 );
 
+/** The namespace and name of an object, in which `*` stands for any characters. */
+export const namePattern = text(
+  /^[a-z0-9*-]+\/[a-z0-9*.-]+$/,
+  'is not a namespace and a name',
+  'write both, such as db/primary; * stands for any characters, as in ci/runner-*',
+  317,
+);
+
+/** A command of the user's own. It is passed to `sh -c` as one argument, so every character keeps its meaning there. */
+export const shellLine = text(
+  /^(?=\s*\S)(?:[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|[\t\n])+$/u,
+  'is not a command',
+  'write a line of shell without control characters',
+  4000,
+);
+
 export const serviceAccount = text(
   new RegExp(`^${LABEL}/${LABEL}(?:\\.${LABEL})*$`),
   'is not a ServiceAccount',

@@ -8,7 +8,8 @@ import { disksProbe } from '../preflight/disks.ts';
 import { fitnessProbe } from '../preflight/fitness.ts';
 import { askFact, type Probe } from '../probe.ts';
 import type { Fact, View } from '../types.ts';
-import type { UpgradeFacts } from './types.ts';
+import type { UpgradeFacts, Workloads } from './types.ts';
+import type { Unread } from './unread.ts';
 import { readWorkloads } from './workloads.ts';
 
 export interface UpgradeSources {
@@ -32,22 +33,25 @@ export async function gatherUpgrade(
   { drains, apis }: Changed,
   signal: AbortSignal,
 ): Promise<UpgradeFacts> {
-  const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
-  const workloads = async (): Promise<UpgradeFacts['workloads']> => {
-    if (!drains) return 'not-asked';
-    if (cluster === null) return { unread: 'no API server answers' };
-    return readWorkloads(kube, { on: cluster.through, signal });
-  };
   const [machines, certificates, deprecated, found] = await Promise.all([
     readMachines(view, { hosts, clock }, signal),
     gatherNodeCertificates(view, { hosts, kube, clock }, signal),
     apis ? readDeprecated(view, kube, signal) : ('not-asked' as const),
-    workloads().catch((error: unknown) => {
-      signal.throwIfAborted();
-      return { unread: asKeelsonError(error).message };
-    }),
+    drains ? gatherWorkloads(view, kube, signal) : ('not-asked' as const),
   ]);
   return { machines, certificates, workloads: found, deprecated };
+}
+
+/** Reads what decides whether nodes can be drained, or the reason why that cannot be read. */
+export async function gatherWorkloads(view: View, kube: KubeApi, signal: AbortSignal): Promise<Workloads | Unread> {
+  const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
+  if (cluster === null) return { unread: 'no API server answers' };
+  try {
+    return await readWorkloads(kube, { on: cluster.through, signal });
+  } catch (error) {
+    signal.throwIfAborted();
+    return { unread: asKeelsonError(error).message };
+  }
 }
 
 /** Reads which deprecated APIs are in use. Queries every ready API server, because each server knows only the requests of its own clients. */

@@ -28,6 +28,15 @@ export interface Workloads {
   namespaces: ReadonlyMap<string, Labels>;
 }
 
+/** The controller of some pods. */
+export interface PodOwner {
+  apiVersion: string;
+  kind: string;
+  namespace: string;
+  name: string;
+  uid: string;
+}
+
 export interface PlacedPod extends KubePodFact {
   node: string;
   labels: Labels;
@@ -36,6 +45,12 @@ export interface PlacedPod extends KubePodFact {
   ready: boolean;
   /** Whether the pod has an emptyDir volume, whose data is lost when the pod is evicted. */
   hasEmptyDir: boolean;
+  /** The controller that creates the pod's replacement. */
+  owner?: PodOwner;
+  /** Set if the pod has a PersistentVolumeClaim, whose volume may exist on one node only. */
+  hasClaim?: true;
+  /** Set if the pod does a job and then completes: its `restartPolicy` is not `Always`. */
+  completes?: true;
 }
 
 /** A PodDisruptionBudget. */
@@ -49,6 +64,8 @@ export interface PodBudget {
   desiredHealthy: number;
   /** Whether pods that are not ready may always be evicted (`unhealthyPodEvictionPolicy: AlwaysAllow`). */
   letsUnreadyGo: boolean;
+  /** Set if a controller owns the budget. */
+  isManaged?: true;
 }
 
 /** An admission webhook that runs in the cluster and must accept each new pod. */

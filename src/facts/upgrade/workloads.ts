@@ -25,12 +25,16 @@ export async function readWorkloads(kube: KubeApi, call: KubeCall): Promise<Work
 }
 
 type PodShape = KubeObject & {
-  spec?: { nodeName?: string; volumes?: readonly { emptyDir?: unknown }[] };
+  spec?: {
+    nodeName?: string;
+    restartPolicy?: string;
+    volumes?: readonly { emptyDir?: unknown; persistentVolumeClaim?: unknown }[];
+  };
   status?: { phase?: string; conditions?: readonly { type: string; status: string }[] };
 };
 
 /** Returns the pod's facts as a list with one entry. The list is empty if the pod has ended, or is not scheduled yet. */
-function placedPod(object: KubeObject): PlacedPod[] {
+export function placedPod(object: KubeObject): PlacedPod[] {
   const { spec = {}, status = {} } = object as PodShape;
   const fact = podFact(object);
   if (spec.nodeName === undefined || fact.ended) return [];
@@ -38,7 +42,15 @@ function placedPod(object: KubeObject): PlacedPod[] {
   const hasEmptyDir = spec.volumes?.some(({ emptyDir }) => emptyDir !== undefined) === true;
   const { labels = {} } = object.metadata;
   const runs = status.phase === 'Running';
-  return [{ ...fact, node: spec.nodeName, labels, runs, ready, hasEmptyDir }];
+  const controller = object.metadata.ownerReferences?.find((owner) => owner.controller === true);
+  const pod: PlacedPod = { ...fact, node: spec.nodeName, labels, runs, ready, hasEmptyDir };
+  if (controller !== undefined) {
+    const { apiVersion, kind, name, uid } = controller;
+    pod.owner = { apiVersion, kind, namespace: fact.namespace, name, uid };
+  }
+  if (spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined)) pod.hasClaim = true;
+  if ((spec.restartPolicy ?? 'Always') !== 'Always') pod.completes = true;
+  return [pod];
 }
 
 type BudgetShape = KubeObject & {
@@ -46,7 +58,7 @@ type BudgetShape = KubeObject & {
   status?: { disruptionsAllowed?: number; expectedPods?: number; desiredHealthy?: number };
 };
 
-function podBudget(object: KubeObject): PodBudget {
+export function podBudget(object: KubeObject): PodBudget {
   const { metadata, spec = {}, status = {} } = object as BudgetShape;
   return {
     namespace: metadata.namespace ?? 'default',
@@ -56,5 +68,6 @@ function podBudget(object: KubeObject): PodBudget {
     expectedPods: status.expectedPods ?? 0,
     desiredHealthy: status.desiredHealthy ?? 0,
     letsUnreadyGo: spec.unhealthyPodEvictionPolicy === 'AlwaysAllow',
+    ...(metadata.ownerReferences?.some(({ controller }) => controller === true) === true ? { isManaged: true } : {}),
   };
 }

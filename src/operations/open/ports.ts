@@ -1,3 +1,4 @@
+import { localShell } from '../../host/local-shell.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -116,6 +117,7 @@ export async function openPorts(
     cache: factCache(vaultFolder),
     runStore: createRunStore<RunEvent, Plan>({ folder: vaultFolder }),
     bundleKubeadm: await localKubeadm(software),
+    runLocally: localShell(folder),
     dns: async ({ on, server, name }, signal) =>
       askOver(await machines.get(on).dial(server, DNS_PORT, signal), name, signal),
   };

@@ -43,6 +43,8 @@ export interface StepLimits {
 
 /** Properties of a kind of step, which the planner, the safety rules and `status` use. A property that does not apply is omitted. */
 export interface StepTraits {
+  /** No fact shows that the step has run, so it is done when `apply` returns. */
+  leavesNoTrace?: true;
   /** The step removes the machine from etcd, so the machine's own vote and data need no protection. */
   endsMember?: true;
   /** The step is part of a restore, which stops the present etcd cluster on all machines and starts a new one in its place. */

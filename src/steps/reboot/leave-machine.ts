@@ -9,13 +9,11 @@ import type { Fact, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { notJoined } from '../../state/new-member.ts';
+import { drainNode } from '../drain/drain-node.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
-import { cordon, uncordon } from '../kubernetes/node/cordon.ts';
-import { evictPods } from '../kubernetes/node/evict-pods.ts';
 
 /** Returns the machine's node if it has to be drained before a reboot; undefined when the machine is not a node, or is the only node. */
 export function movingNode({ desired }: View, on: HostId): Node | undefined {
@@ -27,24 +25,15 @@ export function movingNode({ desired }: View, on: HostId): Node | undefined {
  * other machines is checked again afterwards. If the machine cannot reboot safely, its node is uncordoned and the function rejects.
  */
 export async function leaveMachine(world: World, view: View, on: HostId): Promise<void> {
-  const node = movingNode(view, on);
-  const through = serverBeside(view, on);
-  try {
-    if (node !== undefined && through !== null) {
-      await cordon(world, { on: through, signal: world.signal }, node.name);
-      // Pods without a controller stay on the node, and start again after the reboot.
-      await evictPods(world, view, through, node.name, { alone: 'stay' });
-    }
+  const check = async (): Promise<void> => {
     const now = await lookAgain(world, view, on);
     const why = whyNeeded(now, on);
     if (why !== null)
       throw new KeelsonError('safety.others-unhealthy', `${on} cannot reboot now: ${why}`, { host: on });
     await letAnotherLead(world, now, on);
-  } catch (error) {
-    if (node !== undefined && through !== null && !world.signal.aborted)
-      await uncordon(world, { on: through, signal: world.signal }, node.name).catch(() => undefined);
-    throw staying(error);
-  }
+  };
+  if (!view.desired.nodes.some(({ host }) => host === on)) return check();
+  await drainNode(world, view, on, { purpose: 'reboot', evicts: movingNode(view, on) !== undefined, check });
 }
 
 /** Returns the view with fresh facts about etcd, Kubernetes, and this machine's system, systemd units and images. */
@@ -67,14 +56,6 @@ export async function lookAgain(world: World, view: View, on: HostId): Promise<V
   return { desired, facts: { ...facts, hosts, etcd: known(etcd), kube: known(kube) } };
 }
 
-/** Returns a machine with a ready API server, preferably not the machine `on`; null when there is none. */
-function serverBeside(view: View, on: HostId): HostId | null {
-  const { kube } = view.facts;
-  const servers = kube.is === 'known' ? [...kube.value.servers] : [];
-  const beside = servers.find(([host, server]) => host !== on && server.is === 'ok' && server.ready);
-  return beside?.[0] ?? clusterOf(view)?.through ?? null;
-}
-
 /** Returns why the machine must not be stopped now: another etcd member or API server is unhealthy. Returns null when it can be stopped. */
 export function whyNeeded(view: View, on: HostId): string | null {
   const { members, controlPlanes } = view.desired;
@@ -88,12 +69,4 @@ export function whyNeeded(view: View, on: HostId): string | null {
     }
   const [down] = controlPlanes.has(on) ? notAtWork(view, 'kube-apiserver').filter(counts) : [];
   return down === undefined ? null : `the API server on ${down.host} is not ready: ${down.why}`;
-}
-
-/** Replaces the advice of a drain error with advice for a node that stays in the cluster. Other errors are returned unchanged. */
-function staying(error: unknown): unknown {
-  if (!(error instanceof KeelsonError) || !error.code.startsWith('drain.')) return error;
-  const action =
-    'Add a replica to the workload of the pod, or repair what the message names, or increase spec.timeouts.drain. Then run the same command again. The machine was not rebooted, and its node takes pods again.';
-  return new KeelsonError(error.code, error.message, { ...error.details, action, cause: error });
 }

@@ -11,9 +11,11 @@ import { list, said } from '../../model/text.ts';
 import { reboot } from '../../ports/commands/reboot.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { isClosed } from '../../state/cordoned.ts';
+import { nextBoot } from '../../state/next-boot.ts';
 import { isLeader } from '../../state/quorum.ts';
 import { balancerServices, machineFacts, notBack } from '../../state/reboot.ts';
-import { isClosed, uncordon } from '../kubernetes/node/cordon.ts';
+import { returnNode, usersCommandChanges } from '../drain/drain-node.ts';
 import { must } from '../lib/must.ts';
 import { textParams } from '../lib/params.ts';
 import { type Change, type Check, defineStep } from '../lib/types.ts';
@@ -59,24 +61,37 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
     const machine = machineFacts(view, on);
     if (machine?.bootId === from) {
       if (machine.reboots !== true) await leaveMachine(world, view, on);
-      world.note('rebooting');
-      await tell(world, from);
-      await hasBooted(world, view, on, from);
+      await boot(world, view, on, from);
     }
     await works(world, view, on);
-    const node = view.desired.nodes.find(({ host }) => host === on);
-    const cluster = clusterOf(await lookAgain(world, view, on));
-    if (node !== undefined && cluster !== null)
-      await uncordon(world, { on: cluster.through, signal: world.signal }, node.name);
+    if (view.desired.nodes.some(({ host }) => host === on)) await returnNode(world, view, on);
   },
 });
+
+/** Reboots a drained worker if `spec.upgrade.onDrainedNode` has made it ask for that, so that it is drained only once. */
+export async function rebootIfAsked(world: World, view: View, on: HostId): Promise<void> {
+  if (view.desired.config.spec.upgrade?.onDrainedNode === undefined) return;
+  const now = await lookAgain(world, view, on);
+  const machine = machineFacts(now, on);
+  if (machine?.rebootFor === undefined) return;
+  const [obstacle] = nextBoot(now, on);
+  if (obstacle !== undefined) return world.note(`not rebooting: ${obstacle.message}`);
+  await boot(world, view, on, machine.bootId);
+  await works(world, view, on);
+}
+
+async function boot(world: World, view: View, on: HostId, from: string): Promise<void> {
+  world.note('rebooting');
+  await tell(world, from);
+  await hasBooted(world, view, on, from);
+}
 
 /** Returns what is left to do for a machine that has already rebooted: waiting until it is healthy, and uncordoning its node. */
 function afterwards(view: View, on: HostId): Check {
   const why = notBack(view, on);
   const changes: Change[] = [
     ...(why === null ? [] : [{ summary: `wait, because ${why}` }]),
-    ...(isClosed(view, on) ? [{ summary: 'let pods come to it again' }] : []),
+    ...(isClosed(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : []),
   ];
   if (changes.length === 0) return { is: 'satisfied' };
   return { is: 'needed', changes, risk: 'safe', title: `wait until ${on} is back` };
@@ -89,6 +104,7 @@ function changesOf(view: View, on: HostId): Change[] {
     ...(movingNode(view, on) === undefined
       ? []
       : [{ summary: 'move its pods away, and let new ones come afterwards' }]),
+    ...(view.desired.nodes.some(({ host }) => host === on) ? usersCommandChanges(view) : []),
     ...(isLeader(view, on) && view.desired.members.length > 1 ? [{ summary: 'let another member of etcd lead' }] : []),
     { summary: `reboot it${reason}` },
   ];

@@ -6,11 +6,11 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { exchangeControlPlane } from '../../ports/commands/other-version.ts';
-import type { World } from '../../ports/world.ts';
 import { argumentsDigest } from '../../state/arguments-digest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
-import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { nodeOf } from '../../state/cluster-view.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
+import { isClosed } from '../../state/cordoned.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { notJoined } from '../../state/new-member.ts';
 import {
@@ -20,12 +20,11 @@ import {
   type VersionChange,
   versionsOfManifests,
 } from '../../state/upgrade.ts';
+import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
 import { recordMemberConfig } from '../etcd/etcd-member.ts';
 import { etcdStarts } from '../etcd/etcd-starts.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
 import { started } from '../kubernetes/control-plane/control-plane-component.ts';
-import { cordon, isClosed, uncordon } from '../kubernetes/node/cordon.ts';
-import { evictPods } from '../kubernetes/node/evict-pods.ts';
 import { must } from '../lib/must.ts';
 import { defineStep } from '../lib/types.ts';
 import { lookAgain, whyNeeded } from '../reboot/leave-machine.ts';
@@ -69,7 +68,12 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
   judge: (hop, view, on) => {
     if (isExchanged(view, on, hop))
       return isClosed(view, on)
-        ? { is: 'needed', changes: [{ summary: 'let pods come to it again' }], risk: 'safe', title: `uncordon ${on}` }
+        ? {
+            is: 'needed',
+            changes: [{ summary: 'uncordon it, and wait for its pods' }],
+            risk: 'safe',
+            title: `uncordon ${on}`,
+          }
         : { is: 'satisfied' };
     const { to } = hop;
     const [present = 'unknown'] = versionsOfManifests(view, on);
@@ -80,6 +84,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
       is: 'needed',
       changes: [
         ...(isDrained(view, on, to) ? [{ summary: `move its pods away, and back afterwards` }] : []),
+        ...usersCommandChanges(view),
         {
           summary:
             present === to
@@ -98,17 +103,19 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     };
   },
   apply: async (hop, world, view, on) => {
-    if (isExchanged(view, on, hop)) return openNode(world, view, on);
+    if (isExchanged(view, on, hop)) return returnNode(world, view, on);
     const { to } = hop;
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
     await kubeletMustRead(world, view, on, to);
-    await leaveNode(world, view, on, to);
-    // The facts are read again, because the drain may have taken a long time, and another machine may have failed meanwhile.
-    const now = await lookAgain(world, view, on);
-    const serves = memberHealth(now, on) === null || componentProblem(now, on, 'kube-apiserver') === null;
-    const why = serves ? whyNeeded(now, on) : null;
-    if (why !== null)
-      throw new KeelsonError('safety.others-unhealthy', `${on} cannot be upgraded now: ${why}`, { host: on });
+    let now = view;
+    const check = async (): Promise<void> => {
+      now = await lookAgain(world, view, on);
+      const serves = memberHealth(now, on) === null || componentProblem(now, on, 'kube-apiserver') === null;
+      const why = serves ? whyNeeded(now, on) : null;
+      if (why !== null)
+        throw new KeelsonError('safety.others-unhealthy', `${on} cannot be upgraded now: ${why}`, { host: on });
+    };
+    await drainNode(world, view, on, { purpose: 'upgrade', evicts: isDrained(view, on, to), check });
     const made = await placeNewManifests(world, view, on, to);
     await keepNewImages(world, now, on, made, to);
     await configureRuntime(world, view, on, to);
@@ -140,19 +147,13 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     // A load balancer uses an API server again only after two checks, a second apart. If there is no third server, the next one must not stop before that.
     if (view.desired.controlPlanes.size === 2)
       await world.clock.sleep(Math.max(0, inUseAt - world.clock.monotonicMs()), world.signal);
-    await openNode(world, view, on);
+    await returnNode(world, view, on);
   },
 });
 
 /** Whether the control plane has the programs and manifests of the hop, and needs no further restart. */
 function isExchanged(view: View, on: HostId, hop: VersionChange): boolean {
   return isControlPlaneAt(view, on, hop) && !isStuck(view, on, hop.to);
-}
-
-/** Uncordons the node. The pods of the next node may have no other place. */
-async function openNode(world: World, view: View, on: HostId): Promise<void> {
-  const cluster = clusterOf(await lookAgain(world, view, on));
-  if (cluster !== null) await uncordon(world, { on: cluster.through, signal: world.signal }, nodeOf(view, on).name);
 }
 
 /**
@@ -165,13 +166,4 @@ function isStuck(view: View, on: HostId, to: string): boolean {
   if (to === kubernetesVersion && (etcd.topology !== 'stacked' || memberHealth(view, on) === null)) return false;
   const isThere = versionsOfManifests(view, on).every((version) => version === to);
   return isThere && components.some((name) => componentProblem(view, on, name) !== null);
-}
-
-/** Drains a node before its kubelet is upgraded to another minor version. */
-export async function leaveNode(world: World, view: View, on: HostId, to: string): Promise<void> {
-  const cluster = clusterOf(view);
-  if (cluster === null || !isDrained(view, on, to)) return;
-  const { name } = nodeOf(view, on);
-  await cordon(world, { on: cluster.through, signal: world.signal }, name);
-  await evictPods(world, view, cluster.through, name);
 }

@@ -1,15 +1,18 @@
 import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
 import { readKube } from '../../facts/kube.ts';
+import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { isSameMinor } from '../../model/version.ts';
+import type { HostId } from '../../model/ids.ts';
 import { exchangeKubelet } from '../../ports/commands/other-version.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
-import { hasReached, kubeletVersion } from '../../state/upgrade.ts';
-import { LEAVING, uncordon } from '../kubernetes/node/cordon.ts';
+import { isClosed } from '../../state/cordoned.ts';
+import { hasReached, isDrained, kubeletVersion, type VersionChange } from '../../state/upgrade.ts';
+import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { must } from '../lib/must.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { leaveNode } from './control-plane-upgraded.ts';
+import { rebootIfAsked } from '../reboot/machine-rebooted.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { kubeletMustRead } from './must-read.ts';
 import { folderOf } from './new-manifests.ts';
@@ -43,27 +46,35 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
   ],
   judge: (hop, view, on) => {
     const present = kubeletVersion(view, on);
-    const node = nodeFactOf(view, nodeOf(view, on).name);
-    // The step is not done until the worker is Ready and uncordoned. Otherwise the upgrade would continue with the next worker too early.
-    const works = node === undefined || (node.ready && node.annotations[LEAVING] === undefined);
-    if (works && present !== null && hasReached(present, hop) && isSettled(view, on, hop)) return { is: 'satisfied' };
-    const moves = present === null || !isSameMinor(present, hop.to);
+    if (isExchanged(view, on, hop)) {
+      const changes = [{ summary: 'uncordon it, and wait for its pods' }];
+      return isClosed(view, on)
+        ? { is: 'needed', changes, risk: 'safe', title: `wait for the pods of ${on}` }
+        : { is: 'satisfied' };
+    }
+    const moves = present === null || isDrained(view, on, hop.to);
+    const mayReboot = view.desired.config.spec.upgrade?.onDrainedNode !== undefined;
     return {
       is: 'needed',
       changes: [
         ...(moves ? [{ summary: 'move its pods away, and let new ones come afterwards' }] : []),
+        ...usersCommandChanges(view),
         { summary: `kubelet ${present ?? 'unknown'} -> ${hop.to}` },
         ...runtimeChanges(view, on, hop.to),
+        ...(mayReboot ? [{ summary: 'reboot it, if it asks for that' }] : []),
       ],
     };
   },
   apply: async (hop, world, view, on) => {
+    // Only an API server knows which kubelet runs, and whether the node has pods.
+    if (clusterOf(view) === null) return noApiServer(world, view);
+    if (isExchanged(view, on, hop)) return returnNode(world, view, on);
     const { to } = hop;
     const present = kubeletVersion(view, on);
     const isOld = present === null || !hasReached(present, hop);
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
     if (isOld) await kubeletMustRead(world, view, on, to);
-    await leaveNode(world, view, on, to);
+    if (isOld) await drainNode(world, view, on, { purpose: 'upgrade', evicts: isDrained(view, on, to) });
     await configureRuntime(world, view, on, to);
     if (!isSettled(view, on, hop)) await settleNode(world, view, on, to);
     if (isOld) await must(world, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
@@ -79,7 +90,14 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     });
     if (late !== null)
       throw new KeelsonError('upgrade.not-ready', `${on} is not ready with Kubernetes ${to}: ${late}`, { host: on });
-    const cluster = clusterOf(view);
-    if (cluster !== null) await uncordon(world, { on: cluster.through, signal: world.signal }, name);
+    if (isOld) await rebootIfAsked(world, view, on);
+    await returnNode(world, view, on);
   },
 });
+
+/** Whether the worker runs the kubelet of the hop with its settings, and its Node is not known to be unready. */
+function isExchanged(view: View, on: HostId, hop: VersionChange): boolean {
+  const present = kubeletVersion(view, on);
+  const isReady = nodeFactOf(view, nodeOf(view, on).name)?.ready !== false;
+  return present !== null && hasReached(present, hop) && isSettled(view, on, hop) && isReady;
+}

@@ -93,6 +93,11 @@ export function simPorts(sim: SimCluster, gate: Gate): Ports {
     cache: sim.cache,
     runStore: simRunStore(own, operator),
     bundleKubeadm: null,
+    runLocally: (line, { KEELSON_NODES }) =>
+      operator('run a command', () => {
+        sim.note(`the operator runs ${line} for ${KEELSON_NODES}`);
+        return { exitCode: line === 'false' ? 1 : 0, stdout: '', stderr: '' };
+      }),
     dns: ({ on }) =>
       operator('ask the DNS', () => {
         const machine = sim.machines.get(on);

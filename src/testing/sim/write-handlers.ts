@@ -52,6 +52,12 @@ export const writeHandlers = {
     if (args(c)[0] === m.bootId) world.reboot(m);
     return ok();
   },
+  // The simulation has no shell. It knows `false`, and a command with the word `upgrade`, which installs a new kernel.
+  'users-command': (m, c) => {
+    const [line = ''] = args(c);
+    if (line.includes('upgrade')) m.rebootFor = ['linux-image-amd64'];
+    return line === 'false' ? fail(1, '') : ok();
+  },
   'import-image': (m, c) => {
     const archive = m.files.get(c.argv.at(-1) ?? '');
     if (archive === undefined) return fail(1, 'ctr: no such file or directory');

@@ -79,7 +79,12 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...disturbance(plan, report.voters, style, columns),
     ...workerLines(plan),
     ...warned,
-    ...findingsBlock('keelson apply refuses this plan until these are mended', report.unfit, style, columns),
+    ...findingsBlock(
+      `keelson ${intent.kind === 'reboot' ? 'reboot' : 'apply'} refuses this plan until these are mended`,
+      report.unfit,
+      style,
+      columns,
+    ),
     ...(report.savesFirst === true ? [...wrap(SAVES_FIRST, columns), ''] : []),
     ...laterLines(plan, columns),
     ...totals(plan, options),

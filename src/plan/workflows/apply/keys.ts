@@ -3,10 +3,10 @@ import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { lastRotationOf } from '../../../state/cluster-trust.ts';
 import { formerKeyStillSigns } from '../../../state/kubelet-keys.ts';
+import { workersAtOnce } from '../../../state/worker-budget.ts';
 import { formerKeysCleared } from '../../../steps/rotation/former-keys-cleared.ts';
 import { kubeletKeys } from '../../../steps/rotation/kubelet-keys.ts';
 import { trustPublished } from '../../../steps/rotation/trust-published.ts';
-import { workersAtOnce } from '../../budget.ts';
 import type { Add } from '../../candidate.ts';
 
 /**

@@ -7,6 +7,7 @@ import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-run
 import { mendable } from '../../../state/certificates.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { componentProblem, notAtWork } from '../../../state/components-at-work.ts';
+import { isClosed } from '../../../state/cordoned.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { memberHealth } from '../../../state/member-health.ts';
@@ -20,10 +21,10 @@ import {
   standingControlPlanes,
   type VersionChange,
 } from '../../../state/upgrade.ts';
+import { workersAtOnce } from '../../../state/worker-budget.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
-import { isClosed } from '../../../steps/kubernetes/node/cordon.ts';
 import { bundleImages, containerRuntime, runtimePrograms } from '../../../steps/machine/software.ts';
 import { controlPlaneUpgraded } from '../../../steps/upgrade/control-plane-upgraded.ts';
 import { versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
@@ -33,7 +34,6 @@ import { upgradePrepared } from '../../../steps/upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { versionRecorded } from '../../../steps/upgrade/version-recorded.ts';
 import { workerUpgraded } from '../../../steps/upgrade/worker-upgraded.ts';
-import { workersAtOnce } from '../../budget.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 import { giveFiles } from './component-files.ts';
 import { encryptionKeys } from './encryption.ts';

@@ -1,5 +1,5 @@
 import { nodeFact } from '../../../facts/kube.ts';
-import { KeelsonError } from '../../../model/errors.ts';
+import { mustGet } from '../../../facts/upgrade/node-pods.ts';
 import type { KubeApi, KubeCall } from '../../../ports/kube-api.ts';
 import { whichNode } from '../node/node-params.ts';
 
@@ -9,10 +9,9 @@ export async function kubeletReports(
   call: KubeCall,
   node: string,
 ): Promise<'ready' | 'not-ready' | null> {
-  const got = await kube.get(call, whichNode(node));
-  if (got.is === 'refused' || got.is === 'unknown-kind') throw new KeelsonError('kube.refused', got.message);
-  if (got.is !== 'ok') return null;
-  const { ready, silent } = nodeFact(got.object);
+  const got = await mustGet(kube, call, whichNode(node));
+  if (got === null) return null;
+  const { ready, silent } = nodeFact(got);
   if (silent) return null;
   return ready ? 'ready' : 'not-ready';
 }

@@ -1,26 +1,7 @@
-import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
-import type { HostId } from '../../../model/ids.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
-import { nodeFactOf } from '../../../state/cluster-view.ts';
-
-/**
- * The annotation on a node that is leaving the cluster. It lists the changes that keelson has made to the node. If the machine stays after all, keelson undoes
- * only these changes, so a cordon by somebody else is kept.
- */
-export const LEAVING = 'keelson.dev/leaving';
-export type LeavingMark = 'unschedulable' | 'out-of-service';
-
-export function leavingMarks(annotations: Readonly<Record<string, string>>): readonly string[] {
-  return (annotations[LEAVING] ?? '').split(',').filter((mark) => mark !== '');
-}
-
-/** Whether keelson has cordoned the machine's node, and has not undone that yet. */
-export function isClosed(view: View, on: HostId): boolean {
-  const node = view.desired.nodes.find(({ host }) => host === on);
-  return node !== undefined && nodeFactOf(view, node.name)?.annotations[LEAVING] !== undefined;
-}
+import { LEAVING, type LeavingMark, leavingMarks } from '../../../state/cordoned.ts';
 
 export interface NodeTaint {
   key: string;
@@ -50,7 +31,7 @@ export async function cordon(world: World, call: KubeCall, name: string, { given
   for (let attempt = 1; ; attempt += 1) {
     const got = await world.kube.get(call, ref);
     if (got.is === 'absent') return;
-    if (got.is !== 'ok') throw refused(name, got.message);
+    if (got.is !== 'ok') throw refused(name, got);
     const { metadata } = got.object;
     const { unschedulable = false, taints = [] } = (got.object as NodeShape).spec ?? {};
     const tainted = !givenUp || taints.some(({ key }) => key === OUT_OF_SERVICE.key);
@@ -66,7 +47,7 @@ export async function cordon(world: World, call: KubeCall, name: string, { given
     const patched = await world.kube.mergePatch(call, ref, { metadata: { resourceVersion, annotations }, spec });
     if (patched.is === 'ok' || patched.is === 'absent') return;
     // The patch is repeated after a conflict, because the kubelet and the node controller also change the Node.
-    if (patched.is !== 'conflict' || attempt === ATTEMPTS) throw refused(name, patched.message);
+    if (patched.is !== 'conflict' || attempt === ATTEMPTS) throw refused(name, patched);
   }
 }
 
@@ -76,7 +57,7 @@ export async function uncordon(world: World, call: KubeCall, name: string): Prom
   for (let attempt = 1; ; attempt += 1) {
     const got = await world.kube.get(call, ref);
     if (got.is === 'absent') return;
-    if (got.is !== 'ok') throw refused(name, got.message);
+    if (got.is !== 'ok') throw refused(name, got);
     const { resourceVersion, annotations = {} } = got.object.metadata;
     if (annotations[LEAVING] === undefined) return;
     const marks = leavingMarks(annotations);
@@ -90,7 +71,7 @@ export async function uncordon(world: World, call: KubeCall, name: string): Prom
       spec,
     });
     if (patched.is === 'ok' || patched.is === 'absent') return;
-    if (patched.is !== 'conflict' || attempt === ATTEMPTS) throw refused(name, patched.message);
+    if (patched.is !== 'conflict' || attempt === ATTEMPTS) throw refused(name, patched);
   }
 }
 
@@ -99,6 +80,21 @@ export function taintText({ key, value = '', effect }: NodeTaint): string {
   return value === '' ? `${key}:${effect}` : `${key}=${value}:${effect}`;
 }
 
-function refused(name: string, why: string): KeelsonError {
-  return new KeelsonError('kube.refused', `the API server does not cordon the node ${name}: ${why}`);
+/** Sets an annotation of a Node, or removes it for null. Does nothing when the Node does not exist. */
+export async function annotate(
+  world: World,
+  call: KubeCall,
+  name: string,
+  key: string,
+  value: string | null,
+): Promise<void> {
+  const ref = { apiVersion: 'v1', kind: 'Node', name };
+  const patched = await world.kube.mergePatch(call, ref, { metadata: { annotations: { [key]: value } } });
+  if (patched.is !== 'ok' && patched.is !== 'absent') throw refused(name, patched);
+}
+
+/** An overloaded or failing server counts as unreachable, because another attempt may succeed. */
+function refused(name: string, { message, status = 0 }: { message: string; status?: number }): KeelsonError {
+  const code = status === 429 || status >= 500 ? 'kube.unreachable' : 'kube.refused';
+  return new KeelsonError(code, `the API server does not change the node ${name}: ${message}`);
 }

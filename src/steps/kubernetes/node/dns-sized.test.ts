@@ -3,8 +3,9 @@ import { DNS } from '../../../facts/kube-dns.ts';
 import { hostId, OPERATOR } from '../../../model/ids.ts';
 import { DNS_BUDGET, DNS_LABELS } from '../../../render/dns.ts';
 import { type Workload, workload } from '../../../testing/views/kube-workload.ts';
+import { anyServer } from '../../drain/any-server.ts';
+import { evictPods } from '../../drain/evict-pods.ts';
 import { dnsSized } from './dns-sized.ts';
-import { evictPods } from './evict-pods.ts';
 
 const step = dnsSized.bind({}, OPERATOR);
 const metadata = { name: 'coredns', namespace: 'kube-system' };
@@ -100,7 +101,13 @@ describe('a drain of the node with both pods', () => {
     const view = await made.view();
     made.node('cp-0', { unschedulable: true });
     const began = made.clock.monotonicMs();
-    await made.clock.drive(evictPods(made.world, view, hostId('cp-0'), 'cp-0'));
+    await made.clock.drive(
+      evictPods(made.world, view, {
+        node: 'cp-0',
+        purpose: 'reboot',
+        ask: anyServer(made.world, view, hostId('cp-0')),
+      }),
+    );
     expect(made.podsOn('cp-0')).toEqual([]);
     return made.clock.monotonicMs() - began;
   }

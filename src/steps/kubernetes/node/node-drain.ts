@@ -1,12 +1,15 @@
 import { podsOn } from '../../../facts/kube-pods.ts';
 import type { KubeNodeFact, KubePodFact, View } from '../../../facts/types.ts';
+import { readAttachments } from '../../../facts/upgrade/node-pods.ts';
 import { errorCodes } from '../../../model/codes.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import { hostId } from '../../../model/ids.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
-import { listAll } from '../../../ports/kube-list.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
 import { isAlone, isOverdue, listed, mustLeave, podName } from '../../../state/leaving-pods.ts';
+import { anyServer } from '../../drain/any-server.ts';
+import { aloneText, evictPods } from '../../drain/evict-pods.ts';
 import { needed } from '../../lib/compare.ts';
 import { wordParam } from '../../lib/params.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
@@ -14,7 +17,6 @@ import { waitUntil } from '../../lib/wait.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { kubeletReports } from '../kubelet/kubelet-reports.ts';
 import { cordon, type NodeTaint, OUT_OF_SERVICE, taintText } from './cordon.ts';
-import { aloneText, evictPods } from './evict-pods.ts';
 import type { StoredNode } from './node-params.ts';
 import { isOtherMachine, type NodeParams, nodeParams } from './node-params.ts';
 
@@ -30,8 +32,6 @@ const SILENT_MS = 90_000;
  * after that.
  */
 const GIVEN_UP_MS = 90_000;
-/** How long to wait until volumes are detached. Volumes of DaemonSets stay attached. */
-const DETACHED_MS = 60_000;
 const POLL_MS = 1_000;
 
 /**
@@ -79,7 +79,9 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
     // Terminating pods are ignored when their kubelet cannot stop them. See `evictPods`.
     const endsNone = (pod: KubePodFact): boolean =>
       pod.endsBy !== null && (fact?.silent === true || (fact?.ready === false && isOverdue(pod, at)));
-    const going = (pods ?? []).filter((pod) => mustLeave(pod) && !endsNone(pod));
+    // The replacement of a pod that tolerates the cordon may come back to this node, so it is not evicted again.
+    const isBack = (pod: KubePodFact): boolean => pod.ignoresCordon === true && fact?.unschedulable === true;
+    const going = (pods ?? []).filter((pod) => mustLeave(pod) && !endsNone(pod) && !isBack(pod));
     const changes: Change[] = fact?.unschedulable === true ? [] : [{ summary: `cordon ${node}` }];
     if (pods === null) changes.push({ summary: 'evict its pods' });
     if (going.length > 0) changes.push({ summary: `evict ${listed(going.map(podName), 10)}` });
@@ -91,14 +93,9 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
     if (machine === 'away') return giveUp(world, call, node);
-    await cordon(world, call, node);
-    if (!(await evictPods(world, view, cluster.through, node))) return;
-    // The kubelet must run until the volumes are detached. Otherwise a volume would stay attached to this node for another 6 minutes, and the pod that needs
-    // the volume on another node would wait.
-    const wait = { withinMs: DETACHED_MS, everyMs: POLL_MS, mayStop: false, tells: true };
-    await waitUntil(world, wait, async () =>
-      (await attachmentsOf(world, call, node)) === 0 ? null : 'waiting: the cluster detaches its volumes',
-    );
+    const ask = anyServer(world, view, hostId(node), world.idle);
+    await ask((through) => cordon(world, through, node));
+    await evictPods(world, view, { node, purpose: 'removal', ask });
   },
 });
 
@@ -139,16 +136,7 @@ async function giveUp(world: World, call: KubeCall, node: string): Promise<void>
   await cordon(world, call, node, { givenUp: true });
   await waitUntil(world, { ...wait, withinMs: GIVEN_UP_MS }, async () => {
     const pods = await podsOn(world.kube, call, node);
-    const gone = pods?.some(mustLeave) === false && (await attachmentsOf(world, call, node)) === 0;
+    const gone = pods?.some(mustLeave) === false && (await readAttachments(world.kube, call, node)) === 0;
     return gone ? null : 'waiting: the cluster removes its pods and detaches its volumes';
   });
-}
-
-async function attachmentsOf(world: World, call: KubeCall, node: string): Promise<number> {
-  const kind = { apiVersion: 'storage.k8s.io/v1', kind: 'VolumeAttachment' };
-  const listed = await listAll(world.kube, call, kind).catch(() => null);
-  world.signal.throwIfAborted();
-  // The wait is optional: if the list of volume attachments cannot be read, the step does not wait.
-  if (listed?.is !== 'ok') return 0;
-  return listed.objects.filter((object) => (object as { spec?: { nodeName?: string } }).spec?.nodeName === node).length;
 }

@@ -1,14 +1,16 @@
 import { CONTROL_PLANE_TAINT, type Node } from '../../../desired/nodes.ts';
 import type { KubeNodeFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import { AWAITED } from '../../../state/awaited-pods.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { CONTROL_PLANE_LABEL, lostMark } from '../../../state/control-plane.ts';
+import { LEAVING, leavingMarks } from '../../../state/cordoned.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
-import { LEAVING, leavingMarks, OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
+import { OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
 
 /**
  * Annotations that list the taints and labels that keelson has set on a node. They let keelson tell its own obsolete taints and labels from those that others
@@ -81,7 +83,11 @@ export const nodeSettings = defineStep({
     }));
     const ref = { apiVersion: 'v1', kind: 'Node', name: node.name };
     const patched = await world.kube.mergePatch(call, ref, {
-      metadata: { resourceVersion, labels, annotations: { ...notesOf(node), ...(stays ? { [LEAVING]: null } : {}) } },
+      metadata: {
+        resourceVersion,
+        labels,
+        annotations: { ...notesOf(node), ...(stays ? { [LEAVING]: null, [AWAITED]: null } : {}) },
+      },
       spec: { taints, ...(uncordons(fact) ? { unschedulable: null } : {}) },
     });
     if (patched.is !== 'ok') throw refused(on, patched.is === 'absent' ? 'it is gone' : patched.message);
@@ -171,8 +177,9 @@ function wantedTaints(node: Node, fact: KubeNodeFact): readonly { key: string; v
 
 /** Returns the changes that undo the cordon on a machine that was about to leave, but stays. */
 function stayChanges(fact: KubeNodeFact): Change[] {
-  if (fact.annotations[LEAVING] === undefined) return [];
-  return [{ summary: uncordons(fact) ? 'uncordon: it stays in the cluster' : `take away the annotation ${LEAVING}` }];
+  const mark = [LEAVING, AWAITED].find((key) => fact.annotations[key] !== undefined);
+  if (mark === undefined) return [];
+  return [{ summary: uncordons(fact) ? 'uncordon: it stays in the cluster' : `take away the annotation ${mark}` }];
 }
 
 function uncordons(fact: KubeNodeFact): boolean {

@@ -1,9 +1,9 @@
-import { readDns } from '../../../facts/kube-dns.ts';
-import { refOf } from '../../../facts/kube-refs.ts';
-import type { KubePodFact } from '../../../facts/types.ts';
-import type { KubeCall } from '../../../ports/kube-api.ts';
-import type { World } from '../../../ports/world.ts';
-import { DNS_BUDGET } from '../../../render/dns.ts';
+import { readDns } from '../../facts/kube-dns.ts';
+import { refOf } from '../../facts/kube-refs.ts';
+import type { KubePodFact } from '../../facts/types.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { DNS_BUDGET } from '../../render/dns.ts';
 
 /**
  * Keeps keelson's own budget for CoreDNS from blocking a drain. `held` lists the pods whose eviction was refused.

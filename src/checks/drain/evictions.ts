@@ -1,0 +1,83 @@
+import type { PodBudget } from '../../facts/upgrade/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { selects } from '../../model/label-selector.ts';
+import { isDnsBudget } from '../../render/dns.ts';
+import { isAccepted, isAlone, podName } from '../../state/leaving-pods.ts';
+import { list, plural } from '../text.ts';
+import type { DrainInput, LeavingPod } from './types.ts';
+
+/** Finds pods that would block the drain of their node, or would lose data when they are evicted. */
+export function evictions(input: DrainInput): readonly Finding[] {
+  const { view, purpose, leaving } = input;
+  // The step that drains a leaving node refuses pods without a controller itself.
+  const strict = purpose === 'removal' ? [] : leaving.filter((pod) => !isAccepted(view, pod));
+  return [...alone(strict), ...held(input), ...localData(leaving)];
+}
+
+function alone(leaving: readonly LeavingPod[]): Finding[] {
+  return [...Map.groupBy(leaving.filter(isAlone), ({ host }) => host)].map(([host, pods]) =>
+    finding('drain.alone', 'error', `nothing would create these pods on ${host} again: ${list(pods.map(podName))}`, {
+      host,
+    }),
+  );
+}
+
+const WITH_ROOM =
+  'Add a replica to the workload, or let the PodDisruptionBudget allow one eviction. If an operator opens the budget when the node is cordoned, name it in spec.upgrade.accept. Then run the same command again.';
+const ONE_BUDGET = 'Change the selector of one of them, so that each pod has a single PodDisruptionBudget.';
+
+function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
+  // keelson's own budget for CoreDNS gives way to a drain.
+  const budgets = Map.groupBy(
+    workloads.budgets.filter((budget) => !isDnsBudget(budget)),
+    ({ namespace }) => namespace,
+  );
+  // A leaving node does not keep apply from its other work: its drain comes last, and waits for the budget.
+  const blocking = purpose === 'removal' ? 'warning' : 'error';
+  const found: Finding[] = [];
+  const byBudget = new Map<PodBudget, LeavingPod[]>();
+  // Pods that have not started yet are skipped, because the API evicts them regardless of their PodDisruptionBudget.
+  for (const pod of leaving.filter(({ runs }) => runs)) {
+    const own = (budgets.get(pod.namespace) ?? []).filter(
+      ({ selector }) => selector !== null && selects(selector, pod.labels),
+    );
+    const [budget, ...more] = own;
+    if (budget === undefined) continue;
+    if (more.length > 0) {
+      const names = list(own.map(({ name }) => name));
+      const message = `${podName(pod)} on ${pod.host} can never be evicted, because it has several PodDisruptionBudgets: ${names}`;
+      found.push(finding('drain.budget', blocking, message, { host: pod.host, action: ONE_BUDGET }));
+    } else if (budget.disruptionsAllowed === 0 && (pod.ready || !budget.letsUnreadyGo)) {
+      byBudget.set(budget, [...(byBudget.get(budget) ?? []), pod]);
+    }
+  }
+  for (const [budget, pods] of byBudget) {
+    if (isAccepted(view, budget)) continue;
+    const { namespace, name, expectedPods, desiredHealthy, isManaged } = budget;
+    const isForEver = expectedPods <= desiredHealthy;
+    const why = isForEver
+      ? `it wants ${desiredHealthy} healthy, and there are ${expectedPods}`
+      : 'some of its pods are not ready';
+    const places = list(pods.map((pod) => `${pod.name} on ${pod.host}`));
+    const message = `PodDisruptionBudget ${namespace}/${name} lets no pod leave, because ${why}: ${places}`;
+    const [host, ...others] = new Set(pods.map((pod) => pod.host));
+    const details = { action: WITH_ROOM, ...(host === undefined || others.length > 0 ? {} : { host }) };
+    // An operator that owns a budget usually opens it when the node is cordoned, as for the primary of a database.
+    found.push(finding('drain.budget', isForEver && isManaged !== true ? blocking : 'warning', message, details));
+  }
+  return found;
+}
+
+function localData(leaving: readonly LeavingPod[]): Finding[] {
+  const pods = leaving.filter((pod) => pod.hasEmptyDir && !isAlone(pod));
+  if (pods.length === 0) return [];
+  const places = list(pods.map((pod) => `${podName(pod)} on ${pod.host}`));
+  const lose = pods.length === 1 ? 'loses' : 'lose';
+  return [
+    finding(
+      'drain.local-data',
+      'warning',
+      `${plural(pods.length, 'pod')} ${lose} what is in emptyDir volumes: ${places}`,
+    ),
+  ];
+}

@@ -1,0 +1,22 @@
+import type { View } from '../../facts/types.ts';
+import type { PlacedPod, Workloads } from '../../facts/upgrade/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { DrainPurpose } from '../../state/leaving-pods.ts';
+
+/** The drains of one command. */
+export interface Drains {
+  view: View;
+  purpose: DrainPurpose;
+  /** The machines of the nodes that will be drained, by node name. */
+  nodes: ReadonlyMap<string, HostId>;
+  /** Whether an earlier run has begun this work, and may itself be the reason why pods are missing. */
+  hasBegun: boolean;
+}
+
+export interface DrainInput extends Drains {
+  workloads: Workloads;
+  /** The pods that the drains evict or wait for. */
+  leaving: readonly LeavingPod[];
+}
+
+export type LeavingPod = PlacedPod & { host: HostId };

@@ -1,0 +1,45 @@
+import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { admits, serves, webhookTitle } from '../../state/pod-webhooks.ts';
+import { workersAtOnce } from '../../state/worker-budget.ts';
+import { list } from '../text.ts';
+import type { DrainInput } from './types.ts';
+
+/**
+ * Finds admission webhooks that have no ready pod, or whose pods can all leave at once. The API server creates no pod
+ * that needs the webhook meanwhile. This includes the webhook's own new pods, unless its selectors exclude them.
+ */
+export function webhooks(input: DrainInput): readonly Finding[] {
+  return input.workloads.webhooks.flatMap((hook) => problemsOf(hook, input));
+}
+
+function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leaving }: DrainInput): readonly Finding[] {
+  const isAsked = (pod: PlacedPod): boolean => admits(hook, pod, workloads.namespaces.get(pod.namespace) ?? {});
+  const title = webhookTitle(hook);
+  const backends = workloads.pods.filter((pod) => serves(hook, pod));
+  if (backends.length === 0) {
+    if (!leaving.some(isAsked)) return [];
+    const { namespace, name } = hook.service;
+    const message = `${title} refuses every new pod: the Service ${namespace}/${name} has no pod that is ready`;
+    const action = 'Repair the pods of the webhook, or delete its configuration. Then run the same command again.';
+    const severity = hook.hasConditions || hasBegun || purpose === 'removal' ? 'warning' : 'error';
+    return [finding('upgrade.webhook', severity, message, { action })];
+  }
+  const moving = leaving.filter((pod) => serves(hook, pod));
+  const [host, ...others] = new Set(moving.map((pod) => pod.host));
+  if (host === undefined || moving.length < backends.length) return [];
+  if (hook.hasConditions || !backends.some(isAsked)) {
+    // Nodes with pods of the same webhook take turns, so only a webhook on a single node is ever away.
+    if (others.length > 0 || !leaving.some(isAsked)) return [];
+    const message = `${title} has all its pods on ${host}: while they move, no other pod is created`;
+    return [finding('upgrade.webhook', 'warning', message, { host })];
+  }
+  if (backends.length === 1) {
+    const message = `${title} has to agree to its own new pods, and all present ones are on ${host}: once they have left, no pod is created any more`;
+    return [finding('upgrade.webhook', 'error', message, { host })];
+  }
+  if (others.length >= workersAtOnce(view)) return [];
+  const message = `${title} must admit its own new pods, and all of them are on ${list([host, ...others])}: keelson evicts them one at a time`;
+  const action = 'Make sure that another node can run a pod of the webhook. Otherwise the drain fails.';
+  return [finding('upgrade.webhook', 'warning', message, { action })];
+}

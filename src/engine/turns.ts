@@ -1,0 +1,50 @@
+import { KeelsonError } from '../model/errors.ts';
+import type { StepId } from '../model/ids.ts';
+import type { Turn } from '../ports/world.ts';
+
+/** Lets steps that run side by side wait for each other. A step keeps its turn until it has ended. */
+export interface Turns {
+  /** Resolves when the step may begin. Rejects when `signal` is aborted first, or when a step with a turn has failed. */
+  take: (step: StepId, turn: Turn, waits: () => void, signal: AbortSignal) => Promise<void>;
+  ended: (step: StepId, isDone: boolean) => void;
+}
+
+export function turns(): Turns {
+  const taken = new Map<StepId, Turn>();
+  let hasFailed = false;
+  let change = Promise.withResolvers<void>();
+
+  function changed(): void {
+    change.resolve();
+    change = Promise.withResolvers<void>();
+  }
+
+  function isFree({ shares, atOnce }: Turn): boolean {
+    const others = [...taken.values()];
+    return others.length < atOnce && !others.some((other) => other.shares.some((name) => shares.includes(name)));
+  }
+
+  return {
+    take: async (step, turn, waits, signal) => {
+      // A step that is tried again has begun already, and must not give way to another one.
+      if (taken.has(step)) return;
+      signal.addEventListener('abort', changed);
+      try {
+        for (let round = 0; ; round += 1) {
+          if (signal.aborted) throw new KeelsonError('interrupted', 'not begun', { cause: signal.reason });
+          if (hasFailed) throw new KeelsonError('interrupted', 'not begun, because another node has failed');
+          if (isFree(turn)) return void taken.set(step, turn);
+          if (round === 0) waits();
+          await change.promise;
+        }
+      } finally {
+        signal.removeEventListener('abort', changed);
+      }
+    },
+    ended: (step, isDone) => {
+      if (!taken.delete(step)) return;
+      hasFailed ||= !isDone;
+      changed();
+    },
+  };
+}

@@ -1,0 +1,137 @@
+import { KeelsonError } from '../../model/errors.ts';
+import type { KubeKind, KubeObject } from '../../model/kube-object.ts';
+import type { KubeApi, KubeCall, KubeRef, KubeSelection } from '../../ports/kube-api.ts';
+import { listFacts } from '../../ports/kube-list.ts';
+import type { PlacedPod, PodBudget, PodOwner, PodWebhook } from './types.ts';
+import { unread } from './unread.ts';
+import { readWebhooks } from './webhooks.ts';
+import { placedPod, podBudget } from './workloads.ts';
+
+// A drain reads these facts while it runs. Each function rejects with `kube.unreachable` when the server refuses, so
+// that a refusal never looks like an empty list.
+
+const POD = { apiVersion: 'v1', kind: 'Pod' };
+
+/** Returns the pods on a node that have not ended. */
+export function readNodePods(kube: KubeApi, call: KubeCall, node: string): Promise<readonly PlacedPod[]> {
+  return mustList(kube, call, POD, { fields: `spec.nodeName=${node}` }, placedPod);
+}
+
+export function readBudgets(kube: KubeApi, call: KubeCall, namespace: string): Promise<readonly PodBudget[]> {
+  const kind = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' };
+  return mustList(kube, call, kind, { namespace }, (object) => [podBudget(object)]);
+}
+
+export async function readPodWebhooks(kube: KubeApi, call: KubeCall): Promise<readonly PodWebhook[]> {
+  const found = await readWebhooks(kube, call);
+  if ('unread' in found) throw new KeelsonError('kube.unreachable', found.unread, { host: call.on });
+  return found;
+}
+
+/** Returns the pods behind the Service of a webhook. */
+export function readBackends(kube: KubeApi, call: KubeCall, { service }: PodWebhook): Promise<readonly PlacedPod[]> {
+  return mustList(kube, call, POD, selection(service.namespace, service.selector ?? {}), placedPod);
+}
+
+export async function readNamespaceLabels(kube: KubeApi, call: KubeCall, name: string): Promise<PlacedPod['labels']> {
+  return (await mustGet(kube, call, { apiVersion: 'v1', kind: 'Namespace', name }))?.metadata.labels ?? {};
+}
+
+/** Returns the number of volumes that are attached to a node. */
+export async function readAttachments(kube: KubeApi, call: KubeCall, node: string): Promise<number> {
+  const kind = { apiVersion: 'storage.k8s.io/v1', kind: 'VolumeAttachment' };
+  const isThere = (object: KubeObject) => (Object(object.spec).nodeName === node ? [true] : []);
+  return (await mustList(kube, call, kind, {}, isThere)).length;
+}
+
+/** A pod that has neither ended nor been deleted. */
+export interface Replica {
+  name: string;
+  /** Says where the pod is and why it is not ready; null when it is ready. */
+  problem: string | null;
+}
+
+export interface Replicas {
+  /** The number of pods that the controller wants; null when it does not say so in a way that keelson knows. */
+  wanted: number | null;
+  pods: readonly Replica[];
+}
+
+interface ControllerShape {
+  spec?: { replicas?: number; selector?: { matchLabels?: Readonly<Record<string, string>> } };
+  status?: { desiredNumberScheduled?: number; currentNumberScheduled?: number };
+}
+
+/** Returns the pods of a controller. For a DaemonSet, only the pod on `node` counts. */
+export async function readReplicas(kube: KubeApi, call: KubeCall, owner: PodOwner, node: string): Promise<Replicas> {
+  const { apiVersion, kind, namespace, name, uid } = owner;
+  const got = apiVersion === 'apps/v1' ? await mustGet(kube, call, { apiVersion, kind, namespace, name }) : null;
+  const { spec = {}, status = {} } = (got?.metadata.uid === uid ? got : {}) as ControllerShape;
+  const isAgent = kind === 'DaemonSet';
+  const chosen = {
+    ...selection(namespace, spec.selector?.matchLabels ?? {}),
+    ...(isAgent ? { fields: `spec.nodeName=${node}` } : {}),
+  };
+  const pods = await mustList(kube, call, POD, chosen, (pod) =>
+    pod.metadata.ownerReferences?.some((one) => one.uid === uid) === true ? replica(pod) : [],
+  );
+  // A DaemonSet that lacks no pod anywhere wants none on a node that has none.
+  const lacksPods = (status.currentNumberScheduled ?? 0) < (status.desiredNumberScheduled ?? 0);
+  return { wanted: isAgent ? (lacksPods ? 1 : null) : (spec.replicas ?? null), pods };
+}
+
+interface ReplicaShape {
+  spec?: { nodeName?: string };
+  status?: {
+    phase?: string;
+    conditions?: readonly { type: string; status: string; message?: string }[];
+    initContainerStatuses?: readonly ContainerShape[];
+    containerStatuses?: readonly ContainerShape[];
+  };
+}
+
+interface ContainerShape {
+  state?: { waiting?: { reason?: string } };
+}
+
+function replica(pod: KubeObject): Replica[] {
+  const { name, deletionTimestamp } = pod.metadata;
+  const { spec = {}, status = {} } = pod as ReplicaShape;
+  const { phase = 'Pending', conditions = [], initContainerStatuses = [], containerStatuses = [] } = status;
+  if (deletionTimestamp !== undefined || phase === 'Succeeded' || phase === 'Failed') return [];
+  if (conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True')) return [{ name, problem: null }];
+  if (spec.nodeName === undefined) {
+    const { message } = conditions.find(({ type }) => type === 'PodScheduled') ?? {};
+    return [{ name, problem: `${name} is not scheduled${message === undefined ? '' : ` (${message})`}` }];
+  }
+  const [reason] = [...initContainerStatuses, ...containerStatuses].flatMap(
+    ({ state }) => state?.waiting?.reason ?? [],
+  );
+  return [{ name, problem: `${name} on ${spec.nodeName} is not ready (${reason ?? phase})` }];
+}
+
+function selection(namespace: string, labels: Readonly<Record<string, string>>): KubeSelection {
+  const terms = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  return { namespace, ...(terms.length === 0 ? {} : { labels: terms.join(',') }) };
+}
+
+async function mustList<T>(
+  kube: KubeApi,
+  call: KubeCall,
+  kind: KubeKind,
+  chosen: KubeSelection,
+  factsOf: (object: KubeObject) => readonly T[],
+): Promise<readonly T[]> {
+  const listed = await listFacts(kube, call, kind, chosen, factsOf);
+  if (listed.is === 'ok') return listed.objects;
+  throw new KeelsonError('kube.unreachable', unread(call, `the ${kind.kind}s`, listed).unread, { host: call.on });
+}
+
+/** Returns an object; null when it does not exist. */
+export async function mustGet(kube: KubeApi, call: KubeCall, ref: KubeRef): Promise<KubeObject | null> {
+  const got = await kube.get(call, ref);
+  if (got.is !== 'refused') return got.is === 'ok' ? got.object : null;
+  throw new KeelsonError('kube.unreachable', unread(call, `the ${ref.kind} ${ref.name}`, got).unread, {
+    host: call.on,
+  });
+}

@@ -1,0 +1,45 @@
+import type { Replicas } from '../facts/upgrade/node-pods.ts';
+import type { PodOwner } from '../facts/upgrade/types.ts';
+import { parseJson } from '../model/fields.ts';
+
+/**
+ * The annotation on a node that is being upgraded or rebooted. It lists the workloads that had ready pods there. The
+ * node is not done while it has the annotation, so a later run waits for the same pods.
+ */
+export const AWAITED = 'keelson.dev/awaited';
+
+/** A workload as it was before its pods on a node were disturbed. */
+export interface Awaited extends PodOwner {
+  /** The names of its ready pods on that node. */
+  pods: readonly string[];
+  /** The number of its ready pods on all nodes. For a DaemonSet, only that node counts. */
+  ready: number;
+}
+
+/** Returns the workloads in a Node's annotations. Entries that somebody has damaged are left out. */
+export function awaitedIn(annotations: Readonly<Record<string, string>>): readonly Awaited[] {
+  const found = parseJson(annotations[AWAITED] ?? '[]');
+  return (Array.isArray(found) ? found : []).filter((entry): entry is Awaited => {
+    const { apiVersion, kind, namespace, name, uid, pods, ready } = Object(entry);
+    const isNamed = [apiVersion, kind, namespace, name, uid].every((text) => typeof text === 'string');
+    return isNamed && Array.isArray(pods) && typeof ready === 'number';
+  });
+}
+
+export function isAgent({ kind }: PodOwner): boolean {
+  return kind === 'DaemonSet';
+}
+
+/**
+ * Returns what a workload lacks compared with before; null when it is as well off. A workload that was scaled down or
+ * deleted meanwhile lacks nothing. Pods that come back under their names count by name, so that one node never waits
+ * for the pods of another.
+ */
+export function lackOf(before: Awaited, { wanted, pods }: Replicas): string | null {
+  const ready = pods.filter(({ problem }) => problem === null).map(({ name }) => name);
+  const needed = Math.min(before.ready, wanted ?? pods.length);
+  if (ready.length >= needed || before.pods.every((name) => ready.includes(name))) return null;
+  const title = `${before.kind} ${before.namespace}/${before.name}`;
+  const why = pods.find(({ problem }) => problem !== null)?.problem ?? 'no new pod was created';
+  return isAgent(before) ? `${title}: ${why}` : `${title} has ${ready.length} of ${needed} ready pods: ${why}`;
+}

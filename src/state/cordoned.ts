@@ -1,0 +1,22 @@
+import type { View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
+import { AWAITED } from './awaited-pods.ts';
+import { nodeFactOf } from './cluster-view.ts';
+
+/**
+ * The annotation on a node that keelson has cordoned. It lists the changes that keelson has made to the node. keelson
+ * undoes only these changes, so a cordon by somebody else is kept.
+ */
+export const LEAVING = 'keelson.dev/leaving';
+export type LeavingMark = 'unschedulable' | 'out-of-service';
+
+export function leavingMarks(annotations: Readonly<Record<string, string>>): readonly string[] {
+  return (annotations[LEAVING] ?? '').split(',').filter((mark) => mark !== '');
+}
+
+/** Whether keelson has begun to disturb the machine's node, and has yet to uncordon it or to see its pods ready. */
+export function isClosed(view: View, on: HostId): boolean {
+  const node = view.desired.nodes.find(({ host }) => host === on);
+  const { annotations = {} } = (node === undefined ? undefined : nodeFactOf(view, node.name)) ?? {};
+  return annotations[LEAVING] !== undefined || annotations[AWAITED] !== undefined;
+}

@@ -1,0 +1,50 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import type { View } from '../../facts/types.ts';
+import type { ErrorCode } from '../../model/codes.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+
+const RETRY_MS = 1_000;
+
+/** Transient errors: a retry may succeed, on another API server or a moment later on the same one. */
+const PASSING: ReadonlySet<ErrorCode> = new Set([
+  'kube.unreachable',
+  'kube.not-listening',
+  'kube.timeout',
+  'kube.answer',
+]);
+
+/** Makes requests that may be repeated. Tries one API server after the other, for up to `timeouts.nodeReady`. */
+export type AnyServer = <T>(requests: (call: KubeCall) => Promise<T>) => Promise<T>;
+
+/** Returns the machines whose API server was ready when the view was read. */
+export function readyServers({ facts: { kube } }: View): readonly HostId[] {
+  const servers = kube.is === 'known' ? [...kube.value.servers] : [];
+  return servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([host]) => host);
+}
+
+/** Prefers ready servers, and among them those that are not on the machine `beside`. `pauses` can end the waiting. */
+export function anyServer(world: World, view: View, beside: HostId, pauses = world.signal): AnyServer {
+  const { clock, signal } = world;
+  const ready = readyServers(view).toSorted((a, b) => Number(a === beside) - Number(b === beside));
+  const servers = [...new Set([...ready, ...view.desired.controlPlanes.keys()])];
+  const patienceMs = goDurationSeconds(view.desired.config.spec.timeouts.nodeReady) * 1000;
+  let turn = 0;
+  return async (requests) => {
+    const end = clock.monotonicMs() + patienceMs;
+    for (let isFirst = true; ; isFirst = false) {
+      const tried = turn;
+      try {
+        return await requests({ on: servers[tried % servers.length] ?? beside, signal });
+      } catch (error) {
+        if (!(error instanceof KeelsonError) || !PASSING.has(error.code) || clock.monotonicMs() >= end) throw error;
+        if (isFirst && turn === tried) world.note(`waiting for an API server: ${error.message}`);
+        // Requests that run side by side may all fail on one server, which must not skip the next one.
+        turn = Math.max(turn, tried + 1);
+        await clock.sleep(RETRY_MS, pauses);
+      }
+    }
+  };
+}

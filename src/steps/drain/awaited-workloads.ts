@@ -1,0 +1,110 @@
+import pLimit from 'p-limit';
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { mustGet, readNodePods, readReplicas } from '../../facts/upgrade/node-pods.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { World } from '../../ports/world.ts';
+import { AWAITED, type Awaited, awaitedIn, isAgent, lackOf } from '../../state/awaited-pods.ts';
+import { listed } from '../../state/leaving-pods.ts';
+import { annotate } from '../kubernetes/node/cordon.ts';
+import { whichNode } from '../kubernetes/node/node-params.ts';
+import { waitUntil } from '../lib/wait.ts';
+import type { Drain } from './evict-pods.ts';
+
+const AT_A_TIME = 8;
+const POLL_MS = 1_000;
+/**
+ * How long the agents of a node must be ready without a break. A kubelet that has just started reports its Node before
+ * its pods, so their status may still be the one from before.
+ */
+const STEADY_MS = 3_000;
+
+type Place = Pick<Drain, 'node' | 'ask'>;
+
+/** Returns the workloads that a node waits for; null when it has no such annotation. */
+export async function readAwaited({ kube }: World, { node, ask }: Place): Promise<readonly Awaited[] | null> {
+  const { annotations = {} } = (await ask((call) => mustGet(kube, call, whichNode(node))))?.metadata ?? {};
+  return annotations[AWAITED] === undefined ? null : awaitedIn(annotations);
+}
+
+/**
+ * Records on the Node which workloads have ready pods there. The entries of an interrupted run are kept, because its
+ * evicted pods may still be missing. Pods that complete, such as those of Jobs, need no replacement that is ready.
+ */
+export async function recordWorkloads(world: World, place: Place): Promise<void> {
+  const { node, ask } = place;
+  const known = (await readAwaited(world, place)) ?? [];
+  const ready = (await ask((call) => readNodePods(world.kube, call, node))).flatMap(({ owner, ...pod }) => {
+    const counts = owner !== undefined && pod.ready && !pod.mirror && pod.completes !== true && pod.endsBy === null;
+    return counts && !known.some(({ uid }) => uid === owner.uid) ? [{ owner, name: pod.name }] : [];
+  });
+  const owners = new Map(ready.map(({ owner }) => [owner.uid, owner]));
+  const added = await pLimit(AT_A_TIME).map(owners.values(), async (owner): Promise<Awaited> => {
+    const pods = ready.filter((pod) => pod.owner.uid === owner.uid).map(({ name }) => name);
+    if (isAgent(owner)) return { ...owner, pods, ready: 1 };
+    const all = await ask((call) => readReplicas(world.kube, call, owner, node));
+    return { ...owner, pods, ready: all.pods.filter(({ problem }) => problem === null).length };
+  });
+  if (added.length > 0) await ask((call) => annotate(world, call, node, AWAITED, JSON.stringify([...known, ...added])));
+}
+
+/** Waits until the DaemonSets' pods on the node are ready, and stay so for a moment. */
+export async function awaitAgents(
+  world: World,
+  place: Place,
+  agents: readonly Awaited[],
+  within: string,
+): Promise<void> {
+  if (agents.length === 0) return;
+  let readySince: number | null = null;
+  await awaitOrStop(world, place, within, 'The node gets no new pods until then.', async () => {
+    const lacks = [...(await lacksOf(world, place, agents)).values()];
+    readySince = lacks.length > 0 ? null : (readySince ?? world.clock.monotonicMs());
+    if (readySince === null) return listed(lacks);
+    return world.clock.monotonicMs() - readySince >= STEADY_MS ? null : 'its DaemonSets’ pods must stay ready';
+  });
+}
+
+/** Waits until each workload has been as well off as before. Other nodes may disturb it again after that. */
+export async function awaitReplacements(
+  world: World,
+  place: Place,
+  workloads: readonly Awaited[],
+  within: string,
+): Promise<void> {
+  let left = workloads;
+  await awaitOrStop(world, place, within, '', async () => {
+    const lacks = await lacksOf(world, place, left);
+    left = [...lacks.keys()];
+    return left.length === 0 ? null : listed([...lacks.values()]);
+  });
+}
+
+async function lacksOf({ kube }: World, { node, ask }: Place, all: readonly Awaited[]): Promise<Map<Awaited, string>> {
+  const found = await pLimit(AT_A_TIME).map(all, async (before) => {
+    const lack = lackOf(before, await ask((call) => readReplicas(kube, call, before, node)));
+    return lack === null ? [] : [[before, lack] as const];
+  });
+  return new Map(found.flat());
+}
+
+async function awaitOrStop(
+  world: World,
+  { node }: Place,
+  within: string,
+  meanwhile: string,
+  look: () => Promise<string | null>,
+): Promise<void> {
+  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: false, tells: true };
+  const late = await waitUntil({ ...world, note: (text) => world.note(`waiting: ${text}`) }, wait, look);
+  if (late === null) return;
+  const action = [
+    'Repair these pods, and run the same command again: it waits for them before it takes the next node.',
+    meanwhile,
+    `To go on without them, first run kubectl annotate node ${node} ${AWAITED}-`,
+  ];
+  throw new KeelsonError(
+    'drain.worse-off',
+    `pods that were ready before ${node} was disturbed are not ready after ${within}: ${late}`,
+    { action: action.filter((text) => text !== '').join(' ') },
+  );
+}

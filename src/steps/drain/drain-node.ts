@@ -1,0 +1,108 @@
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { usersCommand } from '../../ports/commands/users-command.ts';
+import type { World } from '../../ports/world.ts';
+import { AWAITED, isAgent } from '../../state/awaited-pods.ts';
+import { nodeOf } from '../../state/cluster-view.ts';
+import { annotate, cordon, uncordon } from '../kubernetes/node/cordon.ts';
+import type { Change } from '../lib/types.ts';
+import { anyServer, readyServers } from './any-server.ts';
+import { awaitAgents, awaitReplacements, readAwaited, recordWorkloads } from './awaited-workloads.ts';
+import { type Drain, evictPods } from './evict-pods.ts';
+import { takeTurn } from './take-turn.ts';
+import { mustSucceed } from './users-command.ts';
+
+// An upgrade or a reboot of a node lies between `drainNode` and `returnNode`.
+
+export interface DrainOptions {
+  purpose: 'upgrade' | 'reboot';
+  /** Whether the pods must leave. If they stay, they are still awaited afterwards. */
+  evicts: boolean;
+  /** Runs last, and rejects if the machine may not be disturbed after all. A drain can take long enough for another machine to fail. */
+  check?: () => Promise<void>;
+}
+
+/**
+ * Makes a node ready for its disruption: waits for its turn, cordons it, records its workloads, evicts its pods, and
+ * runs `spec.upgrade.onDrainedNode`. After a failure the node is uncordoned, because its kubelet is unchanged.
+ */
+export async function drainNode(
+  world: World,
+  view: View,
+  on: HostId,
+  { purpose, evicts, check }: DrainOptions,
+): Promise<void> {
+  const { name: node, role } = nodeOf(view, on);
+  // No pod can move without an API server. A worker waits for one, but the change of a control plane may be the repair.
+  if (role === 'control-plane' && readyServers(view).length === 0) return check?.();
+  const drain: Drain = { node, purpose, ask: anyServer(world, view, on) };
+  if (role === 'worker') await takeTurn(world, view, drain);
+  try {
+    if (evicts) await drain.ask((call) => cordon(world, call, node));
+    await recordWorkloads(world, drain);
+    if (evicts) await evictPods(world, view, drain);
+    await runUsersCommand(world, view);
+    await check?.();
+  } catch (error) {
+    world.signal.throwIfAborted();
+    // A machine that has just become unreachable gets no pods. The engine waits for it, and repeats the step.
+    if (error instanceof KeelsonError && error.code.startsWith('host.')) throw error;
+    const isOpen = await reopen(world, drain).then(
+      () => true,
+      () => false,
+    );
+    throw isOpen && evicts ? takesPodsAgain(error, node) : error;
+  }
+}
+
+/**
+ * Returns a node to service after its disruption. The node is uncordoned when its agents are ready again, and is done
+ * when the replacements of its pods are ready, too. Rejects with `drain.worse-off` otherwise, which stops the run.
+ */
+export async function returnNode(world: World, view: View, on: HostId): Promise<void> {
+  const { nodeReady, drain } = view.desired.config.spec.timeouts;
+  const place = { node: nodeOf(view, on).name, ask: anyServer(world, view, on) };
+  const awaited = await readAwaited(world, place);
+  await awaitAgents(world, place, awaited?.filter(isAgent) ?? [], nodeReady);
+  // The node is uncordoned before the replacements are awaited, because some of them can run nowhere else.
+  await place.ask((call) => uncordon(world, call, place.node));
+  if (awaited === null) return;
+  await awaitReplacements(
+    world,
+    place,
+    awaited.filter((workload) => !isAgent(workload)),
+    drain,
+  );
+  await place.ask((call) => annotate(world, call, place.node, AWAITED, null));
+}
+
+/** Returns the lines of a plan for the command that runs on each drained node. */
+export function usersCommandChanges({ desired }: View): readonly Change[] {
+  const line = desired.config.spec.upgrade?.onDrainedNode;
+  return line === undefined ? [] : [{ summary: `run on it: ${line.trim().replaceAll('\n', ' ⏎ ')}` }];
+}
+
+async function runUsersCommand(world: World, view: View): Promise<void> {
+  const line = view.desired.config.spec.upgrade?.onDrainedNode;
+  if (line === undefined) return;
+  world.note('running spec.upgrade.onDrainedNode');
+  mustSucceed(
+    world,
+    `spec.upgrade.onDrainedNode on ${world.host.id}`,
+    await world.host.run(usersCommand(line), world.signal),
+  );
+}
+
+async function reopen(world: World, { node, ask }: Drain): Promise<void> {
+  await ask((call) => uncordon(world, call, node));
+  await ask((call) => annotate(world, call, node, AWAITED, null));
+}
+
+function takesPodsAgain(error: unknown, node: string): unknown {
+  if (!(error instanceof KeelsonError)) return error;
+  return new KeelsonError(error.code, `${error.message}; ${node} is uncordoned again`, {
+    ...error.details,
+    cause: error,
+  });
+}

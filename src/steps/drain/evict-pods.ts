@@ -1,0 +1,156 @@
+import pLimit from 'p-limit';
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import type { KubePodFact, View } from '../../facts/types.ts';
+import { readAttachments, readNodePods } from '../../facts/upgrade/node-pods.ts';
+import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { type DrainPurpose, isAlone, isOverdue, listed, mustLeave, podName, stays } from '../../state/leaving-pods.ts';
+import { webhookTitle } from '../../state/pod-webhooks.ts';
+import { kubeletReports } from '../kubernetes/kubelet/kubelet-reports.ts';
+import { waitUntil } from '../lib/wait.ts';
+import type { AnyServer } from './any-server.ts';
+import { dnsGivesWay } from './dns-gives-way.ts';
+import { lastPods, ownWebhooks } from './own-webhooks.ts';
+
+const AT_A_TIME = 8;
+const ENDING_POLL_MS = 1_000;
+/** The time until a refused eviction is tried again, as in kubectl. */
+const HELD_POLL_MS = 5_000;
+/** How long a kubelet must stay silent before the drain stops waiting for it. A busy or restarting one reports earlier. */
+const SILENT_MS = 60_000;
+/** How long keelson's own budget for CoreDNS may hold a pod. A shorter `timeouts.drain` shortens this time to half of it. */
+const DNS_MS = 60_000;
+/** How long to wait until volumes are detached. The volumes of pods that stay on the node stay attached. */
+const DETACHED_MS = 60_000;
+
+/** The errors of a drain that has run out of time, the most telling first. */
+const LATE = ['drain.alone', 'upgrade.webhook', 'drain.budget', 'drain.late'] as const;
+
+/** The reason why a pod has not been evicted yet. */
+interface Held {
+  code: (typeof LATE)[number];
+  why: string;
+}
+
+interface Round {
+  left: readonly PlacedPod[];
+  /** The pods that could not be evicted, by uid. */
+  held: ReadonlyMap<string, Held>;
+}
+
+export interface Drain {
+  node: string;
+  purpose: DrainPurpose;
+  ask: AnyServer;
+}
+
+/**
+ * Evicts the pods of a cordoned node, and waits until they are gone and their volumes are detached. As in kubectl, only
+ * the pods of the first list count: a replacement that tolerates the cordon may come back to this node. The drain fails
+ * when no pod has gone for `timeouts.drain`.
+ *
+ * A kubelet cannot stop its pods when it reaches no API server, or when its container runtime is broken. The drain then
+ * ends without them, because the reset, reboot or upgrade that follows is what repairs this.
+ */
+export async function evictPods(world: World, view: View, { node, purpose, ask }: Drain): Promise<void> {
+  const { clock, kube } = world;
+  const { drain } = view.desired.config.spec.timeouts;
+  const drainMs = goDurationSeconds(drain) * 1000;
+  const dnsEnd = clock.monotonicMs() + Math.min(DNS_MS, drainMs / 2);
+  const all = await ask((call) => readNodePods(kube, call, node));
+  let left = all.filter((pod) => mustLeave(pod) && !stays(view, purpose, pod));
+  if (purpose === 'removal' && left.some(isAlone))
+    throw new KeelsonError('drain.alone', aloneText(node, left.filter(isAlone)));
+  const hooks = await ask((call) => ownWebhooks(kube, call, left));
+  const isStuck = kubeletWatch(world, node, ask);
+  let [said, end] = ['', clock.monotonicMs() + drainMs];
+  while (left.length > 0) {
+    const round = await ask((call) => evictOnce(world, call, left, hooks));
+    const byBudget = left.filter(
+      ({ uid }) => round.held.get(uid)?.code === 'drain.budget' || round.held.get(uid)?.code === 'drain.late',
+    );
+    await ask((call) => dnsGivesWay(world, call, byBudget, clock.monotonicMs() >= dnsEnd));
+    if (await isStuck(left)) return;
+    const text = progressText(round);
+    if (text !== said) world.note(text);
+    said = text;
+    const leftMs = end - clock.monotonicMs();
+    if (leftMs <= 0) throw late(node, drain, round);
+    // The first Ctrl-C ends the drain of a leaving node only. Any other node is finished, so that it is not left cordoned.
+    const pause = Math.min(round.held.size > 0 ? HELD_POLL_MS : ENDING_POLL_MS, leftMs);
+    await clock.sleep(pause, purpose === 'removal' ? world.idle : world.signal);
+    const awaited = new Set(left.map(({ uid }) => uid));
+    left = (await ask((call) => readNodePods(kube, call, node))).filter(({ uid }) => awaited.has(uid));
+    if (left.length < awaited.size) end = clock.monotonicMs() + drainMs;
+  }
+  // The kubelet must run until the volumes are detached. Otherwise they stay attached to this node for 6 minutes, and
+  // the pods that need them on other nodes wait.
+  await waitUntil(world, { withinMs: DETACHED_MS, everyMs: ENDING_POLL_MS, mayStop: false, tells: true }, async () =>
+    (await ask((call) => readAttachments(kube, call, node))) === 0 ? null : 'waiting: the cluster detaches its volumes',
+  );
+}
+
+/** Returns a function that tells whether the node's kubelet will never end these pods, and writes a note if so. */
+function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer) {
+  let silentSince: number | null = null;
+  return async (left: readonly PlacedPod[]): Promise<boolean> => {
+    const areDeleted = left.every((pod) => pod.endsBy !== null);
+    const kubelet = areDeleted ? await ask((call) => kubeletReports(kube, call, node)) : 'ready';
+    silentSince = kubelet === null ? (silentSince ?? clock.monotonicMs()) : null;
+    const isSilent = silentSince !== null && clock.monotonicMs() - silentSince >= SILENT_MS;
+    if (!isSilent && !(kubelet === 'not-ready' && left.every((pod) => isOverdue(pod, clock.now())))) return false;
+    note(
+      `the kubelet of ${node} ${isSilent ? 'is silent' : 'is not ready'}, and ends none: ${listed(left.map(podName))}`,
+    );
+    return true;
+  };
+}
+
+async function evictOnce(
+  { kube }: World,
+  call: KubeCall,
+  left: readonly PlacedPod[],
+  hooks: readonly PodWebhook[],
+): Promise<Round> {
+  const held = new Map<string, Held>();
+  // Nothing is evicted before the pods without a controller have completed, because the drain may yet fail for them.
+  for (const { uid } of left.filter(isAlone))
+    held.set(uid, { code: 'drain.alone', why: 'it has no controller, and has not completed' });
+  if (held.size > 0) return { left, held };
+  const running = left.filter((pod) => pod.endsBy === null);
+  for (const [uid, hook] of await lastPods(kube, call, hooks, running))
+    held.set(uid, { code: 'upgrade.webhook', why: `it is the last ready pod of ${webhookTitle(hook)}` });
+  await pLimit(AT_A_TIME).map(
+    running.filter(({ uid }) => !held.has(uid)),
+    async ({ namespace, name, uid }) => {
+      // Any other answer means that the pod was evicted or is gone. A new pod with its name may run on another node.
+      const answer = await kube.evict(call, { namespace, name }, { uid });
+      if (answer.is === 'blocked') held.set(uid, { code: 'drain.budget', why: answer.message });
+      if (answer.is === 'refused') held.set(uid, { code: 'drain.late', why: answer.message });
+    },
+  );
+  return { left, held };
+}
+
+function progressText({ left, held }: Round): string {
+  const [pod] = left.filter(({ uid }) => held.has(uid));
+  const count = left.length === 1 ? '1 pod is' : `${left.length} pods are`;
+  if (pod === undefined) return `${count} ending: ${listed(left.map(podName))}`;
+  return `${count} left; ${podName(pod)} waits: ${held.get(pod.uid)?.why ?? ''}`;
+}
+
+function late(node: string, drain: string, { left, held }: Round): KeelsonError {
+  const heldBy = ({ uid }: PlacedPod): Held => held.get(uid) ?? { code: 'drain.late', why: 'it has not stopped yet' };
+  const pods = left.some(isAlone) ? left.filter(isAlone) : left;
+  const order = pods.toSorted((a, b) => LATE.indexOf(heldBy(a).code) - LATE.indexOf(heldBy(b).code));
+  const [code = 'drain.late'] = order.map((pod) => heldBy(pod).code);
+  const reasons = order.map((pod) => `${podName(pod)}: ${heldBy(pod).why}`);
+  const count = order.length === 1 ? '1 pod is' : `${order.length} pods are`;
+  return new KeelsonError(code, `${count} still on ${node} after ${drain}: ${listed(reasons)}`);
+}
+
+export function aloneText(node: string, pods: readonly KubePodFact[]): string {
+  return `nothing would create these pods on ${node} again: ${listed(pods.map(podName), 10)}`;
+}

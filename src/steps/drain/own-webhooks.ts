@@ -1,0 +1,47 @@
+import { readBackends, readNamespaceLabels, readPodWebhooks } from '../../facts/upgrade/node-pods.ts';
+import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
+import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
+import { admits, serves } from '../../state/pod-webhooks.ts';
+
+/** Returns the webhooks that some of these pods serve, each with one such pod. A pod that is not ready yet counts too. */
+export async function servedWebhooks(
+  kube: KubeApi,
+  call: KubeCall,
+  pods: readonly PlacedPod[],
+): Promise<ReadonlyMap<PodWebhook, PlacedPod>> {
+  const hooks = pods.length === 0 ? [] : await readPodWebhooks(kube, call);
+  return new Map(
+    hooks.flatMap((hook) =>
+      pods.filter((pod) => serves(hook, { ...pod, ready: true })).map((pod) => [hook, pod] as const),
+    ),
+  );
+}
+
+/**
+ * Returns the webhooks that some of these pods serve, and that must admit their own new pods. After the last ready pod
+ * of such a webhook has ended, no pod is created any more.
+ */
+export async function ownWebhooks(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[]): Promise<PodWebhook[]> {
+  const found: PodWebhook[] = [];
+  for (const [hook, pod] of await servedWebhooks(kube, call, pods))
+    if (!hook.hasConditions && admits(hook, pod, await readNamespaceLabels(kube, call, pod.namespace)))
+      found.push(hook);
+  return found;
+}
+
+/** Returns the pods among `leaving` that must stay for now, so that each webhook keeps a ready pod. The keys are uids. */
+export async function lastPods(
+  kube: KubeApi,
+  call: KubeCall,
+  hooks: readonly PodWebhook[],
+  leaving: readonly PlacedPod[],
+): Promise<ReadonlyMap<string, PodWebhook>> {
+  const kept = new Map<string, PodWebhook>();
+  for (const hook of hooks) {
+    const last = leaving.findLast((pod) => serves(hook, pod));
+    if (last === undefined) continue;
+    const others = (await readBackends(kube, call, hook)).filter(({ uid }) => !leaving.some((pod) => pod.uid === uid));
+    if (!others.some((pod) => serves(hook, pod))) kept.set(last.uid, hook);
+  }
+  return kept;
+}

@@ -1,0 +1,41 @@
+import type { View } from '../../facts/types.ts';
+import { readBudgets, readNodePods } from '../../facts/upgrade/node-pods.ts';
+import type { PlacedPod } from '../../facts/upgrade/types.ts';
+import { selects } from '../../model/label-selector.ts';
+import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { mustLeave } from '../../state/leaving-pods.ts';
+import { webhookTitle } from '../../state/pod-webhooks.ts';
+import { workersAtOnce } from '../../state/worker-budget.ts';
+import type { Drain } from './evict-pods.ts';
+import { servedWebhooks } from './own-webhooks.ts';
+
+/**
+ * Waits until a worker may be drained beside the others. This is decided now and not in the plan, because pods move and
+ * workers fail during a run.
+ */
+export async function takeTurn(world: World, view: View, { node, ask }: Drain): Promise<void> {
+  const atOnce = workersAtOnce(view);
+  const shares = async (call: KubeCall): Promise<readonly string[]> => {
+    const pods = (await readNodePods(world.kube, call, node)).filter(mustLeave);
+    const hooks = [...(await servedWebhooks(world.kube, call, pods)).keys()];
+    return [...(await tightBudgets(world.kube, call, pods, atOnce)), ...hooks.map(webhookTitle)];
+  };
+  await world.takeTurn({ atOnce, shares: atOnce === 1 ? [] : await ask(shares) });
+}
+
+/**
+ * Returns the budgets that cannot spare a pod for each node of a batch, and whose pods may be unable to run elsewhere.
+ * Two drains would otherwise each win one such budget, and wait for the other one until they fail.
+ */
+async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {
+  const pinned = pods.filter(({ controller, hasClaim }) => controller !== 'ReplicaSet' || hasClaim === true);
+  const found: string[] = [];
+  for (const [namespace, own] of Map.groupBy(pinned, (pod) => pod.namespace))
+    for (const { name, selector, expectedPods, desiredHealthy } of await readBudgets(kube, call, namespace)) {
+      const here = own.filter((pod) => selector !== null && selects(selector, pod.labels)).length;
+      if (here > 0 && expectedPods - desiredHealthy < here * atOnce)
+        found.push(`PodDisruptionBudget ${namespace}/${name}`);
+    }
+  return found;
+}

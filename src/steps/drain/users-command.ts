@@ -1,0 +1,15 @@
+import { KeelsonError } from '../../model/errors.ts';
+import type { CommandResult } from '../../ports/host.ts';
+import type { World } from '../../ports/world.ts';
+
+/** Writes the output of a command from cluster.yaml to the journal. Throws if the command has failed. */
+export function mustSucceed(world: World, title: string, { exitCode, stdout, stderr }: CommandResult): void {
+  const output = `${stdout}\n${stderr}`.trim();
+  if (exitCode === 0) {
+    if (output !== '') world.output(output);
+    return;
+  }
+  const last = output.split('\n').at(-1) ?? '';
+  const message = `the command of ${title} ended with exit code ${exitCode}${last === '' ? '' : `: ${last}`}`;
+  throw new KeelsonError('upgrade.command', message, { output });
+}
