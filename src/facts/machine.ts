@@ -47,7 +47,14 @@ function nextBoot(values: ReadonlyMap<string, readonly string[]>): Pick<MachineF
   return { ...(bootSwap === undefined ? {} : { bootSwap }), ...(deniedModules === undefined ? {} : { deniedModules }) };
 }
 
-function rebootOf(values: ReadonlyMap<string, readonly string[]>): Pick<MachineFacts, 'reboots' | 'rebootFor'> {
+function rebootOf(
+  values: ReadonlyMap<string, readonly string[]>,
+): Pick<MachineFacts, 'reboots' | 'rebootFor' | 'rebootUnknown'> {
   const rebootFor = values.get('rebootFor')?.filter((name) => name !== '');
-  return { ...(values.has('reboots') ? { reboots: true } : {}), ...(rebootFor === undefined ? {} : { rebootFor }) };
+  const rebootUnknown = values.get('rebootUnknown')?.[0];
+  return {
+    ...(values.has('reboots') ? { reboots: true } : {}),
+    ...(rebootFor === undefined ? {} : { rebootFor }),
+    ...(rebootUnknown === undefined ? {} : { rebootUnknown }),
+  };
 }

@@ -42,6 +42,8 @@ export interface MachineFacts {
   reboots?: true;
   /** The packages that require a reboot. Set when the distribution requests a reboot; empty if it names no packages. */
   rebootFor?: readonly string[];
+  /** The reason why the machine cannot tell whether it needs a reboot. */
+  rebootUnknown?: string;
   /** Programs that keelson needs, but that are missing on the machine. */
   missingTools: readonly string[];
   /** The machine's clock minus the operator's, in milliseconds, corrected by half of the round trip. */

@@ -117,6 +117,8 @@ export interface RebootRequest {
   of: string;
   /** The kernel's boot id of each machine before the reboot. */
   boots: Readonly<Record<string, string>>;
+  /** When the request was first recorded. Absent in requests that earlier versions of keelson have recorded. */
+  since?: string;
 }
 
 /** The settings that nodes may have received since the inventory was written, including those of an interrupted apply. */

@@ -1,15 +1,36 @@
 import { HAPROXY, KEEPALIVED } from '../desired/units.ts';
 import { inventoryIn } from '../facts/inventory.ts';
 import type { MachineFacts, View } from '../facts/types.ts';
+import { type Finding, finding, type Severity } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
+import { list, moment, said } from '../model/text.ts';
 import type { RebootRequest } from '../ports/vault.ts';
 import { clusterOf } from './cluster-view.ts';
 import { componentProblem } from './components-at-work.ts';
 import { memberHealth } from './member-health.ts';
 
+const DAY_MS = 86_400_000;
+
 /** Returns the reboot request that has started but not finished; null when there is none. */
 export function rebootUnderWay(view: View): RebootRequest | null {
   return inventoryIn(view)?.reboot ?? null;
+}
+
+/** Returns the words that follow "a reboot" to give its date and age; empty when the request has no date. */
+export function requestAge({ facts }: View, { since }: RebootRequest): string {
+  if (since === undefined) return '';
+  const days = facts.vault.is === 'known' ? Math.floor((Date.parse(facts.vault.at) - Date.parse(since)) / DAY_MS) : 0;
+  return ` from ${moment(since)}${days > 1 ? ` (${days} days ago)` : ''}`;
+}
+
+/** Finds the machines that cannot tell whether they need a reboot. Machines with the same reason share one finding. */
+export function unknownReboots(view: View, severity: Severity): readonly Finding[] {
+  const byReason = Map.groupBy(view.desired.machines, ({ id }) => machineFacts(view, id)?.rebootUnknown);
+  return [...byReason].flatMap(([why, machines]) => {
+    if (why === undefined) return [];
+    const message = `cannot tell whether a reboot is needed on ${list(machines.map(({ id }) => id))}: ${said(why)}`;
+    return [finding('status.reboot-unknown', severity, message)];
+  });
 }
 
 /** Whether the machine is part of an unfinished reboot request, which may explain why it is unreachable. */

@@ -100,7 +100,9 @@ const inventorySchema = z.strictObject({
       criSocket: z.string(),
     })
     .exactOptional(),
-  reboot: z.strictObject({ of: z.string(), boots: z.record(z.string(), z.string()) }).exactOptional(),
+  reboot: z
+    .strictObject({ of: z.string(), boots: z.record(z.string(), z.string()), since: z.string().exactOptional() })
+    .exactOptional(),
 });
 
 export function encodeIdentity(identity: ClusterIdentity): Secret {

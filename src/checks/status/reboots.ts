@@ -1,6 +1,6 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import { machineFacts, rebootUnderWay } from '../../state/reboot.ts';
+import { machineFacts, rebootUnderWay, requestAge, unknownReboots } from '../../state/reboot.ts';
 import { list, said } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -12,6 +12,7 @@ export const reboots: StatusCheck = ({ view, locks }) => {
     const why = packages.length === 0 ? '' : ` for ${list(packages.map(said))}`;
     return [finding('status.reboot-asked', 'info', `${host} asks for a reboot${why}`, { host })];
   });
+  asking.push(...unknownReboots(view, 'info'));
   const request = rebootUnderWay(view);
   // The reboot does not count as interrupted while a run holds the lock, because that run may be performing it.
   if (request === null || locks.some(({ isDead }) => !isDead)) return asking;
@@ -20,5 +21,8 @@ export const reboots: StatusCheck = ({ view, locks }) => {
   const what = left.length === 0 ? 'all its machines have booted' : `${list(left)} did not reboot yet`;
   const words = of === 'all' ? ' --all' : of === 'asked' ? '' : ` ${of.replaceAll(',', ' ')}`;
   const action = `Run keelson reboot${words}: it goes on where it has stopped.`;
-  return [...asking, finding('status.reboot-left', 'info', `a reboot was interrupted: ${what}`, { action })];
+  return [
+    ...asking,
+    finding('status.reboot-left', 'info', `a reboot${requestAge(view, request)} was interrupted: ${what}`, { action }),
+  ];
 };

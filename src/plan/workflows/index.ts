@@ -26,7 +26,7 @@ import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
 import { backUpCandidates } from './back-up.ts';
-import { rebootCandidates } from './reboot.ts';
+import { rebootCandidates, rebootWarnings } from './reboot.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
@@ -83,6 +83,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   reboot: {
     refusals: [unreached, twins, ownership, oldVault, foreignNodes, reboot],
     stages: (view, intent) => [{ view, candidates: rebootCandidates(view, intent) }],
+    warnings: rebootWarnings,
   },
   rotate: {
     // A rotation runs the steps of `apply`, so the refusals of `apply` are checked too.

@@ -1,11 +1,13 @@
 import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
+import { list } from '../../model/text.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { isClosed } from '../../state/cordoned.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { careOrder, leaderOf } from '../../state/quorum.ts';
-import { balancerServices, machineFacts, rebootUnderWay } from '../../state/reboot.ts';
+import { balancerServices, machineFacts, rebootUnderWay, requestAge, unknownReboots } from '../../state/reboot.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
@@ -37,17 +39,39 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
 }
 
 /**
- * Returns the reboot request, with the boot id of each selected machine. If the same request was interrupted earlier, it is continued: its recorded boot ids
- * are kept, and newly selected machines are added.
+ * Returns the reboot request, with the boot id of each selected machine. If the same request was interrupted earlier,
+ * it is continued: its recorded boot ids are kept, and newly selected machines are added. A machine that requires a
+ * reboot always gets its present boot id, because it may have been updated again since its last reboot.
  */
 export function requestOf(view: View, intent: RebootIntent): RebootRequest {
   const of = wordsOf(intent);
   const before = rebootUnderWay(view);
-  const wanted = wantedBy(view, intent).flatMap((host): [HostId, string][] => {
-    const boot = machineFacts(view, host)?.bootId;
-    return boot === undefined ? [] : [[host, boot]];
+  const boots: Record<string, string> = before?.of === of ? { ...before.boots } : {};
+  for (const host of wantedBy(view, intent)) {
+    const machine = machineFacts(view, host);
+    if (machine !== null && (boots[host] === undefined || machine.rebootFor !== undefined))
+      boots[host] = machine.bootId;
+  }
+  return { of, boots };
+}
+
+/** Warns of machines that the command skips: they have rebooted for an interrupted request, or cannot tell their need. */
+export function rebootWarnings(view: View, intent: RebootIntent): readonly Finding[] {
+  const unknown = intent.which === 'asked' ? unknownReboots(view, 'warning') : [];
+  const { of, boots } = requestOf(view, intent);
+  const before = rebootUnderWay(view);
+  if (before?.of !== of) return unknown;
+  const done = view.desired.machines.flatMap(({ id }) => {
+    const boot = machineFacts(view, id)?.bootId;
+    return boot !== undefined && boots[id] !== undefined && boot !== boots[id] ? [id] : [];
   });
-  return { of, boots: { ...Object.fromEntries(wanted), ...(before?.of === of ? before.boots : {}) } };
+  const skipped = done.length === 0 ? '' : `, and skips ${list(done)}, which rebooted since then`;
+  const action =
+    done.length === 0
+      ? 'Nothing needs to be done.'
+      : 'To reboot a skipped machine again, run keelson reboot HOST afterwards.';
+  const message = `this command continues an interrupted reboot${requestAge(view, before)}${skipped}`;
+  return [finding('status.reboot-left', 'warning', message, { action }), ...unknown];
 }
 
 function wordsOf({ which, hosts }: RebootIntent): string {

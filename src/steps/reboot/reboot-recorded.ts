@@ -39,14 +39,18 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   parse,
   title: () => 'record in the vault which machines are to reboot',
   reads: () => ['vault'],
-  judge: (request, view) =>
-    canonicalJson(rebootUnderWay(view)) === canonicalJson(request)
+  judge: ({ of, boots }, view) => {
+    const stored = rebootUnderWay(view);
+    return stored?.of === of && canonicalJson(stored.boots) === canonicalJson(boots)
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: `record ${Object.keys(request.boots).length} machines` }] },
+      : { is: 'needed', changes: [{ summary: `record ${Object.keys(boots).length} machines` }] };
+  },
   apply: async (request, world, view) => {
     const before = inventoryIn(view);
     if (before === undefined) throw new Error('no inventory to update');
-    await world.vault.saveInventory({ ...before, reboot: request });
+    // A request that is continued keeps its date, or stays without one.
+    const kept = before.reboot?.of === request.of ? before.reboot : { since: world.clock.now().toISOString() };
+    await world.vault.saveInventory({ ...before, reboot: { ...kept, ...request } });
   },
 });
 
