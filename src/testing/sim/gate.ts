@@ -106,7 +106,7 @@ export function gate(options: GateOptions): Gate {
     asked.onIssue?.();
     const { host } = asked;
     // A random delay lets replies arrive out of order. A call that was already sent reaches its machine even while the process is suspended.
-    await clock.sleep((mine === null ? 0 : rng.below(4)) + (host === null ? 0 : options.delayMs(host)));
+    if (mine !== null) await clock.sleep(rng.below(4) + (host === null ? 0 : options.delayMs(host)));
     if (isDead) return NEVER;
     const held = asked.heldMs?.() ?? 0;
     if (held > 0) await sleep(Math.min(held, FLOCK_WAIT_MS));
