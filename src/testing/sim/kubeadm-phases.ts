@@ -8,6 +8,7 @@ import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
 import { patchedPod, simulateKubeadm } from './kubeadm.ts';
 import { type ClusterDocument, type Patches, type Registration, readKubeadmConfig } from './kubeadm-config.ts';
+import { hasLocalSocket, INSTANCE_CONFIG, instanceConfig, kubeletConfigOf } from './kubeadm-kubelet.ts';
 import { KUBELET_CERTIFICATE, KUBELET_CONFIG, kubeconfigText } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 import { control, KUBELET_FLAGS } from './systemd.ts';
@@ -89,12 +90,20 @@ export function kubeconfigs(at: Place, name: string, server: string, first: bool
   if (first) put(at, KUBELET_CERTIFICATE, `of system:node:${name}\n`);
 }
 
-export function startKubelet(at: Place, config: string, registration: Registration, registersTaints: boolean): void {
+export function startKubelet(
+  at: Place,
+  config: string,
+  registration: Registration,
+  registersTaints: boolean,
+  patches: Patches | undefined,
+): void {
   const { m, world } = at;
+  const kubeadm = m.program('kubeadm')?.version ?? '';
   control(m, 'stop', 'kubelet.service', world.wallMs());
-  put(at, KUBELET_CONFIG, config, '644');
+  put(at, KUBELET_CONFIG, kubeletConfigOf(m, kubeadm, config, patches?.directory), '644');
+  if (hasLocalSocket(kubeadm)) put(at, INSTANCE_CONFIG, instanceConfig(), '644');
   const { taints = [], kubeletExtraArgs = [] } = registration;
-  const ofKubeadm = writtenFlags(m.program('kubeadm')?.version ?? '');
+  const ofKubeadm = writtenFlags(kubeadm);
   const flags = [
     ...ofKubeadm,
     ...kubeletExtraArgs.map(({ name, value }) => `--${name}=${value}`),

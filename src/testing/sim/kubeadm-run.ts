@@ -15,6 +15,7 @@ import {
   type Registration,
   readKubeadmConfig,
 } from './kubeadm-config.ts';
+import { annotate, hasLocalSocket } from './kubeadm-kubelet.ts';
 import { clusterInfo, madeByInit } from './kubeadm-objects.ts';
 import {
   authorities,
@@ -102,7 +103,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
     put(at, `${MANIFESTS}/${name}.yaml`, pod);
   }
   yield after(at, 'manifests', 200);
-  startKubelet(at, config.text('KubeletConfiguration'), registration, false);
+  startKubelet(at, config.text('KubeletConfiguration'), registration, false, own.patches);
   yield after(at, 'kubelet', 100);
 
   const store = yield* until(() => world.kube.reach(m, server));
@@ -120,6 +121,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
       return said(1, `error: could not create ${object.kind} ${object.metadata.name}`);
     if (object.kind === 'Node') mark(store, object.metadata.name, registration);
     else store.put(object, 'kubeadm');
+    if (object.kind === 'Node') noteSocket(m, store, object.metadata.name);
     if (m.kubeadmAt === 'api-server') yield after(at, 'first-object', 50);
   }
   yield after(at, 'last-object', 300);
@@ -219,7 +221,7 @@ function* prepareNode(joining: Joining, token: string): Generator<Pause, Command
   yield after(at, 'bootstrap-kubeconfig', 100);
   if (!m.files.has(KUBERNETES_CA)) put(at, KUBERNETES_CA, ca, '644');
   yield 100;
-  startKubelet(at, kubelet, registration, controlPlane === undefined);
+  startKubelet(at, kubelet, registration, controlPlane === undefined, own.patches);
   yield after(at, 'kubelet', 100);
   return null;
 }
@@ -235,6 +237,7 @@ function* becomeNode({ at, own, registration, cluster, name, server }: Joining):
     return said(1, 'error: error execution phase kubelet-wait-bootstrap: timed out waiting for the condition');
   m.remove(BOOTSTRAP);
   yield after(at, 'registered', 400);
+  noteSocket(m, there, name);
   if (own.controlPlane !== undefined) {
     if (world.kube.reach(m, server) !== there)
       return said(1, 'error: error execution phase control-plane-join/mark-control-plane');
@@ -242,6 +245,10 @@ function* becomeNode({ at, own, registration, cluster, name, server }: Joining):
   }
   yield after(at, 'marked', 400);
   return ok('This node has joined the cluster.\n');
+}
+
+function noteSocket(m: SimMachine, store: KubeStore, name: string): void {
+  if (!hasLocalSocket(m.program('kubeadm')?.version ?? '')) annotate(store, name, true);
 }
 
 /** Starts the control plane's components, and restarts the kubelet when the API server is ready. */

@@ -1,52 +1,113 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { minorOf } from '../../model/version.ts';
+import type { CommandResult } from '../../ports/host.ts';
+import { toldSetting } from '../../render/cluster-configuration.ts';
 import { args, type Command, type HandlerWorld, ok, said, seconds, type Work } from './handler.ts';
 import type { KubeStore } from './kube-store.ts';
+import { clusterChecks, unknownDns, upgradeDns, upgradeProxy } from './kubeadm-addons.ts';
+import {
+  annotate,
+  findsSocket,
+  hasLocalSocket,
+  INSTANCE_CONFIG,
+  instanceConfig,
+  kubeletConfigOf,
+} from './kubeadm-kubelet.ts';
 import { clusterConfigurationIn, kubeletConfigurationIn } from './kubeadm-phases.ts';
-import { KUBECONFIG, KUBELET_CONFIG } from './kubelet.ts';
+import { preflightText, withoutIgnored } from './kubeadm-preflight.ts';
+import { KUBECONFIG, KUBELET_CONFIG, nodeNameOf } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
+import { refusedByKubeadm } from './versions.ts';
 
 const ADMIN = '/etc/kubernetes/admin.conf';
+const KUBEADM_CONFIG = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' };
 
-/** Runs `kubeadm upgrade apply` or `kubeadm upgrade node` without the phase `control-plane`. */
+/** One run of `kubeadm upgrade`, after it has read the cluster's configuration. */
+interface Upgrade {
+  m: SimMachine;
+  world: HandlerWorld;
+  store: KubeStore;
+  /** The version of kubeadm itself. */
+  kubeadm: string;
+  /** The wanted version; null for `kubeadm upgrade node`. */
+  version: string | null;
+  flag: (name: string) => string | undefined;
+}
+
+/** Runs `kubeadm upgrade apply` or `kubeadm upgrade node`, or their phase `preflight` alone. The phase `control-plane` is not simulated. */
 export function* runKubeadmUpgrade(m: SimMachine, c: Command, world: HandlerWorld): Work {
   const [folder = '', verb = '', ...more] = args(c);
-  const [first = ''] = more;
-  const isProxy = first === 'phase';
-  const version = isProxy ? (more.at(-1) ?? '') : first;
-  const kubeadm = m.program('kubeadm', folder);
-  if (kubeadm === null) return said(127, 'sh: kubeadm: not found');
+  const flag = (name: string) => more.find((word) => word.startsWith(`--${name}=`))?.slice(name.length + 3);
+  const kubeadm = m.program('kubeadm', folder)?.version;
+  if (kubeadm === undefined) return said(127, 'sh: kubeadm: not found');
   yield 500;
   const text = m.files.get(verb === 'apply' ? ADMIN : KUBECONFIG)?.content;
   const server = /^ *server: https:\/\/(\S+)/m.exec(text ?? '')?.[1] ?? '';
   const store = text === undefined ? null : world.kube.reach(m, server);
   if (store === null)
     return said(1, `error: failed to get the config map: dial tcp ${server}: connect: connection refused`);
-  if (verb === 'apply') {
-    // Only the preflight phase checks versions, and it does not run when just the kube-proxy phase is requested.
-    const refused = isProxy ? null : refusedUpgrade(store, kubeadm.version, version, world);
-    if (refused !== null)
-      return said(
-        1,
-        `[upgrade/version] FATAL: the --version argument is invalid due to these errors:\n\n\t- ${refused}\n`,
-      );
-    yield 1_000;
-    if (!isProxy) {
-      upload(store, version);
-      upgradeDns(store, m, more);
-    }
-    // kubeadm upgrades add-ons only when all API servers have the same version.
-    else if (world.kube.serverVersions().size === 1) upgradeProxy(store, version);
-    yield 1_000;
-    if (isProxy) return ok('[upgrade] SUCCESS!\n');
+  const cluster = clusterConfigurationIn(store);
+  if (cluster === null) return said(1, 'error: failed to get the config map kubeadm-config');
+  if (!findsSocket(m, kubeadm, store, nodeNameOf(m)))
+    return said(1, `error: node ${nodeNameOf(m)} doesn't have kubeadm.alpha.kubernetes.io/cri-socket annotation`);
+  const tooOld = refusedByKubeadm(kubeadm, cluster.kubernetesVersion ?? '');
+  if (tooOld !== null) return said(1, tooOld);
+  const version = verb === 'apply' ? (more.find((word) => word.startsWith('v1.')) ?? '') : null;
+  const upgrade = { m, world, store, kubeadm, version, flag };
+  const skipped = flag('skip-phases')?.split(',') ?? [];
+  for (const [name, run] of phases) {
+    const isAsked = more[0] === 'phase' ? more[1] === name : !skipped.some((one) => `${name}/`.startsWith(`${one}/`));
+    if (!isAsked) continue;
+    yield 500;
+    const failed = run(upgrade);
+    if (failed !== null) return failed;
   }
-  const kubelet = kubeletConfigurationIn(store);
-  if (clusterConfigurationIn(store) === null || kubelet === undefined)
-    return said(1, 'error: failed to get the config map kubelet-config');
-  yield 1_000;
-  if (m.files.get(KUBELET_CONFIG)?.content !== kubelet) m.putFile(KUBELET_CONFIG, kubelet, '644', seconds(world));
   yield 500;
   return ok('[upgrade] SUCCESS!\n');
+}
+
+/** The phases, in kubeadm's order. Each returns null, or the result of the failed command. */
+const phases: ReadonlyMap<string, (upgrade: Upgrade) => CommandResult | null> = new Map([
+  ['preflight', preflight],
+  ['upload-config', upload],
+  ['kubelet-config', kubeletConfig],
+  ['addon/coredns', dns],
+  ['addon/kube-proxy', proxy],
+]);
+
+function preflight({ store, world, kubeadm, version, flag }: Upgrade): CommandResult | null {
+  if (version === null) return null;
+  const failed = withoutIgnored(clusterChecks(store), {
+    ignorePreflightErrors: flag('ignore-preflight-errors')?.split(',') ?? [],
+  });
+  if (failed.length > 0) return said(1, preflightText(failed));
+  const refused = refusedUpgrade(store, kubeadm, version, world);
+  return refused === null ? null : said(1, `error: the version argument is invalid due to these errors: ${refused}\n`);
+}
+
+function kubeletConfig({ m, world, store, kubeadm, flag }: Upgrade): CommandResult | null {
+  const text = kubeletConfigurationIn(store);
+  if (text === undefined) return said(1, 'error: failed to get the config map kubelet-config');
+  const config = kubeletConfigOf(m, kubeadm, text, flag('patches'));
+  if (m.files.get(KUBELET_CONFIG)?.content !== config) m.putFile(KUBELET_CONFIG, config, '644', seconds(world));
+  if (!hasLocalSocket(kubeadm)) return null;
+  m.putFile(INSTANCE_CONFIG, instanceConfig(), '644', seconds(world));
+  annotate(store, nodeNameOf(m), false);
+  return null;
+}
+
+function dns({ m, store, flag }: Upgrade): CommandResult | null {
+  const unknown = unknownDns(store);
+  if (unknown !== null) return said(1, `error: unable to get list of changes to the configuration.: ${unknown}`);
+  upgradeDns(store, m, flag('patches'));
+  return null;
+}
+
+function proxy({ store, version }: Upgrade): null {
+  const { ClusterConfiguration = '' } = (store.find(KUBEADM_CONFIG)?.data ?? {}) as Readonly<Record<string, string>>;
+  if (version !== null && toldSetting(ClusterConfiguration, ['proxy', 'disabled']) !== true)
+    upgradeProxy(store, version);
+  return null;
 }
 
 /** Returns the first reason why kubeadm refuses the upgrade, or null. Source: EnforceVersionPolicies in cmd/kubeadm/app/phases/upgrade/policy.go. */
@@ -70,42 +131,12 @@ function kubeletVersionOf({ status }: KubeObject): string {
 }
 
 /** Writes the new version to the `kubeadm-config` ConfigMap, where the other nodes read it. */
-function upload(store: KubeStore, version: string): void {
-  const map = store.find({ apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' });
-  if (map === undefined) return;
+function upload({ m, store, kubeadm, version }: Upgrade): null {
+  const map = store.find(KUBEADM_CONFIG);
+  if (map === undefined || version === null) return null;
   const { ClusterConfiguration = '', ...others } = map.data as Readonly<Record<string, string>>;
   const text = ClusterConfiguration.replace(/^kubernetesVersion: .*$/m, `kubernetesVersion: ${version}`);
   store.put({ ...map, data: { ...others, ClusterConfiguration: text } }, 'kubeadm');
-}
-
-/**
- * Upgrades kube-proxy as kubeadm does: replaces the whole DaemonSet, and keeps the ConfigMap's data but drops its annotations.
- */
-function upgradeProxy(store: KubeStore, version: string): void {
-  const place = { namespace: 'kube-system', name: 'kube-proxy' };
-  const pods = store.find({ apiVersion: 'apps/v1', kind: 'DaemonSet', ...place });
-  const map = store.find({ apiVersion: 'v1', kind: 'ConfigMap', ...place });
-  if (pods === undefined || map === undefined) return;
-  const containers = [{ name: 'kube-proxy', image: `registry.k8s.io/kube-proxy:${version}` }];
-  store.put({ ...pods, spec: { template: { spec: { containers } } } }, 'kubeadm');
-  const { annotations: _annotations, ...metadata } = map.metadata;
-  store.put({ ...map, metadata }, 'kubeadm');
-}
-
-/** Upgrades CoreDNS as kubeadm does: replaces the whole Deployment except its replicas, with the `add` operations of a JSON patch. */
-function upgradeDns(store: KubeStore, m: SimMachine, flags: readonly string[]): void {
-  const place = { namespace: 'kube-system', name: 'coredns' };
-  const old = store.find({ apiVersion: 'apps/v1', kind: 'Deployment', ...place });
-  if (old === undefined) return;
-  const { replicas } = old.spec as { replicas?: number };
-  const template = { metadata: {}, spec: { containers: [{ name: 'coredns' }] } };
-  const made = { ...old, metadata: { ...place, annotations: {} }, spec: { replicas, template } };
-  const folder = flags.find((flag) => flag.startsWith('--patches='))?.slice('--patches='.length);
-  const patch = folder === undefined ? undefined : m.files.get(`${folder}/corednsdeployment+json.json`);
-  for (const { path, value } of JSON.parse(patch?.content ?? '[]') as { path: string; value: unknown }[]) {
-    const names = path.split('/').slice(1);
-    const parent = names.slice(0, -1).reduce((inner: object, name) => Reflect.get(inner, name), made);
-    Reflect.set(parent, names.at(-1) ?? '', value);
-  }
-  store.put(made, 'kubeadm');
+  annotate(store, nodeNameOf(m), !hasLocalSocket(kubeadm));
+  return null;
 }

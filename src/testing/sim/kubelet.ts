@@ -50,6 +50,11 @@ export function kubeletOf(machine: SimMachine): SimKubelet | null {
   return { nodeName, server, version, ...flagsIn(flags) };
 }
 
+/** Returns the name of the node, from the kubelet's kubeconfig. */
+export function nodeNameOf(machine: SimMachine): string {
+  return configured(machine.files.get(KUBECONFIG)?.content ?? '').nodeName;
+}
+
 /** Returns the node's name, the server and the token of a kubelet that has no certificate yet. */
 export function bootstrapOf(machine: SimMachine): { nodeName: string; server: string; token: string } | null {
   const text = machine.files.get(BOOTSTRAP)?.content;

@@ -9,3 +9,14 @@ export function mergePatched(target: unknown, patch: unknown): unknown {
   }
   return result;
 }
+
+/** Applies the operations `add` and `replace` of a JSON patch (RFC 6902). */
+export function jsonPatched(target: unknown, patch: unknown): unknown {
+  const root = { document: structuredClone(target) };
+  for (const { path, value } of patch as readonly { path: string; value: unknown }[]) {
+    const names = ['document', ...path.split('/').slice(1)];
+    const parent = names.slice(0, -1).reduce((inner: object, name) => Reflect.get(inner, name), root);
+    Reflect.set(parent, names.at(-1) ?? '', value);
+  }
+  return root.document;
+}

@@ -3,7 +3,7 @@ import { tryParseCertificate } from '../../model/x509.ts';
 import { KEEPALIVED_CONFIG } from './keepalived.ts';
 import type { SimMachine } from './machine.ts';
 import { podsIn } from './pod-cgroups.ts';
-import { refusedByKubelet } from './versions.ts';
+import { refusedByKubelet, refusedKubeletConfig } from './versions.ts';
 
 export interface SimUnit {
   readonly enabled: boolean;
@@ -137,7 +137,7 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
   const config = configOf(name, rest);
   const text = config === null ? undefined : machine.files.get(config.path)?.content;
   const kubelet = name === 'kubelet.service' ? (machine.files.get(program)?.program?.version ?? '') : undefined;
-  const refused = kubelet !== undefined && (isStranger(machine, wallMs) || isRefused(machine, kubelet));
+  const refused = kubelet !== undefined && (isStranger(machine, wallMs) || isRefused(machine, kubelet, text ?? ''));
   const reads = !refused && (config === null || (text === undefined ? !config.needed : !REFUSED.test(text)));
   // A timer or socket has no program of its own, so it can always start.
   const runs = (!name.endsWith('.service') || machine.files.has(program)) && reads;
@@ -162,10 +162,10 @@ function isStranger(machine: SimMachine, wallMs: number): boolean {
   return certificate !== null && Date.parse(certificate.notAfter) <= wallMs;
 }
 
-/** Whether the kubelet refuses to start because of an unknown flag, which an older kubeadm or an administrator has set. */
-function isRefused(machine: SimMachine, version: string): boolean {
+/** Whether the kubelet refuses to start because of an unknown flag, which an older kubeadm or an administrator has set, or because of its configuration. */
+function isRefused(machine: SimMachine, version: string, config: string): boolean {
   const flags = `${machine.files.get(KUBELET_FLAGS)?.content ?? ''} ${extraFlags(machine)}`;
-  return refusedByKubelet(version, flags) !== null;
+  return refusedByKubelet(version, flags) !== null || refusedKubeletConfig(version, config) !== null;
 }
 
 /** Returns the flags that an administrator has added for the kubelet in /etc/default/kubelet. */

@@ -1,11 +1,28 @@
 import { componentManifests, components } from '../../desired/components.ts';
 import type { BuilderName } from '../../ports/command.ts';
-import { args, type Command, fail, type Handler, type HandlerWorld, ok, said, seconds, type Work } from './handler.ts';
+import {
+  args,
+  type Command,
+  fail,
+  type Handler,
+  type HandlerWorld,
+  ok,
+  said,
+  seconds,
+  stdin,
+  type Work,
+} from './handler.ts';
 import { runKubeadmUpgrade } from './kubeadm-upgrade.ts';
 import { KUBECONFIG } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
 import { control, extraFlags, KUBELET_FLAGS, unitOf } from './systemd.ts';
-import { refusedAtStart, refusedByComponent, refusedByEtcd, refusedByKubelet } from './versions.ts';
+import {
+  refusedAtStart,
+  refusedByComponent,
+  refusedByEtcd,
+  refusedByKubelet,
+  refusedKubeletConfig,
+} from './versions.ts';
 import { placeManifest } from './write-handlers.ts';
 
 const ETCD = '/etc/kubernetes/manifests/etcd.yaml';
@@ -51,7 +68,9 @@ export const upgradeHandlers = {
     if (kubelet === undefined) return fail(127, `/usr/bin/env: '${folder}/kubelet': No such file or directory`);
     const refused = refusedByKubelet(kubelet.version, `${flagsWithout(m, gone)} ${extraFlags(m)}`);
     if (refused !== null) return fail(1, `err="failed to parse kubelet flag: unknown flag: --${refused}"`);
-    return ok(`Kubernetes v${kubelet.version.replace(/^v/, '')}\n`);
+    const invalid = refusedKubeletConfig(kubelet.version, stdin(c));
+    if (invalid !== null) return fail(1, `E0101 00:00:00.000000       1 run.go:72] "command failed" err="${invalid}"`);
+    return ok(stdin(c) === '' ? `Kubernetes v${kubelet.version.replace(/^v/, '')}\n` : '');
   },
   'remove-upgrade': (m, c) => {
     const [folder = ''] = args(c);

@@ -10,6 +10,10 @@ const etcdTags: Readonly<Record<number, string>> = { 33: '3.5.24-0', 34: '3.6.5-
 /** Feature gates that were removed from the control plane components, by the minor version that removed them. */
 const goneGates: Readonly<Record<number, readonly string[]>> = { 36: ['WatchFromStorageWithoutResourceVersion'] };
 
+/** Feature gates that were removed from the kubelet, and gates that were locked to true, by minor version. */
+const goneKubeletGates: Readonly<Record<number, readonly string[]>> = { 36: ['MemoryManager'] };
+const lockedKubeletGates: Readonly<Record<number, readonly string[]>> = { 36: ['UserNamespacesSupport'] };
+
 /** Feature gates that pass a component's argument parsing but make its startup fail, by the first affected minor version. */
 const fatalGates: Readonly<Record<number, readonly string[]>> = { 35: ['AllAlpha'] };
 
@@ -85,6 +89,19 @@ export const podStarts = remembered((manifest): boolean => {
 export function refusedByKubelet(version: string, flags: string): string | null {
   const names = [...flags.matchAll(/--([a-z-]+)/g)].map(([, name = '']) => name);
   return names.find((name) => isGone(goneKubeletFlags, version, name)) ?? null;
+}
+
+/** Returns the error with which this kubelet exits when it loads its configuration; null when it accepts it. */
+export function refusedKubeletConfig(version: string, config: string): string | null {
+  const percent = /^imageGCHighThresholdPercent: (\d{3,})/m.exec(config)?.[1];
+  if (percent !== undefined)
+    return `invalid configuration: imageGCHighThresholdPercent (--image-gc-high-threshold) ${percent} must be between 0 and 100, inclusive`;
+  for (const [, gate = '', value] of config.matchAll(/\b([A-Z]\w+): (true|false)\b/g)) {
+    if (isGone(goneKubeletGates, version, gate)) return `unrecognized feature gate: ${gate}`;
+    if (value === 'false' && isGone(lockedKubeletGates, version, gate))
+      return `cannot set feature gate ${gate} to false, feature is locked to true`;
+  }
+  return null;
 }
 
 function isGone(gone: Readonly<Record<number, readonly string[]>>, version: string, name: string): boolean {
