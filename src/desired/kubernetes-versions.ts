@@ -1,4 +1,5 @@
 import { minorOf } from '../model/version.ts';
+import { lockedIn } from './locked-gates.ts';
 
 /** The changes in a minor version of Kubernetes. */
 interface Minor {
@@ -105,6 +106,17 @@ const minors: Readonly<Record<number, Minor>> = {
  * with `--version` exits before this check. Source: component-base/featuregate.
  */
 export const FIRST_WITH_GATE_DEPENDENCIES = 35;
+
+/** The first minor version whose kubeadm keeps the runtime's socket in a file on the node, and not in the Node object. */
+export const FIRST_WITH_LOCAL_SOCKET = 34;
+
+/** Whether the programs of this version refuse a feature gate with this value, because the gate is removed or locked. */
+export function isGateRefused(version: string, name: string, value: unknown): boolean {
+  return (
+    goneIn(version).some((gone) => gone.kind === 'gate' && gone.name === name) ||
+    lockedIn(version).some((gate) => gate.name === name && gate.value !== value)
+  );
+}
 
 /** Returns all feature gates, flags and APIs that v1.33 had and that this version no longer has. */
 export function goneIn(version: string): readonly Gone[] {

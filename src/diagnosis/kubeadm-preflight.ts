@@ -43,12 +43,25 @@ const ADVICE: readonly (readonly [
     (host) => `Install kubelet and kubeadm on ${host} in versions that fit spec.kubernetesVersion.`,
   ],
   [/^ExternalEtcd/, (host) => `Check that ${host} reaches each member of etcd: keelson status lists them.`],
+  [
+    /^CoreDNS/,
+    () =>
+      'If you manage CoreDNS yourself, set spec.upgrade.skipCoreDNS: true. Otherwise run a version of CoreDNS that kubeadm knows, and check that the new version has the plugins of your Corefile.',
+  ],
+  [
+    /^CreateJob$/,
+    () => 'Let admission policies and quotas accept a Job in kube-system, and check that a node can run its pod.',
+  ],
   [/^Service-/, (host) => `Enable that service on ${host}.`],
   [/^Firewalld$/, (host) => `Open the ports named in the firewall of ${host}.`],
 ];
 
+/** Returns the failed checks. The check of the Corefile lists the unknown plugins on a second line. */
 export function failedChecks(output: string): FailedCheck[] {
-  return [...output.matchAll(/\[ERROR ([^\]\s]+)\]: (.+)/g)].map(([, name = '', why = '']) => ({ name, why }));
+  return [...output.matchAll(/\[ERROR ([^\]\s]+)\]: (.+:\n\[Plugin .+|.+)/g)].map(([, name = '', why = '']) => ({
+    name,
+    why: why.replace('\n', ' '),
+  }));
 }
 
 interface PreflightFailure extends Cause {
@@ -65,8 +78,12 @@ export function preflightFailure(output: string, host = ''): PreflightFailure | 
   if (checks.length === 0) return null;
   const advice = [...new Set(checks.map((check) => adviceFor(check, host)))].filter((text) => text !== '');
   const names = [...new Set(checks.map(({ name }) => name))].filter((name) => name !== 'ImagePull');
+  // If this check fails, kubeadm's phase for CoreDNS fails too.
+  const ignorable = names.includes('CoreDNSMigration') ? names.filter((name) => !name.startsWith('CoreDNS')) : names;
   const ignore =
-    names.length === 0 ? '' : `To ignore the check, add ${names.join(', ')} to spec.kubeadm.ignorePreflightErrors.`;
+    ignorable.length === 0
+      ? ''
+      : `To ignore the check, add ${ignorable.join(', ')} to spec.kubeadm.ignorePreflightErrors.`;
   return {
     code: names.length === 0 ? 'kubeadm.component' : 'kubeadm.preflight',
     message: checks.map((check) => `${check.name}: ${told(check, host)}`).join('; '),

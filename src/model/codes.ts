@@ -1667,7 +1667,7 @@ export const errorCodes = {
   },
   'upgrade.kubeadm': {
     exit: 1,
-    when: 'kubeadm upgrade has failed on a machine.',
+    when: 'kubeadm upgrade has failed on a machine, or its preflight checks refuse the upgrade. These checks run before the first control plane stops.',
     action: 'Fix the cause that the message names, then run the same command again: it continues where it stopped.',
   },
   'upgrade.image': {
@@ -1683,7 +1683,7 @@ export const errorCodes = {
   },
   'upgrade.setting': {
     exit: 5,
-    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting.',
+    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that it has locked to another value. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting.',
     action: 'Remove the setting that the message names. Then run the same command again.',
   },
   'upgrade.api': {

@@ -22,6 +22,12 @@ export function isDnsBudget({ namespace, name }: { namespace?: string; name: str
 /** Annotation of the CoreDNS Deployment: `2 to 5` says that keelson has set 5 replicas, and that somebody else had set 2. */
 export const DNS_SCALED = 'keelson.dev/scaled';
 
+/**
+ * Annotation of the CoreDNS Deployment during an upgrade: a merge patch with the settings of the Service `kube-dns`. kubeadm
+ * takes no patches for the Service, and replaces it after the Deployment.
+ */
+export const DNS_SERVICE_KEPT = 'keelson.dev/service-settings';
+
 /** The name tells kubeadm the patch's target and its type. */
 export const DNS_PATCH_FILE = 'corednsdeployment+json.json';
 
@@ -53,19 +59,27 @@ interface DeploymentShape {
  * Returns a JSON patch (RFC 6902) that gives kubeadm's new CoreDNS Deployment the settings of the present one; null when there are none. `kubeadm upgrade`
  * replaces the whole Deployment, and keeps only the number of replicas (kubeadm#3033).
  */
-export function dnsUpgradePatch(deployment: KubeObject): string | null {
+export function dnsUpgradePatch(deployment: KubeObject, service: KubeObject | null = null): string | null {
   const { spec } = deployment as DeploymentShape;
   const pod = spec?.template?.spec;
   const container = pod?.containers?.find(({ name }) => name === 'coredns');
   const scaled = deployment.metadata.annotations?.[DNS_SCALED];
+  // If the annotation is there, an interrupted run may have replaced the Service already.
+  const kept =
+    deployment.metadata.annotations?.[DNS_SERVICE_KEPT] ?? (service === null ? undefined : settingsOf(service));
+  const annotations = { [DNS_SCALED]: scaled, [DNS_SERVICE_KEPT]: kept };
   const operations = [
-    ...(scaled === undefined ? [] : added('/metadata', { annotations: { [DNS_SCALED]: scaled } }, ['annotations'])),
+    ...((scaled ?? kept) === undefined ? [] : added('/metadata', { annotations }, ['annotations'])),
     ...added('/spec', spec, KEPT.deployment),
     ...added('/spec/template/metadata', spec?.template?.metadata, KEPT.metadata),
     ...added('/spec/template/spec', pod, KEPT.pod),
     ...added('/spec/template/spec/containers/0', container, KEPT.container),
   ];
   return operations.length === 0 ? null : `${JSON.stringify(operations)}\n`;
+}
+
+function settingsOf({ metadata: { labels, annotations }, spec }: KubeObject): string {
+  return JSON.stringify({ metadata: { labels, annotations }, spec });
 }
 
 /** The operation `add` also replaces a field that exists. */

@@ -75,6 +75,19 @@ export const upgradeCases = {
       await s.write(OWN_FLAGS, `KUBELET_EXTRA_ARGS="--v=2 --${GONE}=own"\n`);
       await look(s.programs, [GONE]);
       await s.remove(OWN_FLAGS);
+      for (const fields of [
+        'maxPods: 250',
+        'featureGates:\n  MemoryManager: true',
+        'featureGates:\n  UserNamespacesSupport: false',
+        'imageGCHighThresholdPercent: 180',
+      ]) {
+        const config = `apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n${fields}\n`;
+        const { exitCode, stderr } = await s.run(tryKubelet(s.programs, [], config));
+        seen.push([
+          exitCode === 0,
+          /unrecognized feature gate: \w+|locked to true|180 must be between/.exec(stderr)?.[0],
+        ]);
+      }
       return seen;
     },
   },

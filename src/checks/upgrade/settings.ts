@@ -5,6 +5,7 @@ import {
   goneIn,
   goneKubeletFlags,
 } from '../../desired/kubernetes-versions.ts';
+import { lockedIn } from '../../desired/locked-gates.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
@@ -27,7 +28,11 @@ interface Place {
 export const settings: UpgradeCheck = (input) => {
   const { to } = input.change;
   const gone = goneIn(to);
-  return placesOf(input).flatMap((place): Finding[] => [...unknownIn(place, gone), ...allAlphaIn(place, to)]);
+  return placesOf(input).flatMap((place): Finding[] => [
+    ...unknownIn(place, gone),
+    ...lockedGatesIn(place, to),
+    ...allAlphaIn(place, to),
+  ]);
 };
 
 function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): readonly Finding[] {
@@ -44,6 +49,19 @@ function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): 
         },
       ),
     );
+}
+
+/** Finds feature gates that have another value than the one to which the new version has locked them. */
+function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
+  // A program that emulates an older version also has the gates of that version.
+  if (!kinds.includes('gate') || text.includes('--emulated-version')) return [];
+  return lockedIn(to)
+    .filter(({ name, value }) => new RegExp(`\\b${name}["']?\\s*[=:]\\s*["']?${!value}`, 'i').test(text))
+    .map(({ name, value, since }) => {
+      const message = `${said(where)} sets the feature gate ${name} to ${!value}, but v1.${since} has locked it to ${value}`;
+      const action = `Take ${name} out of ${said(where)}. Then run the same command again.`;
+      return finding('upgrade.setting', 'error', message, { ...(host === undefined ? {} : { host }), action });
+    });
 }
 
 /** Warns about the feature gate `AllAlpha=true`. The trial run before the upgrade misses this problem, because the programs parse the gate without an error. */
@@ -121,8 +139,8 @@ function patches({ desired }: View): readonly Place[] {
 }
 
 /**
- * Returns the ConfigMaps of the kubelets and of kube-proxy. The upgraded programs start with their current content, because changes in cluster.yaml are applied
- * after the upgrade.
+ * Returns the ConfigMaps of the kubelets and of kube-proxy. kube-proxy and the kubelets of joining machines start with their current content,
+ * because changes in cluster.yaml are applied after the upgrade. The upgrade itself repairs each node's config.yaml.
  */
 function configMaps(view: View): readonly Place[] {
   const cluster = clusterOf(view);

@@ -29,5 +29,13 @@ export const Upgrade = z
         'A shell command that runs as root on each drained node, before its upgrade or reboot, for an hour at most. With it, a patch version drains nodes too, and a worker that then asks for a reboot gets it while it is drained.',
       examples: ['apt-get update && apt-get -y upgrade'],
     }),
+    skipCoreDNS: z
+      .boolean()
+      .optional()
+      .meta({
+        description:
+          'Leaves CoreDNS as it is in an upgrade, because you manage it yourself. kubeadm cannot upgrade a CoreDNS whose version it does not know.',
+        examples: [true],
+      }),
   })
   .meta({ description: 'How a running cluster gets another version of Kubernetes, and how it is rebooted.' });

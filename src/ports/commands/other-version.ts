@@ -2,7 +2,7 @@ import { shellFile } from '../../model/shell-file.ts';
 import { quote } from '../../model/shell-word.ts';
 import type { ManifestMount } from '../../render/manifest.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../command.ts';
-import { UNITS } from './replace-static-pod.ts';
+import { killRound, UNITS } from './replace-static-pod.ts';
 
 // These commands upgrade a machine to a new version of Kubernetes. The new programs stay in a separate folder until the machine is upgraded.
 
@@ -65,10 +65,13 @@ function readingAdmission(argv: readonly string[]): readonly string[] {
   return [...argv.filter((word) => !word.startsWith('--peer-')), gate];
 }
 
-/** Makes the new kubelet parse the flags of the machine's present kubelet, except the flags that the new version no longer has. */
-export function tryKubelet(folder: string, goneFlags: readonly string[]): WriteCommand {
+/**
+ * Makes the new kubelet validate `config`, and the flags of the machine's present kubelet except those that the new version
+ * no longer has. If `config` is null, the kubelet only parses the flags.
+ */
+export function tryKubelet(folder: string, goneFlags: readonly string[], config: string | null = null): WriteCommand {
   const text = shellFile(import.meta.url, './try-kubelet.sh');
-  return writeCommand('try-kubelet', script(text, [folder, ...goneFlags]));
+  return writeCommand('try-kubelet', script(text, [folder, ...goneFlags]), { stdin: config ?? '', timeoutMs: TRY_MS });
 }
 
 /** Prints `replayed` if the etcd member with this data directory would replay requests of etcd 3.5 that etcd 3.7 cannot read. */
@@ -96,8 +99,6 @@ export interface OtherControlPlane {
 
 /** The timeout of an exchange. It is enough for a slow machine to stop and start all components. */
 const EXCHANGE_MS = 300_000;
-/** The duration of one polling round of `let_go` in lib/static-pod.sh. */
-const ROUND_MS = 31;
 
 /**
  * Replaces the kubelet and all static pods of a control plane in a single outage. If they were replaced one by one, the kubelet would restart the other pods
@@ -111,11 +112,11 @@ export function exchangeControlPlane(of: OtherControlPlane, units = UNITS): Writ
   // ready.
   const args = [units, folder, placed].map(quote).join(' ');
   const finish = `set -- ${args}\n${shellFile(import.meta.url, './finish-exchange.sh')}\n`;
-  const rounds = String(Math.round((serverEndsMs + 1500) / ROUND_MS));
+  const rounds = killRound(serverEndsMs);
   return writeCommand(
     'exchange-control-plane',
     script(text, [folder, units, finish, placed, server, rounds, goneFlags.join(' ')]),
-    { mayBeLong: true, timeoutMs: EXCHANGE_MS },
+    { mayBeLong: true, timeoutMs: EXCHANGE_MS + serverEndsMs },
   );
 }
 
@@ -142,30 +143,39 @@ export function removeUpgrade(folder: string): WriteCommand {
 const KUBEADM_MS = 15 * 60_000;
 
 /**
- * The arguments of `kubeadm upgrade` for each part of an upgrade. No part touches the static pods, because keelson replaces them itself.
- * - `apply`: kubeadm's ConfigMaps, CoreDNS, and this machine's kubelet settings
- * - `proxy`: kube-proxy
- * - `node`: only this machine's kubelet settings
+ * The arguments of `kubeadm upgrade` for each part of an upgrade, and the phases that the part skips. No part touches the
+ * static pods or kube-proxy, because keelson changes them itself.
+ * - `apply`: kubeadm's ConfigMaps and RBAC objects, CoreDNS, and this machine's kubelet files
+ * - `node`: only this machine's kubelet files
+ * - `apply-preflight`, `node-preflight`: only the checks of these two
  */
 const kubeadmParts = {
-  apply: (version: string) => ['apply', version, '--yes', '--skip-phases=control-plane,addon/kube-proxy'],
-  proxy: (version: string) => ['apply', 'phase', 'addon', 'kube-proxy', version],
-  node: () => ['node', '--skip-phases=control-plane,addon'],
+  apply: { words: (to: string) => ['apply', to, '--yes'], skips: ['preflight', 'control-plane', 'addon/kube-proxy'] },
+  node: { words: () => ['node'], skips: ['control-plane', 'addon'] },
+  'apply-preflight': { words: (to: string) => ['apply', 'phase', 'preflight', to, '--yes'], skips: [] },
+  'node-preflight': { words: () => ['node', 'phase', 'preflight'], skips: [] },
 } as const;
 export type KubeadmPart = keyof typeof kubeadmParts;
 
-/** Makes the new kubeadm upgrade a part of the cluster. `patches` is a folder with patches for kubeadm. */
+/** Makes the new kubeadm run a part of an upgrade. `patches` is a folder with patches, and `skipped` has further phases to skip. */
 export function kubeadmUpgrade(
   part: KubeadmPart,
   folder: string,
   version: string,
   ignored: readonly string[],
   patches: string | null = null,
+  skipped: readonly string[] = [],
 ): WriteCommand {
-  const patched = patches === null ? [] : [`--patches=${patches}`];
-  const skip = ignored.length === 0 || part === 'proxy' ? [] : [`--ignore-preflight-errors=${ignored.join(',')}`];
+  const { words, skips } = kubeadmParts[part];
+  const flag = (name: string, values: readonly string[]) =>
+    values.length === 0 ? [] : [`--${name}=${values.join(',')}`];
+  const flags = [
+    ...flag('skip-phases', [...skips, ...skipped]),
+    ...flag('ignore-preflight-errors', ignored),
+    ...flag('patches', patches === null ? [] : [patches]),
+  ];
   const text = shellFile(import.meta.url, './kubeadm-upgrade.sh');
-  return writeCommand('kubeadm-upgrade', script(text, [folder, ...kubeadmParts[part](version), ...skip, ...patched]), {
+  return writeCommand('kubeadm-upgrade', script(text, [folder, ...words(version), ...flags]), {
     mayBeLong: true,
     timeoutMs: KUBEADM_MS,
   });

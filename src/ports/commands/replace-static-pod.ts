@@ -24,6 +24,14 @@ function puttingBack(
 /** The timeout of these commands. On a slow machine the kubelet needs up to 30 s to clean up the old pod, and an API server needs another 30 s to stop. */
 const TIME_MS = 120_000;
 
+/** The duration of one polling round of `let_go` in lib/static-pod.sh. */
+const ROUND_MS = 31;
+
+/** Returns the round of `let_go` in which an API server with this shutdown delay is killed. */
+export function killRound(delayMs: number): string {
+  return String(Math.round((delayMs + 1500) / ROUND_MS));
+}
+
 /** A static pod that is stopped while another one is replaced. Its manifest is moved from the path `manifest` to the path `held` for that time. */
 export interface HeldManifest {
   manifest: string;
@@ -73,17 +81,31 @@ export function endComponent(component: string, manifest: string): WriteCommand 
 
 /**
  * Replaces the manifest of a control plane component with a prepared file on the machine. The old process is killed after 4 s, because an API server would wait
- * 30 s for its watches to close. The kill is safe: the server stores no data, and its clients retry.
+ * 30 s for its watches to close. The kill is safe: the server stores no data, and its clients retry. An API server with a long shutdown delay gets
+ * that time (`delayMs`).
  */
-export function exchangeComponent(component: string, next: string, manifest: string, units = UNITS): WriteCommand {
+export function exchangeComponent(
+  component: string,
+  next: string,
+  manifest: string,
+  units = UNITS,
+  delayMs: number | null = null,
+): WriteCommand {
   const text = shellFile(import.meta.url, './exchange-component.sh');
   const puts = puttingBack(units, '', [[next, manifest]]);
   return writeCommand(
     'exchange-component',
-    script(text, [next, manifest, component.slice(0, NAME_LENGTH), units, puts]),
+    script(text, [
+      next,
+      manifest,
+      component.slice(0, NAME_LENGTH),
+      units,
+      puts,
+      ...(delayMs === null ? [] : [killRound(delayMs)]),
+    ]),
     {
       mayBeLong: true,
-      timeoutMs: TIME_MS,
+      timeoutMs: TIME_MS + (delayMs ?? 0),
     },
   );
 }

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Checks whether the new kubelet in FOLDER accepts the flags of the installed kubelet, except the flags GONE_FLAG.
+# Checks whether the new kubelet in FOLDER accepts the flags of the installed kubelet, except the flags GONE_FLAG, and the
+# configuration on stdin. If stdin is empty, only the flags are parsed.
 # Arguments: FOLDER GONE_FLAG...
 folder=$1
 shift
@@ -15,6 +16,23 @@ while IFS= read -r file; do
 done <<END
 $files
 END
+trial=$(mktemp -d "${XDG_RUNTIME_DIR:-/run}/keelson-kubelet.XXXXXXXX") || exit 74
+trap 'rm -rf -- "$trial"' EXIT
+trap 'exit 143' HUP INT TERM PIPE
+cat >"$trial/config.yaml" || exit 74
 # `$flags` is unquoted, so that the shell splits it into words. `$KUBELET_EXTRA_ARGS` is quoted, because systemd expands it.
 # shellcheck disable=SC2016,SC2086
-exec systemd-run --quiet --collect --wait --pipe "$@" -- /usr/bin/env "$folder/kubelet" $flags '$KUBELET_EXTRA_ARGS' --version
+set -- systemd-run --quiet --collect --wait --pipe "$@" -- /usr/bin/env "$folder/kubelet" "--config=$trial/config.yaml" $flags '$KUBELET_EXTRA_ARGS'
+[ -s "$trial/config.yaml" ] || {
+  "$@" --version
+  exit
+}
+# `--version` exits before the kubelet loads its configuration. The contradiction between the two lock flags is noticed
+# right after the validation, and before the kubelet touches anything (`run` in cmd/kubelet/app/server.go). The other flags
+# keep the trial away from the node's files and containers.
+"$@" --exit-on-lock-contention --lock-file= "--root-dir=$trial" "--cert-dir=$trial" "--container-runtime-endpoint=unix://$trial/none.sock" >"$trial/said" 2>&1
+code=$?
+! grep -q 'cannot exit on lock file contention' "$trial/said" || exit 0
+# A validation error ends with the whole configuration, which may hold secrets.
+{ grep -E '"command failed" err=|^(Error|panic): ' "$trial/said" || tail -n 5 "$trial/said"; } | sed 's/, path: &.*/"/' >&2
+exit $((code == 0 ? 1 : code))

@@ -17,6 +17,7 @@ import { isFounded } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
+import { componentProblem } from '../../state/components-at-work.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
 import { lacksRoom } from '../../state/etcd-room.ts';
 import { factOf, isThere } from '../../state/fact.ts';
@@ -26,6 +27,7 @@ import { founds, isStaticPod, memberHealth } from '../../state/member-health.ts'
 import { isUnheard } from '../../state/moved-member.ts';
 import { voters } from '../../state/new-member.ts';
 import { memberLags } from '../../state/rotation.ts';
+import { apiServerBack } from '../kubernetes/control-plane/api-server.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -168,7 +170,12 @@ export const etcdMemberRun = defineStep({
   apply: async (_params, world, view, on) => {
     await placeMember(world, view, on);
     // Without a quorum no member answers, so there is nothing to wait for.
-    if (!waitsForPeers(view)) await etcdStarts(world, view, on);
+    if (waitsForPeers(view)) return;
+    await etcdStarts(world, view, on);
+    // The API server beside a stacked member has stopped too, and a busy machine needs minutes to start it. If it is still
+    // down after the wait, the safety rules refuse the next member.
+    const served = apiServerOf(view) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
+    if (served) await apiServerBack(world, view, undefined, [{ host: on }]);
   },
 });
 

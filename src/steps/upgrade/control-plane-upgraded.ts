@@ -13,6 +13,7 @@ import { componentProblem } from '../../state/components-at-work.ts';
 import { isClosed } from '../../state/cordoned.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { notJoined } from '../../state/new-member.ts';
+import { longShutdownDelayMs } from '../../state/shutdown-delay.ts';
 import {
   isControlPlaneAt,
   isDrained,
@@ -29,10 +30,13 @@ import { must } from '../lib/must.ts';
 import { defineStep } from '../lib/types.ts';
 import { lookAgain, whyNeeded } from '../reboot/leave-machine.ts';
 import { hopParams, type StoredHop } from './hop.ts';
+import { tryKubeadmOnCluster } from './kubeadm-trial.ts';
+import { manifestChanges } from './manifest-changes.ts';
 import { kubeletMustRead } from './must-read.ts';
 import { folderOf, manifestFiles } from './new-manifests.ts';
 import { installedPrograms, placedPrograms } from './new-programs.ts';
 import { keepNewImages } from './next-images.ts';
+import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
 import { placeNewManifests } from './upgrade-prepared.ts';
 import { whenUpgraded } from './when-upgraded.ts';
@@ -96,6 +100,8 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
           : [{ summary: `kubelet ${kubeletVersion(view, on) ?? 'unknown'} -> ${to}` }]),
         ...runtimeChanges(view, on, to),
         ...(stacked ? [{ summary: `restart etcd with the image that belongs to ${to}` }] : []),
+        ...manifestChanges(view, on),
+        ...kubeletConfigChanges(view, on, to),
       ],
       effect: alone
         ? 'It is the only API server: nobody can ask the cluster anything for about half a minute. Pods go on.'
@@ -107,6 +113,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     const { to } = hop;
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
     await kubeletMustRead(world, view, on, to);
+    await tryKubeadmOnCluster(world, view, on, hop);
     let now = view;
     const check = async (): Promise<void> => {
       now = await lookAgain(world, view, on);
@@ -122,6 +129,8 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     if (made.etcd !== null) await letAnotherLead(world, now, on);
     const { address } = nodeOf(view, on);
     const port = view.desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
+    const delayMs = longShutdownDelayMs(view, on);
+    await placeKubeletConfig(world, view, on, to);
     world.note('exchanging all programs at once');
     await must(
       world,
@@ -129,14 +138,14 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         folder: folderOf(to),
         programs: placedPrograms(view, on, to),
         server: `${urlHost(address)}:${port}`,
-        serverEndsMs: SERVER_ENDS_MS,
+        serverEndsMs: delayMs ?? SERVER_ENDS_MS,
         goneFlags: goneKubeletFlags(to),
       }),
     );
     const texts = manifestFiles(made);
     const starts = (name: Component) => started(world, view, on, name, argumentsDigest(texts.get(name) ?? ''));
     await starts('kube-apiserver');
-    const inUseAt = world.clock.monotonicMs() + LOAD_BALANCERS_MS;
+    const inUseAt = world.clock.monotonicMs() + (delayMs ?? LOAD_BALANCERS_MS);
     for (const name of components) if (name !== 'kube-apiserver') await starts(name);
     if (made.etcd !== null) {
       await etcdStarts(world, view, on);
@@ -145,7 +154,9 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     // The programs are already installed. This call only records that keelson has installed them.
     for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
     // A load balancer uses an API server again only after two checks, a second apart. If there is no third server, the next one must not stop before that.
-    if (view.desired.controlPlanes.size === 2)
+    // A load balancer that needs a long shutdown delay is as slow to notice that a server is back.
+    const servers = view.desired.controlPlanes.size;
+    if (servers === 2 || (servers > 2 && delayMs !== null))
       await world.clock.sleep(Math.max(0, inUseAt - world.clock.monotonicMs()), world.signal);
     await returnNode(world, view, on);
   },

@@ -1,11 +1,12 @@
+import { podTroubles } from '../../diagnosis/pod-trouble.ts';
+import { DNS } from '../../facts/kube-dns.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { KubeRef } from '../../ports/kube-api.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-const CORE_DNS: KubeRef = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'kube-system', name: 'coredns' };
 /** How long to wait for the rollout of CoreDNS. A slow machine may have to pull a new image. */
 const ROLLED_MS = 180_000;
 /** How long each kube-proxy needs to learn about the new CoreDNS pods. An old pod still answers for 5 s after it was told to stop. */
@@ -21,25 +22,48 @@ interface Rollout {
  * Waits until all CoreDNS pods have been replaced, so that kube-proxy is not replaced at the same time. kube-proxy must be running to remove stopped pods from
  * the DNS Service. Otherwise DNS queries would go to stopped pods for some seconds.
  *
- * A timeout does not fail the upgrade, because the user may have configured more replicas than the cluster can schedule.
+ * A timeout fails the upgrade only if DNS is worse off than with the Deployment `before`, because the user may have
+ * configured more replicas than the cluster can schedule.
  */
-export async function dnsRolledOut(world: World, view: View): Promise<void> {
-  const cluster = clusterOf(view);
-  if (cluster === null) return;
+export async function dnsRolledOut(world: World, view: View, call: KubeCall, before: KubeObject): Promise<void> {
+  let last = before;
   const late = await waitUntil(world, { withinMs: ROLLED_MS, everyMs: 500, mayStop: true }, async () => {
-    const got = await world.kube.get({ on: cluster.through, signal: world.signal }, CORE_DNS);
+    const got = await world.kube.get(call, DNS);
     if (got.is === 'absent') return null;
-    return got.is === 'ok' ? missingIn(got.object) : 'the API server does not tell about CoreDNS';
+    if (got.is !== 'ok') return 'the API server does not tell about CoreDNS';
+    last = got.object;
+    return missingIn(last);
   });
-  if (late !== null) world.note(`CoreDNS is not complete yet: ${late}`);
+  if (late !== null) {
+    const { wanted, available, ready } = countsOf(last);
+    // A repeated run begins with the stalled rollout. It stops again, because no new pod is ready.
+    if (available < wanted && (ready === 0 || available < countsOf(before).available))
+      throw await stalled(world, view, call, late);
+    world.note(`CoreDNS is not complete yet: ${late}`);
+  }
   await world.clock.sleep(LEARNED_MS, world.idle);
 }
 
 function missingIn(deployment: KubeObject): string | null {
-  const { metadata, spec = {}, status = {} } = deployment as KubeObject & Rollout;
-  const { replicas: wanted = 1 } = spec;
-  const { replicas: all = 0, updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
+  const { metadata, status = {} } = deployment as KubeObject & Rollout;
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its pods are not replaced yet';
-  const ready = Math.min(updated, available - (all - updated));
-  return ready >= wanted && all === updated ? null : `${Math.max(0, ready)} of ${wanted} new pods are ready`;
+  const { wanted, ready, old } = countsOf(deployment);
+  return ready >= wanted && old === 0 ? null : `${ready} of ${wanted} new pods are ready`;
+}
+
+/** Counts the pods of a Deployment. `ready` counts only new pods, and `available` also the old ones. */
+function countsOf(deployment: KubeObject): Record<'wanted' | 'available' | 'ready' | 'old', number> {
+  const { spec = {}, status = {} } = deployment as KubeObject & Rollout;
+  const { replicas: all = 0, updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
+  const old = all - updated;
+  return { wanted: spec.replicas ?? 1, available, old, ready: Math.max(0, Math.min(updated, available - old)) };
+}
+
+async function stalled(world: World, view: View, call: KubeCall, late: string): Promise<KeelsonError> {
+  const troubles = await podTroubles(world, view.desired, call.on, 'all');
+  const trouble = troubles.find(({ pod }) => pod.startsWith('kube-system/coredns-'));
+  const message = `the new CoreDNS does not come up: ${late}${trouble === undefined ? '' : `; ${trouble.why}`}`;
+  const look =
+    'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-dns, then run the same command again.';
+  return new KeelsonError('kube.component-down', message, { action: trouble?.action ?? look });
 }

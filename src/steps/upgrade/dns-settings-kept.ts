@@ -1,27 +1,60 @@
 import { DNS } from '../../facts/kube-dns.ts';
-import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { HostId } from '../../model/ids.ts';
-import { makeDirectory } from '../../ports/commands/files.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { DNS_PATCH_FILE, dnsUpgradePatch } from '../../render/dns.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
-import { must } from '../lib/must.ts';
-import { folderOf } from './new-manifests.ts';
+import { DNS_PATCH_FILE, DNS_SERVICE_KEPT, dnsUpgradePatch } from '../../render/dns.ts';
+import type { Change } from '../lib/types.ts';
+import type { Patches } from './run-kubeadm.ts';
+
+const SERVICE: KubeRef = { apiVersion: 'v1', kind: 'Service', namespace: 'kube-system', name: 'kube-dns' };
+
+/** The changes of kubeadm's phase `addon/coredns`. */
+export const dnsChanges: readonly Change[] = [
+  { summary: 'replace Deployment kube-system/coredns; its replicas, placement, resources, arguments and volumes stay' },
+  { summary: 'update ConfigMap kube-system/coredns; your changes of the Corefile stay' },
+  { summary: 'replace Service kube-system/kube-dns, and restore its settings' },
+  {
+    summary:
+      'reset ServiceAccount kube-system/coredns, ClusterRole system:coredns and ClusterRoleBinding system:coredns',
+  },
+];
+
+/** Returns CoreDNS's Deployment; null when the cluster has none. */
+export async function dnsDeployment(world: World, call: KubeCall): Promise<KubeObject | null> {
+  return read(world, call, DNS);
+}
 
 /**
- * Writes the present settings of CoreDNS as a patch for `kubeadm upgrade`, and returns the patch's folder; null when there are no settings to keep. kubeadm
- * applies the patch before it writes the Deployment, so no interruption can lose the settings, and no pod starts without them.
+ * Returns the present settings of CoreDNS as a patch for `kubeadm upgrade`. kubeadm applies the patch before it writes the
+ * Deployment, so no interruption can lose the settings, and no pod starts without them.
  */
-export async function keepDnsSettings(world: World, view: View, on: HostId, version: string): Promise<string | null> {
-  const got = await world.kube.get({ on: clusterOf(view)?.through ?? on, signal: world.signal }, DNS);
+export async function dnsPatches(world: World, call: KubeCall, deployment: KubeObject | null): Promise<Patches> {
+  const content = deployment === null ? null : dnsUpgradePatch(deployment, await read(world, call, SERVICE));
+  return content === null ? {} : { [DNS_PATCH_FILE]: content };
+}
+
+/** Gives the Service the settings that it had before kubeadm replaced it. The patch has left them on the Deployment. */
+export async function restoreDnsService(world: World, call: KubeCall): Promise<void> {
+  const kept = (await read(world, call, DNS))?.metadata.annotations?.[DNS_SERVICE_KEPT];
+  if (kept === undefined) return;
+  const patches = [
+    [SERVICE, JSON.parse(kept) as Record<string, unknown>],
+    [DNS, { metadata: { annotations: { [DNS_SERVICE_KEPT]: null } } }],
+  ] as const;
+  for (const [ref, patch] of patches) {
+    const patched = await world.kube.mergePatch(call, ref, patch);
+    if (patched.is !== 'ok' && patched.is !== 'absent') throw refused('change', ref, patched.message);
+  }
+}
+
+async function read(world: World, call: KubeCall, ref: KubeRef): Promise<KubeObject | null> {
+  const got = await world.kube.get(call, ref);
   if (got.is === 'absent') return null;
-  if (got.is !== 'ok')
-    throw new KeelsonError('kube.refused', `the API server does not return the settings of CoreDNS: ${got.message}`);
-  const content = dnsUpgradePatch(got.object);
-  if (content === null) return null;
-  const folder = `${folderOf(version)}/patches`;
-  await must(world, makeDirectory(folder, '700'));
-  await world.host.putFiles([{ path: `${folder}/${DNS_PATCH_FILE}`, mode: '600', content }], world.signal);
-  return folder;
+  if (got.is !== 'ok') throw refused('return', ref, got.message);
+  return got.object;
+}
+
+function refused(verb: string, { kind, name }: KubeRef, why: string): KeelsonError {
+  return new KeelsonError('kube.refused', `the API server does not ${verb} ${kind} kube-system/${name}: ${why}`);
 }

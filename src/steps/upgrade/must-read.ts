@@ -1,4 +1,5 @@
 import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
+import { paths } from '../../desired/paths.ts';
 import { lastWords } from '../../diagnosis/last-words.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -9,6 +10,7 @@ import type { World } from '../../ports/world.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 import { folderOf } from './new-manifests.ts';
+import { nextKubeletConfig } from './next-kubelet-config.ts';
 
 /** Runs a command that makes a program of the new version parse its arguments. If the program refuses them, rejects with the program's own error message. */
 export async function mustRead(
@@ -30,15 +32,16 @@ export async function mustRead(
 }
 
 /**
- * Tests whether the new kubelet accepts the flags with which systemd will start it. With preinstalled software, the test is skipped until the user has
+ * Tests whether the new kubelet accepts the flags and the configuration with which systemd will start it. With preinstalled software, the test is skipped until the user has
  * installed the new kubelet.
  */
 export async function kubeletMustRead(world: World, view: View, on: HostId, to: string): Promise<void> {
   const folder = folderOfKubelet(view, on, to);
   if (folder === null) return;
   // The advice names files on the machine, because cluster.yaml cannot set kubelet flags.
-  const action = `Remove what the kubelet refuses from KUBELET_EXTRA_ARGS on ${on}, which is in /etc/default/kubelet, /etc/sysconfig/kubelet or a drop-in of kubelet.service. Then run the same command again.`;
-  await mustRead(world, on, `the kubelet ${to}`, tryKubelet(folder, goneKubeletFlags(to)), action);
+  const action = `Remove what the kubelet refuses from KUBELET_EXTRA_ARGS on ${on}, which is in /etc/default/kubelet, /etc/sysconfig/kubelet or a drop-in of kubelet.service. If it is a field of ${paths.nodeKubeletConfig}, correct it there, or correct spec.kubelet and apply that with the present version first. Then run the same command again.`;
+  const trial = tryKubelet(folder, goneKubeletFlags(to), nextKubeletConfig(view, on, to));
+  await mustRead(world, on, `the kubelet ${to}`, trial, action);
 }
 
 function folderOfKubelet(view: View, on: HostId, to: string): string | null {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type Component, components } from '../../desired/components.ts';
+import { type Component, components, componentManifests as manifestPaths } from '../../desired/components.ts';
 import { type ManifestConfigs, manifestConfigsFor } from '../../desired/desire.ts';
 import { paths } from '../../desired/paths.ts';
 import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
@@ -13,6 +13,7 @@ import { etcdManifest } from '../../ports/commands/etcd.ts';
 import { withProgramsOf } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
+import { factOf } from '../../state/fact.ts';
 
 /** Returns the folder where the programs and manifests of a version are stored until the machine is upgraded. */
 export function folderOf(version: string): string {
@@ -34,7 +35,7 @@ export async function newManifests(world: World, view: View, on: HostId, version
     const answer = await ask(world.host, withProgramsOf(folder, componentManifests(configs.components)), world.signal);
     const found = componentsOf(answer, configs.components, []);
     if (found.is !== 'made') throw refuses(on, version, answer.exitCode, found.is === 'failed' ? found.output : '');
-    made.components = found.texts;
+    made.components = { ...found.texts, 'kube-apiserver': withPresentEtcd(view, on, found.texts['kube-apiserver']) };
   }
   if (configs.etcd !== null) {
     const answer = await ask(world.host, withProgramsOf(folder, etcdManifest(configs.etcd)), world.signal);
@@ -42,6 +43,18 @@ export async function newManifests(world: World, view: View, on: HostId, version
     made.etcd = answer.stdout;
   }
   return made;
+}
+
+const ETCD_SERVERS = /--etcd-servers=[^\s"']+/;
+
+/**
+ * Returns the manifest with the external etcd members that the machine's API server uses now. Members that cluster.yaml
+ * adds may not exist yet: the plan that adds them also tells the API servers.
+ */
+export function withPresentEtcd(view: View, on: HostId, manifest: string): string {
+  if (view.desired.config.spec.etcd.topology !== 'external') return manifest;
+  const [present] = ETCD_SERVERS.exec(factOf(view, on, 'files').text.get(manifestPaths['kube-apiserver']) ?? '') ?? [];
+  return present === undefined ? manifest : manifest.replace(ETCD_SERVERS, present);
 }
 
 function refuses(on: HostId, version: string, exitCode: number, output: string): KeelsonError {

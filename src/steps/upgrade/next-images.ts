@@ -1,4 +1,3 @@
-import { KUBEADM_IMAGES, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -9,12 +8,12 @@ import { must } from '../lib/must.ts';
 import { importImages, missingImages } from '../machine/software.ts';
 import { manifestFiles, type NewManifests } from './new-manifests.ts';
 import { bundleOnTheWay } from './new-programs.ts';
+import { proxyImage } from './proxy-upgraded.ts';
 
 /** Pulls the images of the new version in advance. Otherwise the new pods would have to wait for the registry after the old pods have stopped. */
 export async function pullNewImages(world: World, view: View, made: NewManifests, to: string): Promise<void> {
-  const { imageRepository = KUBEADM_IMAGES } = kubeadmClusterOf(view.desired.config);
   const texts = [...manifestFiles(made).values()];
-  const images = [...texts.flatMap((text) => manifestImage(text) ?? []), `${imageRepository}/kube-proxy:${to}`];
+  const images = [...texts.flatMap((text) => manifestImage(text) ?? []), proxyImage(view, to)];
   world.note(`pulling ${images.length === 1 ? 'an image' : `${images.length} images`}`);
   await must(world, pullImages(socketPath(view.desired.criSocket), images));
 }

@@ -1,18 +1,18 @@
 import { paths } from '../../desired/paths.ts';
-import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
 import type { View } from '../../facts/types.ts';
-import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { type KubeadmPart, kubeadmUpgrade } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { hasReached } from '../../state/upgrade.ts';
-import { defineStep } from '../lib/types.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { type Change, defineStep } from '../lib/types.ts';
 import { dnsRolledOut } from './dns-rolled-out.ts';
-import { keepDnsSettings } from './dns-settings-kept.ts';
+import { dnsChanges, dnsDeployment, dnsPatches, restoreDnsService } from './dns-settings-kept.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { isToldVersion } from './joins-with-version.ts';
-import { folderOf } from './new-manifests.ts';
+import { disableProxy, proxyChanges, upgradeProxy } from './proxy-upgraded.ts';
+import { kubeletFileChanges, upgradeWithKubeadm } from './run-kubeadm.ts';
 import { whenUpgraded } from './when-upgraded.ts';
 
 /** Whether kubeadm has already upgraded this machine's settings to the version `hop.to` or a later one. */
@@ -38,14 +38,42 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
   judge: (hop, view, on) =>
     isSettled(view, on, hop) && isToldVersion(view, hop)
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: `kubeadm upgrade apply ${hop.to}, without the static pods` }] },
+      : { is: 'needed', changes: clusterChanges(view, on, hop.to) },
   apply: async ({ to }, world, view, on) => {
-    await runKubeadm(world, view, on, 'apply', to);
-    await dnsRolledOut(world, view);
-    await runKubeadm(world, view, on, 'proxy', to);
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const call = { on: cluster.through, signal: world.signal };
+    const dns = skipsDns(view) ? null : await dnsDeployment(world, call);
+    await disableProxy(world, view, call);
+    await upgradeWithKubeadm(world, view, on, {
+      part: 'apply',
+      version: to,
+      patches: await dnsPatches(world, call, dns),
+    });
+    await restoreDnsService(world, call);
+    if (dns !== null) await dnsRolledOut(world, view, call, dns);
+    await upgradeProxy(world, view, call, to);
     await markSettled(world, to);
   },
 });
+
+function clusterChanges(view: View, on: HostId, to: string): readonly Change[] {
+  return [
+    { summary: `kubeadm upgrade apply ${to}, without the static pods` },
+    {
+      summary:
+        'rewrite ConfigMap kube-system/kubeadm-config and ConfigMap kube-system/kubelet-config; their settings stay',
+    },
+    { summary: 'reset kubeadm’s own RBAC objects (kubeadm:*)' },
+    ...(skipsDns(view) ? [] : dnsChanges),
+    ...proxyChanges(view, to),
+    ...kubeletFileChanges(view, on, to),
+  ];
+}
+
+function skipsDns({ desired }: View): boolean {
+  return desired.config.spec.upgrade?.skipCoreDNS === true;
+}
 
 /** Updates a control plane's kubelet settings with the new kubeadm. */
 export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, StoredHop>({
@@ -60,28 +88,20 @@ export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, Sto
   judge: (hop, view, on) =>
     isSettled(view, on, hop)
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: `kubeadm upgrade node, without the static pods` }] },
+      : {
+          is: 'needed',
+          changes: [
+            { summary: 'kubeadm upgrade node, without the static pods' },
+            ...kubeletFileChanges(view, on, hop.to),
+          ],
+        },
   apply: async ({ to }, world, view, on) => settleNode(world, view, on, to),
 });
 
 /** Updates a machine's kubelet settings with the new kubeadm. */
 export async function settleNode(world: World, view: View, on: HostId, version: string): Promise<void> {
-  await runKubeadm(world, view, on, 'node', version);
+  await upgradeWithKubeadm(world, view, on, { part: 'node', version });
   await markSettled(world, version);
-}
-
-async function runKubeadm(world: World, view: View, on: HostId, part: KubeadmPart, version: string): Promise<void> {
-  const { ignorePreflightErrors } = view.desired.config.spec.kubeadm;
-  const patches = part === 'apply' ? await keepDnsSettings(world, view, on, version) : null;
-  const command = kubeadmUpgrade(part, folderOf(version), version, ignorePreflightErrors, patches);
-  const result = await world.host.run(command, world.signal);
-  world.output(result.stdout);
-  if (result.exitCode === 0) return;
-  const verb = part === 'node' ? 'node' : 'apply';
-  throw new KeelsonError('upgrade.kubeadm', `kubeadm upgrade ${verb} on ${on} has failed: ${errorIn(result.stdout)}`, {
-    host: on,
-    output: `${result.stdout}\n${result.stderr}`.trim(),
-  });
 }
 
 async function markSettled(world: World, version: string): Promise<void> {

@@ -9,9 +9,11 @@ import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts } from '../../render/manifest.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { hasReached, isControlPlaneAt, kubeletVersion, minorsOnTheWay } from '../../state/upgrade.ts';
+import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { defineStep } from '../lib/types.ts';
 import { importImages, missingImages } from '../machine/software.ts';
 import { hopParams, type StoredHop } from './hop.ts';
+import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
 import { folderOf, manifestFiles, newManifests, preparedText } from './new-manifests.ts';
 import { bundleOnTheWay, versionOnTheWay, waitingPrograms } from './new-programs.ts';
@@ -54,6 +56,7 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
           ? []
           : [{ summary: `place kubeadm and kubelet ${hop.to} beside the present ones` }]),
         { summary: `let the new ${tried} read the present settings` },
+        ...(view.desired.nodes.some(({ host }) => host === on) ? socketAnnotationChanges(view, on) : []),
       ],
     };
   },
@@ -69,6 +72,7 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
       await world.host.putArtefact(program, world.signal);
     }
     await prepareManifests(world, view, on, to);
+    await tryKubeadmOnNode(world, view, on, hop);
     // The file has one line for each prepared version, because all intermediate versions are prepared before the first upgrade begins. A rollback discards the
     // lines of all earlier preparations.
     const isWayBack = compareVersions(to, hop.from) < 0;

@@ -17,7 +17,9 @@ import { hopParams, type StoredHop } from './hop.ts';
 import { kubeletMustRead } from './must-read.ts';
 import { folderOf } from './new-manifests.ts';
 import { installedPrograms, placedPrograms } from './new-programs.ts';
+import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
+import { kubeletFileChanges } from './run-kubeadm.ts';
 import { isSettled, settleNode } from './settings-upgraded.ts';
 import { whenUpgraded } from './when-upgraded.ts';
 
@@ -60,6 +62,8 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
         ...(moves ? [{ summary: 'move its pods away, and let new ones come afterwards' }] : []),
         ...usersCommandChanges(view),
         { summary: `kubelet ${present ?? 'unknown'} -> ${hop.to}` },
+        ...(isSettled(view, on, hop) ? [] : kubeletFileChanges(view, on, hop.to)),
+        ...(present !== null && hasReached(present, hop) ? [] : kubeletConfigChanges(view, on, hop.to)),
         ...runtimeChanges(view, on, hop.to),
         ...(mayReboot ? [{ summary: 'reboot it, if it asks for that' }] : []),
       ],
@@ -74,9 +78,11 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     const isOld = present === null || !hasReached(present, hop);
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
     if (isOld) await kubeletMustRead(world, view, on, to);
+    // kubeadm runs before the drain, so that its failure disturbs no pod. The present kubelet also works with its files.
+    if (!isSettled(view, on, hop)) await settleNode(world, view, on, to);
     if (isOld) await drainNode(world, view, on, { purpose: 'upgrade', evicts: isDrained(view, on, to) });
     await configureRuntime(world, view, on, to);
-    if (!isSettled(view, on, hop)) await settleNode(world, view, on, to);
+    if (isOld) await placeKubeletConfig(world, view, on, to);
     if (isOld) await must(world, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
     for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
     const { name } = nodeOf(view, on);

@@ -23,8 +23,8 @@ has_cgroup() {
   return 1
 }
 
-# let_go ROUND waits at most 30 s until the kubelet has cleaned up the pod from find_pod. It polls in rounds of 30 ms, and kills the process in round ROUND (0
-# means never). If the wait times out or returns too early, the only harm is that the new pod is delayed by the kubelet's back-off.
+# let_go ROUND waits until the kubelet has cleaned up the pod from find_pod. It polls in rounds of 30 ms, kills the process in round ROUND (0 means never), and
+# gives up 30 s later. If the wait times out or returns too early, the only harm is that the new pod is delayed by the kubelet's back-off.
 #
 # The function waits for the pod's cgroup to disappear. The kubelet's pod worker removes the cgroup last, up to 1 s after the process has exited. But the
 # kubelet's periodic cleanup (every 2 s) may remove it earlier, so the function always waits at least 1 s after the process has exited.
@@ -32,7 +32,7 @@ let_go() {
   [ -n "$cgroup" ] || return 0
   round=0
   gone=0
-  while [ $round -lt 1000 ]; do
+  while [ $round -lt $(($1 + 1000)) ]; do
     round=$((round + 1))
     [ -d "/proc/$pid" ] || gone=$((gone + 1))
     [ $round -ne "$1" ] || kill -KILL "$pid" 2>/dev/null

@@ -19,6 +19,7 @@ import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
 import { getsOtherKeys } from '../../../state/key-files.ts';
 import { serverLags } from '../../../state/rotation.ts';
+import { longShutdownDelayMs } from '../../../state/shutdown-delay.ts';
 import { fileChanges } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { wordParam } from '../../lib/params.ts';
@@ -128,7 +129,8 @@ async function restart(
   component: Component,
   { path, content }: ReturnType<typeof manifestFile>,
 ): Promise<void> {
-  await must(world, exchangeComponent(component, nextManifest(component), path));
+  const delayMs = component === 'kube-apiserver' ? longShutdownDelayMs(view, on) : null;
+  await must(world, exchangeComponent(component, nextManifest(component), path, undefined, delayMs));
   await started(world, view, on, component, argumentsDigest(content));
 }
 

@@ -50,7 +50,11 @@ export const kubeletConfig = defineStep({
  * Returns the KubeletConfiguration with the settings of spec.kubelet applied. Fields in `patched` stay unchanged, and so do values that kubeadm or the machine
  * determines.
  */
-export function withKubeletSettings(view: View, text: string, patched: ReadonlySet<string> = new Set()): string {
+export function withKubeletSettings(
+  view: View,
+  text: string,
+  patched: Pick<ReadonlySet<string>, 'has'> = new Set(),
+): string {
   const wanted = view.desired.config.spec.kubelet;
   const leftOut = (path: FieldPath, value: unknown) =>
     isLeftOut(path, value) && wasApplied(view, 'kubelet', path, value);

@@ -23,7 +23,7 @@ const LOOK_MS = 10_000;
  * How long a new kube-proxy has to run before the DaemonSet replaces the pod on the next node. kube-proxy has no readiness probe, so it would count as ready
  * even if its configuration made it exit at once.
  */
-const STAYS_S = 5;
+export const STAYS_S = 5;
 
 /** Runs kube-proxy with the settings of spec.kubeProxy on all nodes. Its DaemonSet replaces the pods one node at a time. */
 export const kubeProxyConfig = defineStep({
@@ -72,15 +72,15 @@ export const kubeProxyConfig = defineStep({
     const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, {
       spec: { minReadySeconds: STAYS_S, template: { metadata: { annotations } } },
     });
-    if (patched.is !== 'ok') throw refused(patched);
+    if (patched.is !== 'ok') throw proxyNotChanged(patched);
     await rolled(world, view, call);
     // This annotation records that kube-proxy runs with these settings. Without it, the next apply checks again.
     const noted = await world.kube.mergePatch(call, PROXY_DAEMON_SET, { metadata: { annotations } });
-    if (noted.is !== 'ok') throw refused(noted);
+    if (noted.is !== 'ok') throw proxyNotChanged(noted);
   },
 });
 
-function refused(answer: Exclude<KubePatched, { is: 'ok' }>): KeelsonError {
+export function proxyNotChanged(answer: Exclude<KubePatched, { is: 'ok' }>): KeelsonError {
   const why = answer.is === 'absent' ? 'it is gone' : answer.message;
   return new KeelsonError('kube.refused', `the API server does not change DaemonSet kube-system/kube-proxy: ${why}`);
 }

@@ -10,6 +10,7 @@ import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
+import { annotateSocket, socketAnnotationChanges } from '../kubeadm/socket-annotation.ts';
 import { OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
 
 /**
@@ -42,6 +43,7 @@ export const nodeSettings = defineStep({
       ...labelChanges(node, fact),
       ...taintChanges(node, fact),
       ...stayChanges(fact),
+      ...socketAnnotationChanges(view, on),
     ];
     return needed(changes.length > 0 ? changes : noteChanges(node, fact));
   },
@@ -53,6 +55,7 @@ export const nodeSettings = defineStep({
     if (fact === undefined) throw nodeVanished(on, node.name);
     const call = { on: cluster.through, signal: world.signal };
     if (roleChanges(view, node).length > 0) await mark(world, cluster.through, node.name);
+    if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
     const gone = formerLabels(node, fact);
     const stays = stayChanges(fact).length > 0;
     const takesAway = gone.length > 0 || taintChanges(node, fact).length > 0 || stays;

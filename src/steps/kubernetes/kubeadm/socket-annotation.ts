@@ -1,0 +1,38 @@
+import { FIRST_WITH_LOCAL_SOCKET } from '../../../desired/kubernetes-versions.ts';
+import type { View } from '../../../facts/types.ts';
+import { KeelsonError } from '../../../model/errors.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { minorOf, parseVersion } from '../../../model/version.ts';
+import type { World } from '../../../ports/world.ts';
+import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import type { Change } from '../../lib/types.ts';
+
+// Up to v1.33, kubeadm records the runtime's socket in an annotation of the Node, in a late phase of `init` and `join`. The
+// annotation is missing if that phase has failed, or if the Node was deleted and has registered again. `kubeadm upgrade`
+// then refuses the node.
+
+export const SOCKET_ANNOTATION = 'kubeadm.alpha.kubernetes.io/cri-socket';
+
+/** Returns a change when the Node of an older kubelet lacks the annotation. */
+export function socketAnnotationChanges(view: View, on: HostId): readonly Change[] {
+  const { name } = nodeOf(view, on);
+  const node = nodeFactOf(view, name);
+  if (node === undefined || node.annotations[SOCKET_ANNOTATION] !== undefined) return [];
+  const isOld = parseVersion(node.kubeletVersion) !== null && minorOf(node.kubeletVersion) < FIRST_WITH_LOCAL_SOCKET;
+  return isOld ? [{ summary: `annotate Node ${name} with ${SOCKET_ANNOTATION}, which kubeadm needs` }] : [];
+}
+
+/** Gives the Node the annotation, unless it has one. */
+export async function annotateSocket(world: World, view: View, on: HostId): Promise<void> {
+  const { name } = nodeOf(view, on);
+  const [cluster, node] = [clusterOf(view), nodeFactOf(view, name)];
+  if (cluster === null || node === undefined || node.annotations[SOCKET_ANNOTATION] !== undefined) return;
+  const patched = await world.kube.mergePatch(
+    { on: cluster.through, signal: world.signal },
+    { apiVersion: 'v1', kind: 'Node', name },
+    { metadata: { annotations: { [SOCKET_ANNOTATION]: view.desired.criSocket } } },
+  );
+  if (patched.is === 'ok') return;
+  const why = patched.is === 'absent' ? 'it is gone' : patched.message;
+  throw new KeelsonError('kube.refused', `the API server does not annotate Node ${name}: ${why}`, { host: on });
+}

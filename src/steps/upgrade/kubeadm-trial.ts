@@ -1,0 +1,48 @@
+import { components } from '../../desired/components.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
+import type { World } from '../../ports/world.ts';
+import { toldSetting } from '../../render/cluster-configuration.ts';
+import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { notAtWork } from '../../state/components-at-work.ts';
+import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
+import { runKubeadm } from './run-kubeadm.ts';
+
+// kubeadm's parts of an upgrade run after the last control plane, when a rollback is no longer possible. So their
+// preflight checks run earlier. They never stop a rollback or the repair of a control plane.
+
+/** Runs the preflight checks of `kubeadm upgrade node`. On a control plane they also pull the images of CoreDNS and pause. */
+export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
+  const node = view.desired.nodes.find(({ host }) => host === on);
+  // A node that is not Ready must not stop the upgrade of the others. Its own step runs the checks before its drain.
+  if (node === undefined || nodeFactOf(view, node.name)?.ready !== true || !canTry(view, hop)) return;
+  world.note('trying kubeadm on the node');
+  await runKubeadm(world, view, on, { part: 'node-preflight', version: hop.to });
+}
+
+/**
+ * Runs the preflight checks of `kubeadm upgrade apply` before the first control plane of a hop stops: the Corefile, the
+ * version of CoreDNS, a test Job, and the version skew. They cannot run while the machines are prepared, because the Job
+ * may need the new pause image on any node.
+ */
+export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
+  if (!triesCluster(view, hop)) return;
+  const ownDns = view.desired.config.spec.upgrade?.skipCoreDNS === true;
+  // keelson's own rules decide whether the control planes are healthy enough.
+  const ignored = ['ControlPlaneNodesReady', ...(ownDns ? ['CoreDNSUnsupportedPlugins', 'CoreDNSMigration'] : [])];
+  world.note('running kubeadm’s preflight checks');
+  await runKubeadm(world, view, on, { part: 'apply-preflight', version: hop.to, ignored });
+}
+
+function triesCluster(view: View, hop: VersionChange): boolean {
+  const versions = standingControlPlanes(view).flatMap(({ host }) => versionsOfManifests(view, host));
+  return canTry(view, hop) && !versions.some((version) => hasReached(version, hop));
+}
+
+function canTry(view: View, { from, to }: VersionChange): boolean {
+  const told = toldSetting(clusterOf(view)?.kubeadmConfig ?? '', ['kubernetesVersion']);
+  // kubeadm cannot read the configuration of a cluster that is more than one minor version behind.
+  const canRead = typeof told === 'string' && parseVersion(told) !== null && minorOf(told) >= minorOf(to) - 1;
+  return canRead && compareVersions(to, from) > 0 && components.every((name) => notAtWork(view, name).length === 0);
+}

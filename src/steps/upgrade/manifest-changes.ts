@@ -1,0 +1,42 @@
+import { componentManifests, components } from '../../desired/components.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { manifestImage } from '../../render/manifest.ts';
+import { factOf } from '../../state/fact.ts';
+import { memberConfigChanges } from '../etcd/etcd-member.ts';
+import { diffLines } from '../lib/diff.ts';
+import type { Change } from '../lib/types.ts';
+import { withPresentEtcd } from './new-manifests.ts';
+
+/**
+ * Returns the files that the upgrade of a control plane replaces. The differences show other edits of cluster.yaml, and
+ * edits by hand that will be lost. The machine's present kubeadm has generated the texts, because a plan installs no
+ * other. So they lack what only the new kubeadm writes.
+ */
+export function manifestChanges(view: View, on: HostId): readonly Change[] {
+  const { components: made, manifests } = view.facts.hosts.get(on) ?? {};
+  const texts = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts : undefined;
+  const member = manifests?.is === 'known' ? manifests.value.running : undefined;
+  const isStacked = view.desired.config.spec.etcd.topology === 'stacked';
+  return [
+    ...components.map((name) => {
+      const next = texts === undefined ? undefined : withPresentEtcd(view, on, texts[name]);
+      return replaced(view, on, componentManifests[name], next);
+    }),
+    ...(isStacked ? [replaced(view, on, paths.manifest, member?.is === 'made' ? member.text : undefined)] : []),
+    ...memberConfigChanges(view, on).map(({ summary }) => ({ summary })),
+    { summary: 'point /etc/kubernetes/kubelet.conf at the machine’s own API server' },
+  ];
+}
+
+function replaced(view: View, on: HostId, path: string, next: string | undefined): Change {
+  const summary = `replace ${path}`;
+  const present = factOf(view, on, 'files').text.get(path);
+  if (present === undefined || next === undefined) return { summary };
+  // The tag is left out of the comparison, because it differs for each hop, and other lines of the plan show it.
+  const [old, image] = [manifestImage(present), manifestImage(next)];
+  const tag = /:[^:/]+$/;
+  const text = image === null ? next : next.replace(image, image.replace(tag, tag.exec(old ?? '')?.[0] ?? '$&'));
+  return text === present ? { summary } : { summary, diff: diffLines(present, text) };
+}

@@ -1,0 +1,68 @@
+import { patchedKubeletFields } from '../../config/fields/kubeadm-patches.ts';
+import { isGateRefused } from '../../desired/kubernetes-versions.ts';
+import { paths } from '../../desired/paths.ts';
+import { parseTexts } from '../../facts/files.ts';
+import type { View } from '../../facts/types.ts';
+import { isMap } from '../../model/fields.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { readTexts } from '../../ports/commands/files.ts';
+import type { World } from '../../ports/world.ts';
+import { parsedFields, withFields } from '../../render/fields.ts';
+import { isAwaited } from '../../state/awaited-programs.ts';
+import { factOf } from '../../state/fact.ts';
+import { withKubeletSettings } from '../kubernetes/kubelet/kubelet-config.ts';
+import { diffLines } from '../lib/diff.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import type { Change } from '../lib/types.ts';
+import { recordTold } from '../vault/last-applied-settings.ts';
+
+// A node keeps its own config.yaml through an upgrade, with its patches and its edits by hand. Only the fields that decide
+// whether the new kubelet starts are changed first. Other edits of spec.kubelet wait for the next plan, because they may
+// depend on its steps: `clusterDNS` on an add-on, for example.
+
+const PATH = paths.nodeKubeletConfig;
+
+/** Returns the node's config.yaml; null on a machine that is no node, and when the file is missing or damaged. */
+export function presentKubeletConfig(view: View, on: HostId): string | null {
+  const text = factOf(view, on, 'files').text.get(PATH);
+  return text === undefined || parsedFields(text) === null ? null : text;
+}
+
+/** Returns the configuration with which the node's kubelet of version `to` will start; null when the node has none. */
+export function nextKubeletConfig(view: View, on: HostId, to: string): string | null {
+  const text = presentKubeletConfig(view, on);
+  return text === null ? null : forVersion(view, on, to, text);
+}
+
+export function kubeletConfigChanges(view: View, on: HostId, to: string): readonly Change[] {
+  const [present, next] = [presentKubeletConfig(view, on), nextKubeletConfig(view, on, to)];
+  if (present === null || next === null || present === next) return [];
+  return [{ summary: `change ${PATH}`, diff: diffLines(present, next) }];
+}
+
+/** Writes the configuration for the kubelet of version `to`. Call it just before that kubelet starts. */
+export async function placeKubeletConfig(world: World, view: View, on: HostId, to: string): Promise<void> {
+  if (kubeletConfigChanges(view, on, to).length === 0) return;
+  // The file is read again, because kubeadm may have added the runtime's socket since the step began.
+  const text = parseTexts((await ask(world.host, readTexts([PATH]), world.signal)).stdout).get(PATH);
+  const file = factOf(view, on, 'files').at.get(PATH);
+  if (text === undefined || file?.is !== 'file') return;
+  await recordTold(world, view);
+  await placeFiles(world, view, on, [{ path: PATH, mode: file.mode, content: forVersion(view, on, to, text) }]);
+}
+
+function forVersion(view: View, on: HostId, to: string, text: string): string {
+  const { config, files } = view.desired;
+  // The gates of cluster.yaml are meant for its version. An older kubelet may not know them.
+  const isFinal = to === config.spec.kubernetesVersion && !isAwaited(view, on, 'kubelet');
+  const early = ['failCgroupV1', ...(isFinal ? ['featureGates'] : [])];
+  const patched = patchedKubeletFields(files.patches[on] ?? []);
+  const edited = withKubeletSettings(view, text, { has: (field) => patched.has(field) || !early.includes(field) });
+  const gates = parsedFields(edited)?.featureGates;
+  const refused = Object.entries(isMap(gates) ? gates : {}).filter(([name, value]) => isGateRefused(to, name, value));
+  return withFields(
+    edited,
+    refused.map(([name]) => ({ path: ['featureGates', name], wanted: undefined })),
+  );
+}

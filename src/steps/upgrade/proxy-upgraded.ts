@@ -1,0 +1,112 @@
+import { KUBEADM_IMAGES, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
+import { podTroubles } from '../../diagnosis/pod-trouble.ts';
+import { PROXY_DAEMON_SET } from '../../facts/kube.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { toldSetting } from '../../render/cluster-configuration.ts';
+import { withFields } from '../../render/fields.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { proxyNotChanged, STAYS_S } from '../kubernetes/node/kube-proxy-config.ts';
+import { changeConfigMap } from '../lib/config-map.ts';
+import type { Change } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
+
+// kubeadm's phase for kube-proxy is not used. It takes no patches, replaces the whole DaemonSet and ConfigMap, and creates
+// them again where they were deleted. From v1.33 to v1.36 its DaemonSet differs only in the image.
+
+/** The time for the first new pod. Its node has the image already. */
+const STARTS_MS = 180_000;
+/** A rollout that has taken no pod away after this time is waiting: for a node that is down, or for `OnDelete`. */
+const WAITS_MS = 15_000;
+const LOOK_MS = 10_000;
+
+interface DaemonSetShape {
+  metadata: { generation?: number };
+  spec?: { minReadySeconds?: number; template?: { spec?: { containers?: readonly { name?: string }[] } } };
+  status?: {
+    observedGeneration?: number;
+    desiredNumberScheduled?: number;
+    updatedNumberScheduled?: number;
+    numberAvailable?: number;
+  };
+}
+
+export function proxyImage({ desired }: View, version: string): string {
+  return `${kubeadmClusterOf(desired.config).imageRepository ?? KUBEADM_IMAGES}/kube-proxy:${version}`;
+}
+
+export function proxyChanges(view: View, to: string): readonly Change[] {
+  if (mustDisable(view)) return [{ summary: 'set proxy.disabled in ConfigMap kube-system/kubeadm-config' }];
+  const present = clusterOf(view)?.kubeProxy?.image;
+  if (present === undefined) return [];
+  const image = `image ${present} -> ${proxyImage(view, to)}`;
+  return [{ summary: `change DaemonSet kube-system/kube-proxy: ${image}, minReadySeconds at least ${STAYS_S}` }];
+}
+
+/** Tells kubeadm that the cluster has no kube-proxy, so that a `kubeadm upgrade` by hand does not create one either. */
+export async function disableProxy(world: World, view: View, { on }: KubeCall): Promise<void> {
+  if (!mustDisable(view)) return;
+  await changeConfigMap(world, on, { name: 'kubeadm-config', key: 'ClusterConfiguration' }, (text) => ({
+    text: withFields(text, [{ path: ['proxy', 'disabled'], wanted: true }]),
+  }));
+}
+
+function mustDisable(view: View): boolean {
+  const isDisabled = toldSetting(clusterOf(view)?.kubeadmConfig ?? '', ['proxy', 'disabled']) === true;
+  return view.desired.config.spec.network.withoutKubeProxy === true && !isDisabled;
+}
+
+/**
+ * Gives kube-proxy the new image, and waits until one new pod has stayed up. The other nodes follow on their own:
+ * `minReadySeconds` stops the rollout at the first pod that crashes.
+ */
+export async function upgradeProxy(world: World, view: View, call: KubeCall, to: string): Promise<void> {
+  const got = await world.kube.get(call, PROXY_DAEMON_SET);
+  if (got.is === 'absent') return;
+  if (got.is !== 'ok') throw proxyNotChanged(got);
+  const { spec = {}, status } = got.object as KubeObject & DaemonSetShape;
+  const containers = (spec.template?.spec?.containers ?? []).map((container) =>
+    container.name === 'kube-proxy' ? { ...container, image: proxyImage(view, to) } : container,
+  );
+  const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, {
+    spec: { minReadySeconds: Math.max(spec.minReadySeconds ?? 0, STAYS_S), template: { spec: { containers } } },
+  });
+  if (patched.is !== 'ok') throw proxyNotChanged(patched);
+  await firstPodStays(world, view, call, status?.numberAvailable ?? 0);
+}
+
+async function firstPodStays(world: World, view: View, call: KubeCall, before: number): Promise<void> {
+  const begun = world.clock.monotonicMs();
+  let looked = begun;
+  world.note('waiting for the first new kube-proxy');
+  const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
+    const got = await world.kube.get(call, PROXY_DAEMON_SET);
+    if (got.is !== 'ok') return 'the API server does not return its DaemonSet';
+    const { metadata, status = {} } = got.object as KubeObject & DaemonSetShape;
+    const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
+    if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its rollout has not begun';
+    if (all === 0 || updated > all - up) return null;
+    const now = world.clock.monotonicMs();
+    if (now >= looked + LOOK_MS) {
+      looked = now;
+      const troubles = await podTroubles(world, view.desired, call.on, 'all');
+      const own = troubles.filter(({ pod }) => pod.startsWith('kube-system/kube-proxy-'));
+      const trouble = own.find(({ lasting }) => lasting);
+      if (trouble !== undefined)
+        throw down(`the new kube-proxy does not come up on ${trouble.node}: ${trouble.why}`, trouble.action);
+      if (own.length === 0 && up >= before && now >= begun + WAITS_MS) return null;
+    }
+    return `${up} of ${all} pods are ready, and ${before} were before`;
+  });
+  if (late !== null) throw down(`the new kube-proxy does not come up: ${late}`, LOOK_AT_PODS);
+}
+
+const LOOK_AT_PODS =
+  'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-proxy, then run the same command again.';
+
+function down(message: string, action: string): KeelsonError {
+  return new KeelsonError('kube.component-down', message, { action });
+}

@@ -1,0 +1,103 @@
+import { FIRST_WITH_LOCAL_SOCKET } from '../../desired/kubernetes-versions.ts';
+import { paths } from '../../desired/paths.ts';
+import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
+import { preflightFailure } from '../../diagnosis/kubeadm-preflight.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { minorOf } from '../../model/version.ts';
+import { makeDirectory } from '../../ports/commands/files.ts';
+import { type KubeadmPart, kubeadmUpgrade } from '../../ports/commands/other-version.ts';
+import type { World } from '../../ports/world.ts';
+import { parsedFields } from '../../render/fields.ts';
+import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { annotateSocket, SOCKET_ANNOTATION } from '../kubernetes/kubeadm/socket-annotation.ts';
+import { must } from '../lib/must.ts';
+import type { Change } from '../lib/types.ts';
+import { folderOf } from './new-manifests.ts';
+import { presentKubeletConfig } from './next-kubelet-config.ts';
+
+/** The name tells kubeadm the patch's target and its type. */
+const KUBELET_PATCH_FILE = 'kubeletconfiguration+json.json';
+
+/** The contents of kubeadm's patches, by file name. */
+export type Patches = Readonly<Record<string, string>>;
+
+/**
+ * Runs `kubeadm upgrade apply` or `kubeadm upgrade node` with the new kubeadm. Its phase `kubelet-config` replaces the
+ * node's config.yaml with the cluster's ConfigMap. So the phase runs only when it has other work to do, and then with a
+ * patch that puts the node's own settings in the place of the ConfigMap's.
+ */
+export async function upgradeWithKubeadm(
+  world: World,
+  view: View,
+  on: HostId,
+  { part, version, patches = {} }: { part: 'apply' | 'node'; version: string; patches?: Patches },
+): Promise<void> {
+  const rewrites = kubeletFileChanges(view, on, version).length > 0;
+  const all = Object.entries({ ...patches, ...(rewrites ? kubeletPatches(view, on) : {}) });
+  const folder = `${folderOf(version)}/patches`;
+  if (all.length > 0) {
+    await must(world, makeDirectory(folder, '700'));
+    const files = all.map(([name, content]) => ({ path: `${folder}/${name}`, mode: '600', content }));
+    await world.host.putFiles(files, world.signal);
+  }
+  const skipped = [
+    ...(rewrites ? [] : ['kubelet-config']),
+    ...(part === 'apply' && view.desired.config.spec.upgrade?.skipCoreDNS === true ? ['addon/coredns'] : []),
+  ];
+  await runKubeadm(world, view, on, { part, version, patches: all.length > 0 ? folder : null, skipped });
+}
+
+/** Returns the changes that kubeadm makes to the kubelet's files. Most upgrades make none. */
+export function kubeletFileChanges(view: View, on: HostId, version: string): readonly Change[] {
+  if (presentKubeletConfig(view, on) === null)
+    return [{ summary: `write ${paths.nodeKubeletConfig} from ConfigMap kube-system/kubelet-config and the patches` }];
+  const isAnnotated = nodeFactOf(view, nodeOf(view, on).name)?.annotations[SOCKET_ANNOTATION] !== undefined;
+  if (minorOf(version) < FIRST_WITH_LOCAL_SOCKET || (namesSocket(view, on) && !isAnnotated)) return [];
+  const files = `/var/lib/kubelet/instance-config.yaml and ${paths.nodeKubeletConfig}`;
+  return [{ summary: `move the runtime’s socket from /var/lib/kubelet/kubeadm-flags.env and the Node to ${files}` }];
+}
+
+function namesSocket(view: View, on: HostId): boolean {
+  const socket = parsedFields(presentKubeletConfig(view, on) ?? '')?.containerRuntimeEndpoint;
+  return typeof socket === 'string' && socket !== '';
+}
+
+/** Returns the patches that give the node its own settings: its present file, or else its patches of cluster.yaml. */
+function kubeletPatches(view: View, on: HostId): Patches {
+  const text = presentKubeletConfig(view, on);
+  if (text !== null)
+    return { [KUBELET_PATCH_FILE]: `${JSON.stringify([{ op: 'replace', path: '', value: parsedFields(text) }])}\n` };
+  const own = (view.desired.files.patches[on] ?? []).filter(({ name }) => name.startsWith('kubeletconfiguration'));
+  return Object.fromEntries(own.map(({ name, content }) => [name, content]));
+}
+
+interface KubeadmRun {
+  part: KubeadmPart;
+  version: string;
+  /** The preflight checks that may fail, besides those of cluster.yaml. */
+  ignored?: readonly string[];
+  patches?: string | null;
+  skipped?: readonly string[];
+}
+
+/** Runs a part of `kubeadm upgrade`. If preflight checks fail, the error names them, with advice for each. */
+export async function runKubeadm(world: World, view: View, on: HostId, run: KubeadmRun): Promise<void> {
+  const { part, version, ignored = [], patches = null, skipped = [] } = run;
+  if (!namesSocket(view, on)) await annotateSocket(world, view, on);
+  const checks = [...new Set([...view.desired.config.spec.kubeadm.ignorePreflightErrors, ...ignored])];
+  const command = kubeadmUpgrade(part, folderOf(version), version, checks, patches, skipped);
+  const { exitCode, stdout, stderr } = await world.host.run(command, world.signal);
+  world.output(stdout);
+  if (exitCode === 0) return;
+  const refused = preflightFailure(stdout, on);
+  const what = part.endsWith('preflight')
+    ? `kubeadm ${version} on ${on} refuses the upgrade`
+    : `kubeadm upgrade ${part} on ${on} has failed`;
+  throw new KeelsonError('upgrade.kubeadm', `${what}: ${refused?.message ?? errorIn(stdout)}`, {
+    host: on,
+    output: `${stdout}\n${stderr}`.trim(),
+    ...(refused === null ? {} : { action: refused.action }),
+  });
+}
