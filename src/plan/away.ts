@@ -5,6 +5,7 @@ import { refusal } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isFounded } from '../ports/vault.ts';
 import { isInReboot } from '../state/reboot.ts';
+import { postponedFinding, postponedWorkers } from './held.ts';
 import type { Intent } from './types.ts';
 
 const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'reboot', 'rotate']);
@@ -33,7 +34,13 @@ export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
   });
 }
 
-/** Returns the view without the unreachable workers in `away`, so that nothing is planned for them. */
+/** Returns the view for which a plan is made. It lacks the workers that the plan leaves out. */
+export function plannedView(all: View, intent: Intent): View {
+  const reached = withoutAway(all, awayWorkers(all, intent));
+  return withoutAway(reached, postponedWorkers(reached, intent));
+}
+
+/** Returns the view without the workers in `away`, so that nothing is planned for them. */
 export function withoutAway(view: View, away: readonly HostId[]): View {
   if (away.length === 0) return view;
   const { desired } = view;
@@ -51,9 +58,15 @@ export function withoutAway(view: View, away: readonly HostId[]): View {
 
 const NOT_ASKED = { because: 'it did not answer', code: undefined };
 
-/** Returns the warning about an unreachable worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
-export function awayFinding({ facts }: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
-  const fact = facts.hosts.get(host)?.machine;
+/** Whether a plan's warning is about an unreachable worker. Such a warning makes the command end with an error. */
+export function isAboutAway({ code }: Finding): boolean {
+  return code.startsWith('host.');
+}
+
+/** Returns the warning about a worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
+export function awayFinding(view: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
+  const fact = view.facts.hosts.get(host)?.machine;
+  if (fact?.is === 'known') return postponedFinding(view, host);
   const { because, code = 'host.unreachable' } = fact?.is === 'unknown' ? fact : NOT_ASKED;
   const found = refusal(code, because, host);
   const gone =

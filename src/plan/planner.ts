@@ -6,16 +6,14 @@ import { isFounded } from '../ports/vault.ts';
 import { mendable } from '../state/certificates.ts';
 import { isSilent } from '../state/leaving-machine.ts';
 import { quorumMargin } from '../state/quorum.ts';
-import { mendsFirst, startsFirst } from '../state/stopped-members.ts';
-import { whenEtcdAnswers } from '../steps/encryption/later.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
-import type { BoundStep, Later, Step } from '../steps/lib/types.ts';
+import type { BoundStep, Step } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
-import { inventory } from '../steps/vault/inventory.ts';
-import { awayFinding, awayWorkers, withoutAway } from './away.ts';
+import { awayFinding, plannedView } from './away.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate } from './candidate.ts';
 import { factProblem } from './facts.ts';
+import { laterOf } from './later.ts';
 import { plannedStep, sealPlan } from './make-plan.ts';
 import type { Policy } from './policy.ts';
 import { endsMember } from './rules/ends-member.ts';
@@ -25,7 +23,7 @@ import { workflowOf } from './workflows/index.ts';
 
 /**
  * Plans a run: decides which steps are needed, in which order they run, and whether they are allowed. Also returns the view that the plan is based on, which
- * leaves out unreachable workers.
+ * leaves out workers that are unreachable or postponed.
  */
 export function plan(
   all: View,
@@ -34,7 +32,7 @@ export function plan(
   config: Digest,
   now: string,
 ): { result: PlanResult; view: View } {
-  const view = withoutAway(all, awayWorkers(all, intent));
+  const view = plannedView(all, intent);
   return { result: planFor(view, intent, policy, config, now), view };
 }
 
@@ -59,23 +57,11 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
     return { ok: false, refusals: unique(early), warnings: leftOut, wanted: steps.filter((s) => !hosts.has(s.on)) };
   }
   if (!beginsRefused(judged)) refusals.push(...ruleFindings(steps, view, policy));
+  if (steps.length === 0) refusals.push(...(workflow.awaited?.(view, intent) ?? []));
   if (refusals.length > 0) return { ok: false, refusals: unique(refusals), warnings: leftOut, wanted: steps };
   const warnings = [...leftOut, ...(workflow.warnings?.(view, intent) ?? [])];
   const besides = { leaving: leavingIn(steps, view), later: laterOf(steps, view, intent) };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
-}
-
-/** Returns the work that is left for a follow-up plan. The first step that reports such work determines the result. */
-function laterOf(steps: readonly PlannedStep[], view: View, intent: Intent): Later | undefined {
-  const isApply = intent.kind === 'apply' && steps.length > 0;
-  if (isApply && mendsFirst(view)) return { when: 'etcd answers again', hosts: [] };
-  // Machines wait to leave even if the inventory has nothing new to record, as after an earlier plan of this kind.
-  const waits = isApply && startsFirst(view);
-  for (const step of waits ? [...steps, inventory] : steps) {
-    const later = traitsOf(step).later?.(view);
-    if (later) return later;
-  }
-  return isApply ? whenEtcdAnswers(view) : undefined;
 }
 
 /** Whether the refusal concerns only one machine. If so, the steps on all other machines can still be shown. */

@@ -1,7 +1,8 @@
-import type { Component } from '../desired/components.ts';
+import { type Component, components } from '../desired/components.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { isControlPlane } from './control-plane.ts';
+import { memberHealth } from './member-health.ts';
 
 /** Returns the control planes on which the component does not work, with the reasons. */
 export function notAtWork(view: View, component: Component): { host: HostId; why: string }[] {
@@ -24,4 +25,11 @@ export function componentProblem({ facts }: View, host: HostId, component: Compo
   const node = facts.hosts.get(host)?.node;
   const runs = node?.is === 'known' && (node.value?.componentArguments.get(component) ?? []).length > 0;
   return runs ? null : 'its process does not run';
+}
+
+/** Whether a component of the control plane, or its stacked etcd member, does not work. */
+export function isBroken(view: View, on: HostId): boolean {
+  const isMember = view.desired.members.some(({ host }) => host === on);
+  if (isMember && memberHealth(view, on) !== null) return true;
+  return components.some((name) => componentProblem(view, on, name) !== null);
 }

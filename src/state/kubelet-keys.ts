@@ -7,7 +7,7 @@ import type { HostId } from '../model/ids.ts';
 import { chainsTo } from '../model/x509.ts';
 import { factOf } from './fact.ts';
 import { isSilent } from './leaving-machine.ts';
-import { startsFirst } from './stopped-members.ts';
+import { situationOf } from './situation.ts';
 
 /** What a node lacks when Kubernetes' keys are being replaced, or were replaced earlier. */
 export interface KubeletLacks {
@@ -57,7 +57,7 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
 /** Whether a control plane that leaves may still hand out tokens and CAs of the pass before. Kubelets and pods then get theirs in the next plan. */
 export function formerKeyStillSigns(view: View): boolean {
   const { keyRotation, leaving } = view.desired;
-  if (keyRotation?.pass !== 'issue' || startsFirst(view)) return false;
+  if (keyRotation?.pass !== 'issue' || situationOf(view).etcd === 'stopped') return false;
   return leaving.some(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
 }
 

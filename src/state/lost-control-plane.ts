@@ -4,7 +4,7 @@ import { clusterOf } from './cluster-view.ts';
 import { isKnown } from './last-applied.ts';
 import { isSilent } from './leaving-machine.ts';
 import { votersLeft } from './leaving-members.ts';
-import { standingControlPlanes } from './upgrade.ts';
+import { hasToJoinAgain, standingControlPlanes } from './upgrade.ts';
 
 /**
  * Returns the new control planes that must join before an upgrade stops anything, because they replace lost ones. Otherwise the upgrade would stop one of only
@@ -19,4 +19,12 @@ export function replacements(view: View): readonly HostId[] {
     hosts.some((host) => isKnown(view, host)) ||
     leaving.some(({ host, role }) => role === 'control-plane' && isSilent(view, host));
   return isOneLost || votersLeft(view) === 2 ? hosts : [];
+}
+
+/** Whether machines join or leave in the plan after the control planes' upgrade. Workers are upgraded only after that. */
+export function joinsOrLeaves(view: View): boolean {
+  const { nodes, leaving } = view.desired;
+  const first = replacements(view);
+  const joins = nodes.some(({ host }) => !first.includes(host) && (!isKnown(view, host) || hasToJoinAgain(view, host)));
+  return joins || leaving.some(({ host }) => !isSilent(view, host));
 }

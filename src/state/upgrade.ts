@@ -17,18 +17,17 @@ export interface VersionChange {
   to: string;
 }
 
-/** Returns the change of version that cluster.yaml asks for, or that an interrupted apply has begun; null when the version does not change. */
+/**
+ * Returns the change of version that cluster.yaml asks for, or that an interrupted apply has begun; null when all but
+ * the workers have the version. Workers that are behind are an ordinary state (`workers-behind.ts`).
+ */
 export function versionChangeOf(view: View): VersionChange | null {
   const recorded = inventoryIn(view)?.kubernetesVersion;
   const { phase } = view.desired.cluster;
   if (recorded === undefined || phase !== 'handed-over' || !(view.desired.nodes.length === 0 || isMade(view)))
     return null;
   const to = view.desired.config.spec.kubernetesVersion;
-  return (
-    changeFrom([recorded, ...versionsOfServers(view)], to) ??
-    changeFrom(versionsOfSettings(view), to) ??
-    changeFrom(versionsOfWorkers(view), to)
-  );
+  return changeFrom([recorded, ...versionsOfServers(view)], to) ?? changeFrom(versionsOfSettings(view), to);
 }
 
 /**
@@ -44,7 +43,7 @@ function versionsOfSettings(view: View): readonly string[] {
   });
 }
 
-function versionsOfServers(view: View): readonly string[] {
+export function versionsOfServers(view: View): readonly string[] {
   return standingControlPlanes(view).flatMap(({ host }) => versionsOfManifests(view, host));
 }
 
@@ -58,30 +57,12 @@ export function minorsOnTheWay(view: View, { to }: Pick<VersionChange, 'to'>): r
   return Array.from({ length: Math.max(0, minorOf(to) - oldest - 1) }, (_, n) => oldest + 1 + n);
 }
 
-function changeFrom(versions: readonly string[], to: string): VersionChange | null {
+/** Returns the change that brings these versions to `to`; null when all are the same as `to`. */
+export function changeFrom(versions: readonly string[], to: string): VersionChange | null {
   const others = versions.filter((version) => compareVersions(version, to) !== 0).toSorted(compareVersions);
   const [oldest] = others;
   if (oldest === undefined) return null;
   return { from: compareVersions(oldest, to) < 0 ? oldest : (others.at(-1) ?? oldest), to };
-}
-
-/**
- * Returns the kubelet and package versions of the reachable workers. They are checked because a worker may have been unreachable during the last upgrade. The
- * list is empty for preinstalled software, because the user upgrades those kubelets.
- */
-function versionsOfWorkers(view: View): readonly string[] {
-  if (view.desired.software.source === 'preinstalled') return [];
-  const { hosts } = view.facts;
-  return view.desired.nodes
-    .filter(
-      ({ host, name, role }) =>
-        role === 'worker' &&
-        nodeFactOf(view, name) !== undefined &&
-        hosts.get(host)?.node.is === 'known' &&
-        !hasToJoinAgain(view, host),
-    )
-    .flatMap(({ host }) => [kubeletVersion(view, host) ?? [], packagedVersions(view, host)].flat())
-    .filter((version) => parseVersion(version) !== null);
 }
 
 /** Whether somebody has run `kubeadm reset` on the machine. Such a machine joins again after the upgrade, with the new version. */
@@ -149,6 +130,11 @@ export function packagedVersions(view: View, on: HostId): readonly string[] {
 export function hasReached(version: string, { from, to }: VersionChange): boolean {
   const way = Math.sign(compareVersions(to, from));
   return Math.sign(compareVersions(version, to)) !== -way;
+}
+
+/** Whether the change leads to an older version. */
+export function isWayBack({ from, to }: VersionChange): boolean {
+  return compareVersions(to, from) < 0;
 }
 
 /** Whether all components and the kubelet of a control plane have the wanted version, or one beyond it. */

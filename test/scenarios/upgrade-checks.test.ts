@@ -164,12 +164,14 @@ it('a disk without room for programs and images', () => {
   expect(found({ facts: full })[0]).toMatch(/^error check\.disk-space cp-0: .* are needed/);
 });
 
-it('certificates that end within a day, or have ended', () => {
+it('certificates that expire within a day, or have expired, stop no upgrade', () => {
   const year = 365 * 86_400_000;
   expect(found({ now: now + year - 3_600_000 })).toContainEqual(
-    expect.stringMatching(/^warning upgrade\.certificate cp-0: certificates on cp-0 end in /),
+    expect.stringMatching(/^warning upgrade\.certificate cp-0: certificates on cp-0 expire in /),
   );
-  expect(found({ now: now + 2 * year })).toContainEqual(expect.stringMatching(/^error upgrade\.certificate cp-0: /));
+  expect(found({ now: now + 2 * year })).toContainEqual(
+    expect.stringMatching(/^warning upgrade\.certificate cp-0: certificates on cp-0 expired .* ago/),
+  );
 });
 
 it('workloads that nobody could read', () => {

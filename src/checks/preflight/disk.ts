@@ -2,7 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import { CONFIG_DIRECTORY, folderOf, KUBELET_DIRECTORY, RUNTIME_DIRECTORY } from '../../facts/preflight/disks.ts';
 import { size } from '../../model/text.ts';
 import { etcdQuota } from '../../state/etcd-space.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
+import { changeOn } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
 import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
 
@@ -46,10 +46,10 @@ export function rooms({ id, view, member, node, facts }: Subject): Room[] {
     // The images of a control plane take about 1 GiB when unpacked.
     const all = node?.role === 'control-plane' ? 1500 * MiB : 300 * MiB;
     const has = facts.images === undefined || (facts.images ?? []).length > 0;
-    const need = has && versionChangeOf(view) === null ? 50 * MiB : all;
+    const need = has && changeOn(view, id) === null ? 50 * MiB : all;
     return [...found, { path: RUNTIME_DIRECTORY, need, want: need, what: 'images' }];
   }
-  const change = versionChangeOf(view);
+  const change = changeOn(view, id);
   if (change !== null && facts.files?.text.get(paths.upgradePrepared)?.includes(`${change.to} `) !== true) {
     const waiting = software.bundle.manifest.files.filter(({ install }) => WAITING.test(install));
     const bytes = sum(waiting.map((f) => f.sizeBytes));

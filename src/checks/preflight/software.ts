@@ -8,7 +8,7 @@ import { containerdLacks, unfitContainerd } from '../../state/containerd-needs.t
 import { isKeelsonsToWrite, isSomebodysConfig } from '../../state/containerd-owner.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { isMarked } from '../../state/node-remains.ts';
-import { versionChangeOf } from '../../state/upgrade.ts';
+import { changeOn } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
 import { ofEachKubelet, type Say, type Subject } from './types.ts';
 
@@ -131,7 +131,7 @@ export const versions = ofEachKubelet('check.versions', (subject, say) => {
     });
   }
   // During an upgrade other versions are expected. The plan installs the new version, or reports what is missing for it.
-  if (versionChangeOf(view) !== null) return [];
+  if (changeOn(view, id) !== null) return [];
   if (software.source === 'packages') {
     return [kubelet, kubeadm].map((found) => {
       if (found === undefined || compareVersions(found.version, wanted) <= 0) return null;

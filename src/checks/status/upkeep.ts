@@ -1,6 +1,7 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type Drift, driftIn } from '../../plan/drift.ts';
+import { isOfUpgrade } from '../../plan/later.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
@@ -17,9 +18,13 @@ export const drift: StatusCheck = (input) => {
   const { view, plan, kubernetes } = input;
   if (!isFounded(view.desired.cluster.phase)) return [];
   // The steps of an upgrade are no drift: `status.behind` tells about them.
-  if (plan.ok && versionChangeOf(view) !== null && behind(input).length > 0) return [];
+  const isTold = plan.ok && behind(input).length > 0;
+  if (isTold && versionChangeOf(view) !== null) return [];
+  const rest = isTold
+    ? { ...plan, plan: { ...plan.plan, steps: plan.plan.steps.filter((s) => !isOfUpgrade(s)) } }
+    : plan;
   const unseen = kubernetes?.made !== false && kubernetes?.asked === false;
-  return driftIn(plan, !unseen).map((part) => findingOf(part, plan));
+  return driftIn(rest, !unseen).map((part) => findingOf(part, plan));
 };
 
 function findingOf({ in: place, steps }: Drift, plan: PlanResult): Finding {

@@ -6,17 +6,16 @@ import type { UpgradeCheck } from './types.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Finds certificates that have expired, or may expire during the upgrade. An upgrade renews no certificates: `apply` renews them before or after it. */
-export const certificates: UpgradeCheck = ({ view, change, facts, now }) => {
+/** Finds certificates that have expired, or may expire during the upgrade. They stop no upgrade, because `apply` renews them first. */
+export const certificates: UpgradeCheck = ({ view, facts, now }) => {
   const ending = certificatesOf(view, now, facts.certificates).filter(
     ({ notAfter }) => Date.parse(notAfter) - now < DAY_MS,
   );
   return [...Map.groupBy(ending, ({ host }) => host)].map(([host, own]): Finding => {
     const left = Math.min(...own.map(({ notAfter }) => Date.parse(notAfter))) - now;
     const names = list([...new Set(own.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)))]);
-    const when = left > 0 ? `in ${span(left)}` : `${span(-left)} ago`;
-    const action = `Write spec.kubernetesVersion: ${change.from} again and run keelson apply, which renews them. Upgrade then.`;
-    const severity = left > 0 ? 'warning' : 'error';
-    return finding('upgrade.certificate', severity, `certificates on ${host} end ${when}: ${names}`, { host, action });
+    const when = left > 0 ? `expire in ${span(left)}` : `expired ${span(-left)} ago`;
+    const action = `Run keelson apply, which renews them before it upgrades ${host}.`;
+    return finding('upgrade.certificate', 'warning', `certificates on ${host} ${when}: ${names}`, { host, action });
   });
 };

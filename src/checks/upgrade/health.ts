@@ -4,13 +4,14 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
+import { isToJoin } from '../../state/new-member.ts';
 import { hasBegun } from '../../state/upgrade.ts';
 import { pressureText } from '../status/nodes.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
  * Finds etcd members, control planes and nodes that do not work. They are only warnings once the upgrade has begun: the upgrade itself may have stopped them,
- * and it resumes with these machines.
+ * and it resumes with these machines. Machines that have yet to join are left out.
  */
 export const health: UpgradeCheck = ({ view, change }) => {
   const begun = hasBegun(view, change);
@@ -19,7 +20,7 @@ export const health: UpgradeCheck = ({ view, change }) => {
     ? 'Run keelson apply: the interrupted upgrade goes on, and begins with this machine.'
     : `Write spec.kubernetesVersion: ${change.from} again and run keelson apply, which repairs it. Upgrade then.`;
   const members = view.desired.members.flatMap(({ host }) => {
-    const why = memberHealth(view, host);
+    const why = isToJoin(view, host) ? null : memberHealth(view, host);
     if (why === null) return [];
     return [
       finding('upgrade.unhealthy', severity, `the member of etcd on ${host} does not work: ${why}`, { host, action }),

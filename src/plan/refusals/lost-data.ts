@@ -13,7 +13,7 @@ import { memberLists } from '../../state/member-lists.ts';
 import { holdsData, isMember, presentMembers, voters } from '../../state/new-member.ts';
 import { restoredOn } from '../../state/restored-on.ts';
 import { isBetween, isHalfRestored } from '../../state/set-aside-data.ts';
-import { mendsFirst } from '../../state/stopped-members.ts';
+import { situationOf } from '../../state/situation.ts';
 import type { IntentOf } from '../types.ts';
 import { foundingMembers, isBeginning } from './founding-members.ts';
 import type { PlanRefusal } from './types.ts';
@@ -35,7 +35,7 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
   // API servers work, so etcd has a quorum. Its member list can be read after the plan.
-  return mendsFirst(view) ? [] : withoutQuorum(view, losses);
+  return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
 };
 
 interface Losses {

@@ -1,6 +1,8 @@
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
+import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
+import { awaitedOnWorkers } from '../refusals/awaited-programs.ts';
 import { clusterChanges } from '../refusals/cluster-changes.ts';
 import { encryptionChanges, rotateEncryption } from '../refusals/encryption.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/foreign-nodes.ts';
@@ -41,14 +43,18 @@ interface Workflow<I extends Intent> {
   readonly stages: (view: View, intent: I, policy: Policy) => readonly Stage[];
   /** Warnings that a person should read before approving the plan. */
   readonly warnings?: (view: View, intent: I) => readonly Finding[];
+  /** The reasons to refuse a plan without steps: all that is left waits for the user. */
+  readonly awaited?: (view: View, intent: I) => readonly Finding[];
 }
 
 /** The workflow for each intent. To add an intent, write a file and add a line here. */
 const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   apply: {
     refusals: applyRefusals,
-    stages: (view, { restartFounding }, { desire }) =>
-      restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view)),
+    stages: (view, intent, { desire }) =>
+      intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
+    warnings: heldWarnings,
+    awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),
   },
   reset: {
     refusals: [twins, reset],
@@ -112,8 +118,8 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   },
 };
 
-function applyStages(view: View): readonly Stage[] {
-  return [{ view, candidates: applyCandidates(view) }];
+function applyStages(view: View, intent: Intent): readonly Stage[] {
+  return [{ view, candidates: applyCandidates(view, [], heldIn(view, intent)) }];
 }
 
 function rotationOf({ keys, encryption }: IntentOf<'rotate'>) {

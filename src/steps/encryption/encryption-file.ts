@@ -12,12 +12,10 @@ import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
-import { later } from './later.ts';
 
 /** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server goes on with the former file until it restarts. */
 export const encryptionFilePlaced = defineStep({
   kind: 'encryption-file-placed',
-  traits: { later },
   risk: 'safe',
   attempts: 2,
   settleMs: 0,
@@ -42,7 +40,6 @@ export const encryptionFilePlaced = defineStep({
 /** Removes the files of earlier passes, and with them the retired keys. */
 export const encryptionFilesRemoved = defineStep({
   kind: 'encryption-files-removed',
-  traits: { later },
   risk: 'safe',
   attempts: 2,
   settleMs: 0,

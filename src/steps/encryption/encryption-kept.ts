@@ -2,13 +2,11 @@ import { noteDigest, noteIn, proofOf, withKeysOf } from '../../state/encryption.
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { later } from './later.ts';
 import { keysFrom, readNote, writeNote } from './note.ts';
 
 /** Writes the keys into etcd, sealed like the vault, before any API server gets them. So each backup has the keys to its own objects. */
 export const encryptionKept = defineStep({
   kind: 'encryption-kept',
-  traits: { later },
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,

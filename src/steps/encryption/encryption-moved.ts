@@ -9,7 +9,6 @@ import { type EncryptionPass, encryptionPasses, nextPass, noteIn, recordedEncryp
 import { needed } from '../lib/compare.ts';
 import { hostsParam, noParams, textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { later } from './later.ts';
 import { keysFrom } from './note.ts';
 
 const KEY_BYTES = 32;
@@ -31,7 +30,6 @@ function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
 /** Records in the vault that a pass begins. Whether it may begin is decided again from the facts of that moment. */
 export const encryptionMoved = defineStep<Params, Stored>({
   kind: 'encryption-moved',
-  traits: { later },
   risk: 'safe',
   attempts: 1,
   settleMs: 0,
@@ -85,7 +83,7 @@ function differences(view: View): readonly string[] {
 /** Proves that every API server runs with the vault's state. Objects are written again, and files removed, only after this step. */
 export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>({
   kind: 'encryption-in-use',
-  traits: { onlyWaits: true, later },
+  traits: { onlyWaits: true },
   risk: 'safe',
   attempts: 1,
   settleMs: 30_000,

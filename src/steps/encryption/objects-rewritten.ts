@@ -13,7 +13,6 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { later } from './later.ts';
 import { changeNote, servingMember } from './note.ts';
 
 const KINDS: Readonly<Record<Encryptable, string>> = { secrets: 'Secret', configmaps: 'ConfigMap' };
@@ -34,7 +33,7 @@ type Params = { history: 'clear' | 'keep' };
  */
 export const objectsRewritten = defineStep<Params, Params>({
   kind: 'objects-rewritten',
-  traits: { changesCluster: true, later },
+  traits: { changesCluster: true },
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
@@ -156,7 +155,6 @@ async function rewrite({ world, resource, through }: Work, path: string): Promis
 /** Removes the former values of all objects from a member's database. They would otherwise stay readable in its history and its free pages, and so in backups. */
 export const formerValuesCleared = defineStep({
   kind: 'former-values-cleared',
-  traits: { later },
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,

@@ -7,11 +7,8 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import type { Inventory, InventoryHost, InventorySettings, ToldSettings } from '../../ports/vault.ts';
-import { isMade, kubeadmBegan } from '../../state/cluster-complete.ts';
-import { formerKeyStillSigns } from '../../state/kubelet-keys.ts';
 import { toldBefore, toldSince } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/leaving-machine.ts';
-import { startsFirst } from '../../state/stopped-members.ts';
 import { needed } from '../lib/compare.ts';
 import { optionalHosts, wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -25,19 +22,6 @@ interface Params {
 /** Records the applied configuration in the vault. keelson uses this record to detect later changes that it does not support yet. */
 export const inventory = defineStep<Params, { forget?: string; settings?: 'keep' }>({
   kind: 'inventory',
-  traits: {
-    later: (view) => {
-      if (startsFirst(view))
-        return { when: 'etcd runs again', hosts: view.desired.leaving.map(({ host }): HostId => host) };
-      if (formerKeyStillSigns(view)) return { when: 'no control plane signs with the former keys', hosts: [] };
-      const unlisted = unlistedIn(view);
-      if (unlisted.length > 0) return { when: 'the first apply has ended', hosts: unlisted };
-      // After a restore, a second plan compares the restored cluster's settings with cluster.yaml. These settings can be read only when an API server runs.
-      const isReborn = view.desired.cluster.seed !== null && view.desired.nodes.length > 0;
-      if (isReborn) return { when: 'the restored cluster answers', hosts: [] };
-      return isResumed(view) ? { when: 'the first apply has ended', hosts: [] } : null;
-    },
-  },
   risk: 'safe',
   attempts: 1,
   settleMs: 0,
@@ -100,20 +84,11 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
  * Returns the machines that the unfinished first apply has started to set up, but that cluster.yaml no longer lists. They are removed only after the cluster is
  * complete.
  */
-function unlistedIn(view: View): readonly HostId[] {
+export function unlistedIn(view: View): readonly HostId[] {
   if (inventoryIn(view) !== undefined) return [];
   return joiningBefore(view)
     .map(({ name }) => name)
     .filter((name) => !view.desired.machines.some(({ id }) => id === name));
-}
-
-/** Whether kubeadm has begun in an earlier run of the first apply. What has changed on these control planes since is repaired only in a complete cluster. */
-function isResumed(view: View): boolean {
-  const hasBegun = (host: HostId): boolean => {
-    const node = view.facts.hosts.get(host)?.node;
-    return node?.is === 'known' && kubeadmBegan(node.value);
-  };
-  return !isMade(view) && [...view.desired.controlPlanes.keys()].some(hasBegun);
 }
 
 /** Whether a machine in cluster.yaml has this address, or is reached through it. */

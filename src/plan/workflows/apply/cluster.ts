@@ -1,9 +1,9 @@
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes, wasCleared } from '../../../state/control-plane.ts';
 import { isKnown } from '../../../state/last-applied.ts';
+import { situationOf } from '../../../state/situation.ts';
 import { etcdHandover } from '../../../steps/etcd/etcd-cluster.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { superAdminRemoved } from '../../../steps/kubernetes/control-plane/super-admin.ts';
@@ -36,7 +36,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   if (first === undefined) return [...etcd, ...site.cleared];
 
   const begun = beginCluster(site, first, [...etcd, ...site.mended.values(), ...site.cleared]);
-  if (site.made && clusterOf(view) === null) return [untilOneAnswers(site, begun)];
+  if (situationOf(view).api === 'silent') return [untilOneAnswers(site, begun)];
   const open = openCluster(site, first, begun);
   const control = joinControlPlanes(site, controlPlanes, open);
   removeFormerFiles(view, [...control.joined, ...control.hardened], add);
@@ -72,7 +72,7 @@ function inOrder({ view, made, standing }: Site): readonly Node[] {
   if (!made) return controlPlanes;
   const stands = ({ host }: Node): boolean => isKnown(view, host) && standing.some((node) => node.host === host);
   // While no API server answers, known and new machines rank equally, because the first machine only has to be able to start an API server.
-  const others = clusterOf(view) === null ? () => 1 : ({ host }: Node) => (isKnown(view, host) ? 1 : 2);
+  const others = situationOf(view).api === 'silent' ? () => 1 : ({ host }: Node) => (isKnown(view, host) ? 1 : 2);
   const rank = (node: Node): number => (stands(node) ? 0 : others(node));
   return controlPlanes.toSorted((a, b) => rank(a) - rank(b));
 }
@@ -82,7 +82,7 @@ function inOrder({ view, made, standing }: Site): readonly Node[] {
  * `kubeadm reset`.
  */
 export function isReplaced({ view, made }: Site, first: Node): boolean {
-  return made && (!isKnown(view, first.host) || (clusterOf(view) !== null && wasCleared(view, first.host)));
+  return made && (!isKnown(view, first.host) || (situationOf(view).api === 'answers' && wasCleared(view, first.host)));
 }
 
 /** Lists the steps for the first control plane, and for the load balancer that it needs. */
@@ -130,7 +130,7 @@ export interface OpenCluster {
 function openCluster(site: Site, first: Node, begun: readonly string[]): OpenCluster {
   const { view, add, made, stacked } = site;
   const replaced = isReplaced(site, first);
-  const upkept = made || clusterOf(view) !== null;
+  const upkept = made || situationOf(view).api === 'answers';
   const told = upkept ? [...tellKubeadm(begun, add), add(clusterInfo, OPERATOR, begun, 'kubeadm join reads it')] : [];
   const why = 'a wiped control plane would found a cluster of its own';
   const safe = stacked ? [add(kubeadmConfigExisting, OPERATOR, begun, why)] : [];

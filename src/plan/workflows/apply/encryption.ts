@@ -1,8 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import type { EncryptionState } from '../../../ports/encryption.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
 import {
   hasOwnKeys,
   isLastState,
@@ -12,7 +10,7 @@ import {
   writesAsWanted,
 } from '../../../state/encryption.ts';
 import { leaderOf } from '../../../state/quorum.ts';
-import { startsFirst } from '../../../state/stopped-members.ts';
+import { situationOf } from '../../../state/situation.ts';
 import { standingControlPlanes } from '../../../state/upgrade.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from '../../../steps/encryption/encryption-file.ts';
 import { encryptionKept } from '../../../steps/encryption/encryption-kept.ts';
@@ -75,14 +73,14 @@ function movePass(view: View, state: EncryptionState, after: readonly string[], 
 export function completePass(view: View, after: readonly string[], add: Add): void {
   const { desired } = view;
   const state = stateOf(view);
-  const isUnseen = noteIn(view) === undefined || startsFirst(view) || (isMade(view) && clusterOf(view) === null);
-  if (state === undefined || isUnseen) return;
+  const { goal, etcd, api } = situationOf(view);
+  if (state === undefined || noteIn(view) === undefined || etcd === 'stopped' || api === 'silent') return;
   const used = add(encryptionInUse, OPERATOR, after, 'what follows relies on it', { hosts: hostsOf(view) });
   const removed = [...desired.controlPlanes.keys()].map((on) =>
     add(encryptionFilesRemoved, on, [used], 'no API server reads them any more'),
   );
   if (!writesAsWanted(desired, state)) return;
-  const hasHistory = state.writes !== null && (isMade(view) || desired.cluster.seed !== null);
+  const hasHistory = state.writes !== null && (goal !== 'bootstrap' || desired.cluster.seed !== null);
   const why = 'API servers encrypt an object only when they write it';
   let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
   const leader = leaderOf(view);

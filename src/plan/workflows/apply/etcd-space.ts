@@ -7,11 +7,11 @@ import { etcdCorrupt } from '../../../steps/etcd/etcd-corrupt.ts';
 import { etcdDefragment, etcdSpace } from '../../../steps/etcd/etcd-space.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the steps that make a full or corrupt etcd accept writes again. They come first, because most other steps write to etcd. Returns the key of the last step. */
-export function letWrite(view: View, after: string, add: Add): string {
+/** Lists the steps that make a full or corrupt etcd accept writes again. They come first, because most other steps write to etcd. Returns the last key. */
+export function letWrite(view: View, after: readonly string[], add: Add): readonly string[] {
   const why = 'it takes no writes now';
-  const whole = isCorrupt(view) ? add(etcdCorrupt, OPERATOR, [after], why) : after;
-  return isFull(view) ? add(etcdSpace, OPERATOR, [whole], why) : whole;
+  const whole = isCorrupt(view) ? [add(etcdCorrupt, OPERATOR, after, why)] : after;
+  return isFull(view) ? [add(etcdSpace, OPERATOR, whole, why)] : whole;
 }
 
 /** Lists the steps that defragment members with much unused space. The members are defragmented one at a time, the leader last. */

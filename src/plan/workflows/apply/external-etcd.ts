@@ -121,22 +121,24 @@ function joinMembers(
 }
 
 /**
- * Lists the steps that install the new version's software on dedicated etcd machines. The next plan generates etcd's manifests with the new kubeadm, and
- * restarts the members one at a time. Replacements for lost members join first, because otherwise a restart could cost the quorum.
+ * Lists the steps with which dedicated etcd machines join during an upgrade. They come before the control planes,
+ * because the new manifests of the API servers name the members of cluster.yaml.
  */
-export function upgradeMembers(
-  view: View,
-  after: readonly string[],
-  mended: BeforeJoin['mended'],
-  add: Add,
-): readonly string[] {
+export function joinNewMembers(view: View, before: BeforeJoin, add: Add): readonly string[] {
+  if (view.desired.config.spec.etcd.topology !== 'external') return before.after;
+  const hosts = view.desired.members.map(({ host }) => host);
+  const cleared = forgetDeadMembers(view, 'etcd', before.after, add);
+  return joinMembers(view, joiningMembers(view, hosts), { ...before, after: cleared }, add);
+}
+
+/**
+ * Lists the steps that install the new version's software on dedicated etcd machines. The next plan generates etcd's
+ * manifests with the new kubeadm, and restarts the members one at a time.
+ */
+export function upgradeMembers(view: View, after: readonly string[], add: Add): readonly string[] {
   const hosts = view.desired.members.map(({ host }) => host).filter((host) => !view.desired.controlPlanes.has(host));
-  if (hosts.length === 0) return after;
-  const cleared = forgetDeadMembers(view, 'etcd', after, add);
   const joining = joiningMembers(view, hosts);
-  let last = joinMembers(view, joining, { claimOf: claims(cleared, add), mended, after: cleared }, add);
-  for (const host of hosts) if (!joining.includes(host)) last = bringSoftware(view, host, last, add);
-  return last;
+  return hosts.filter((on) => !joining.includes(on)).reduce((last, on) => bringSoftware(view, on, last, add), after);
 }
 
 const TLS = 'mutual TLS between members and clients';

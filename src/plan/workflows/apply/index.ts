@@ -1,10 +1,8 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
-import { mendsFirst, startsFirst } from '../../../state/stopped-members.ts';
-import { versionChangeOf } from '../../../state/upgrade.ts';
+import { situationOf } from '../../../state/situation.ts';
+import { workersBehind } from '../../../state/workers-behind.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
@@ -14,6 +12,7 @@ import { isUpgradeLeft, upgradeRemoved } from '../../../steps/upgrade/upgrade-re
 import { inventory } from '../../../steps/vault/inventory.ts';
 import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
+import { heldIn } from '../../held.ts';
 import { scheduleBackups } from './backups.ts';
 import { makeCluster } from './cluster.ts';
 import { completePass } from './encryption.ts';
@@ -22,16 +21,28 @@ import { makeEtcd } from './external-etcd.ts';
 import { leaveMachines } from './leaving.ts';
 import { claims, mendCertificates } from './machines.ts';
 import { closeMetrics, openMetrics } from './monitoring.ts';
-import { upgradeCandidates } from './upgrade.ts';
+import { upgradeCluster } from './upgrade.ts';
+import { upgradeBehind } from './upgrade-workers.ts';
 import { scheduleUpkeep } from './upkeep-schedule.ts';
 
-/** Lists all steps that create a cluster or update it to match cluster.yaml, in order. `after` has the keys of steps that come before all of them. */
-export function applyCandidates(view: View, after: readonly string[] = []): readonly Candidate[] {
-  if (mendsFirst(view)) return onlyCertificates(view, after);
-  const change = versionChangeOf(view);
-  if (change !== null) return upgradeCandidates(view, change);
+/**
+ * Lists all steps that create a cluster or update it to match cluster.yaml, in order. `after` has the keys of steps that
+ * come before all of them. The nodes in `held` are not upgraded; by default no node is.
+ */
+export function applyCandidates(view: View, after: readonly string[] = [], held = heldIn(view)): readonly Candidate[] {
   const { found, add } = candidateList();
-  const identity = letWrite(view, add(clusterIdentity, OPERATOR, after, 'everything else carries it'), add);
+  const { change, etcd } = situationOf(view);
+  const members = view.desired.members.map(({ host }) => host);
+  if (etcd === 'needs-certificates') mendCertificates(view, members, claims(after, add), add);
+  else if (change !== null) upgradeCluster(view, change, held, add);
+  else upgradeBehind(view, held, [converge(view, after, add, found)], add);
+  return found;
+}
+
+/** Lists the steps of a bootstrap, which also keep an existing cluster. Returns the key of the step for the inventory. */
+function converge(view: View, after: readonly string[], add: Add, found: readonly Candidate[]): string {
+  const identified = add(clusterIdentity, OPERATOR, after, 'everything else carries it');
+  const [identity = identified] = letWrite(view, [identified], add);
   if (resealNeeded(view)) add(vaultReseal, OPERATOR, [identity], 'spec.vault.recipients says who can open it');
   const { members, nodes, config } = view.desired;
   const external = members.length > 0 && config.spec.etcd.topology === 'external';
@@ -44,12 +55,14 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   const backed = members.length === 0 ? [] : scheduleBackups(view, last, add);
   const kept = scheduleUpkeep(view, last, add, found);
   // Upgrade files remain on a node if an apply was interrupted after the upgrade, or if the upgrade was abandoned.
-  for (const { host } of nodes) if (isUpgradeLeft(view, host)) add(upgradeRemoved, host, last, 'nothing waits for it');
-  const unseen = nodes.length > 0 && isMade(view) && clusterOf(view) === null;
+  for (const { host } of nodes)
+    if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
+      add(upgradeRemoved, host, last, 'nothing waits for it');
+  const unseen = situationOf(view).api === 'silent';
   // No step may wait for this one, because a saved plan that lacks it runs without it.
   if (nodes.length > 0 && !unseen) add(dnsSized, OPERATOR, last, 'DNS grows with the cluster, and outlives drains');
   const recorded = add(inventory, OPERATOR, [...last, ...backed, ...kept], 'later changes are measured against it', {
-    ...forgotten(view, unseen),
+    ...forgotten(view),
     ...(unseen ? { settings: 'keep' } : {}),
   });
   completePass(view, [recorded], add);
@@ -59,14 +72,7 @@ export function applyCandidates(view: View, after: readonly string[] = []): read
   const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);
   if (nodes.length > 0 && !unseen)
     add(addonsApplied, OPERATOR, [recorded, ...spaces], 'they need a cluster that works');
-  return found;
-}
-
-function onlyCertificates(view: View, after: readonly string[]): readonly Candidate[] {
-  const { found, add } = candidateList();
-  const members = view.desired.members.map(({ host }) => host);
-  mendCertificates(view, members, claims(after, add), add);
-  return found;
+  return recorded;
 }
 
 function closeCluster(made: readonly string[], add: Add): readonly string[] {
@@ -77,11 +83,12 @@ function closeCluster(made: readonly string[], add: Add): readonly string[] {
  * Returns the machines whose removal is complete when the inventory is written. While no API server answers, no machine leaves, and only dead members of etcd
  * are removed.
  */
-function forgotten(view: View, unseen: boolean): { forget?: string } {
-  if (startsFirst(view)) return {};
+function forgotten(view: View): { forget?: string } {
+  const { etcd, api } = situationOf(view);
+  if (etcd === 'stopped') return {};
   const { leaving } = view.desired;
-  const members = leaving.filter(({ host, role }) => role === 'etcd' && (!unseen || isSilent(view, host)));
-  const gone = clusterOf(view) === null ? members : leaving;
+  const members = leaving.filter(({ host, role }) => role === 'etcd' && (api !== 'silent' || isSilent(view, host)));
+  const gone = api === 'answers' ? leaving : members;
   const names = gone.map(({ host }): HostId => host);
   return names.length === 0 ? {} : { forget: names.join(',') };
 }

@@ -4,7 +4,7 @@ import type { View } from '../../../facts/types.ts';
 import { OPERATOR } from '../../../model/ids.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { removedFirst } from '../../../state/leaving-members.ts';
-import { startsFirst } from '../../../state/stopped-members.ts';
+import { situationOf } from '../../../state/situation.ts';
 import { etcdMemberRemove } from '../../../steps/etcd/etcd-member-remove.ts';
 import { nodeDeleted } from '../../../steps/kubernetes/node/node-deleted.ts';
 import { nodeDrain } from '../../../steps/kubernetes/node/node-drain.ts';
@@ -14,7 +14,7 @@ import type { Add } from '../../candidate.ts';
 
 /** Returns the leaving machines that answer. New machines join before these machines leave. */
 export function goingMachines(view: View): readonly Leaving[] {
-  if (startsFirst(view)) return [];
+  if (situationOf(view).etcd === 'stopped') return [];
   const order: readonly Leaving['role'][] = ['worker', 'control-plane', 'load-balancer', 'etcd'];
   const rank = ({ role }: Leaving): number => order.indexOf(role);
   return view.desired.leaving.filter(({ host }) => !isSilent(view, host)).toSorted((a, b) => rank(a) - rank(b));
@@ -31,7 +31,7 @@ export function forgetDeadMembers(
   add: Add,
 ): readonly string[] {
   let last = after;
-  if (startsFirst(view)) return last;
+  if (situationOf(view).etcd === 'stopped') return last;
   for (const machine of view.desired.leaving)
     if (machine.role === role && removedFirst(view, machine)) last = [removeMember(machine, last, add)];
   return last;
@@ -39,7 +39,8 @@ export function forgetDeadMembers(
 
 /** Lists the steps that remove all traces of dead machines from the cluster. They come before any join. Returns the keys of the last steps. */
 export function forgetDead(view: View, after: readonly string[], add: Add): readonly string[] {
-  if (startsFirst(view)) return after;
+  const { goal, etcd, api } = situationOf(view);
+  if (goal === 'bootstrap' || etcd === 'stopped' || api !== 'answers') return after;
   let last = forgetDeadMembers(view, 'control-plane', after, add);
   for (const machine of view.desired.leaving) {
     const { host, role } = machine;

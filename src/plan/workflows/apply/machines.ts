@@ -2,8 +2,10 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { isFounded } from '../../../ports/vault.ts';
+import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-runtime.ts';
 import { mendable } from '../../../state/certificates.ts';
 import { isThere } from '../../../state/fact.ts';
+import { hasOldKubelet, isUnfinished, workersBehind } from '../../../state/workers-behind.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { concernPatches, kubeadmPatches } from '../../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import { kubeletCertificate } from '../../../steps/kubernetes/kubelet/kubelet-certificate.ts';
@@ -16,7 +18,7 @@ import { nodeSystem } from '../../../steps/machine/node-system.ts';
 import { packages } from '../../../steps/machine/packages.ts';
 import { podNetworkFile } from '../../../steps/machine/pod-network-file.ts';
 import { machineProxy } from '../../../steps/machine/proxy.ts';
-import { bundleImages, bundlePrograms, containerRuntime } from '../../../steps/machine/software.ts';
+import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from '../../../steps/machine/software.ts';
 import type { Add } from '../../candidate.ts';
 import { giveFiles } from './component-files.ts';
 
@@ -45,6 +47,8 @@ export function mendCertificates(
 /** Lists the steps for the kubelet, kubeadm and the container runtime. Returns the keys of the last steps. */
 export function bringSoftware(view: View, on: HostId, claimed: readonly string[], add: Add): readonly string[] {
   const begin = reachSources(view, on, claimed, add);
+  // A worker that is behind gets its programs with its upgrade. It needs the images before, as for kube-proxy.
+  if (workersBehind(view).has(on)) return bringImages(view, on, begin, add);
   if (view.desired.software.source === 'bundle') {
     const programs = add(bundlePrograms, on, begin, 'spec.software.source is bundle');
     const runtime = add(containerRuntime, on, [programs], 'the kubelet runs containers through it');
@@ -53,6 +57,26 @@ export function bringSoftware(view: View, on: HostId, claimed: readonly string[]
   if (view.desired.software.source === 'packages')
     return [add(packages, on, begin, 'spec.software.source is packages')];
   return begin;
+}
+
+/** Lists the import of the bundle's images. A containerd that does not run is first replaced by the bundle's. */
+export function bringImages(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
+  if (view.desired.software.source !== 'bundle') return after;
+  const begin = isContainerdDown(view, on)
+    ? bringRuntime(on, after, 'no image can be imported without it', add)
+    : after;
+  return [add(bundleImages, on, begin, 'no registry is needed')];
+}
+
+/** Lists the steps that install the bundle's containerd on a node before its kubelet changes, if it runs another one. */
+export function renewRuntime(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
+  return runsOtherContainerd(view, on)
+    ? bringRuntime(on, after, 'the new kubelet may need the new containerd', add)
+    : after;
+}
+
+function bringRuntime(on: HostId, after: readonly string[], why: string, add: Add): readonly string[] {
+  return [add(containerRuntime, on, [add(runtimePrograms, on, after, why)], why)];
 }
 
 /** Lists the steps that give the machine access to packages and images. */
@@ -87,7 +111,9 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
     [...software, system, network, kubeconfig],
     'a kubelet without one ends at each start',
   );
-  const kubelet = add(nodeKubelet, on, [own], 'kubeadm configures and starts it');
+  // An old kubelet may not start with the new configuration. The rest of its upgrade repairs it.
+  const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
+  const kubelet = isHalfUpgraded ? own : add(nodeKubelet, on, [own], 'kubeadm configures and starts it');
   const why = 'kubeadm reads them each time that it runs';
   const patched = concernPatches(view, on) ? add(kubeadmPatches, on, [kubelet], why) : kubelet;
   return { software, ready: giveFiles(view, on, [patched], add) };

@@ -42,7 +42,7 @@ export function joinReplacements(
     add,
     stacked: view.desired.config.spec.etcd.topology === 'stacked',
     ready,
-    place: placing(view, keys, ready, add),
+    place: placing(view, [keys], ready, add),
     encryption: encryptionKeys(view, ready, add),
   };
   const begin = [...after, ...[...prepared.values()].flat()];

@@ -1,20 +1,16 @@
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isMade } from '../../../state/cluster-complete.ts';
-import { clusterOf } from '../../../state/cluster-view.ts';
 import { isCutOff } from '../../../state/cut-off-member.ts';
 import { isKnown } from '../../../state/last-applied.ts';
-import { lossOf } from '../../../state/lost-member.ts';
-import { currentLists } from '../../../state/member-lists.ts';
+import { situationOf } from '../../../state/situation.ts';
 import { standingControlPlanes } from '../../../state/upgrade.ts';
 import { clusterKeys, controlPlaneKeys } from '../../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { etcdClientCertificate } from '../../../steps/kubernetes/control-plane/etcd-client-certificate.ts';
 import type { Add } from '../../candidate.ts';
 import { type EncryptionKeys, encryptionKeys } from './encryption.ts';
-import { forgetDead } from './leaving.ts';
-import { claims, mendCertificates, type PreparedNode, prepareNode } from './machines.ts';
-import { lostBeside, replaceLost } from './stacked-etcd.ts';
+import { claims, type PreparedNode, prepareNode } from './machines.ts';
+import { repairCluster } from './repairs.ts';
 import { type ControlPlaneUpkeep, controlPlaneUpkeep } from './upkeep.ts';
 
 /** The context for planning the join of a control plane. Its functions return the keys of the steps that must finish before kubeadm runs. */
@@ -51,12 +47,12 @@ export interface Site extends JoinSite {
 export function prepareSite(view: View, identity: string, add: Add): Site {
   const { nodes, members, config } = view.desired;
   const keys = add(clusterKeys, OPERATOR, [identity], 'every repetition of kubeadm init then makes the same cluster');
-  const made = isMade(view);
+  const made = situationOf(view).goal !== 'bootstrap';
   const stacked = config.spec.etcd.topology === 'stacked';
   const claimOf = claims([identity], add);
-  const damaged = stacked ? members.map(({ host }) => host) : [];
-  const mended = mendCertificates(view, damaged, claimOf, add);
-  const forgotten = made && clusterOf(view) !== null ? forgetDead(view, [keys, ...mended.values()], add) : [];
+  // The steps for an external etcd have repaired its members already.
+  const repairs = repairCluster(view, stacked ? members : [], { after: [keys], claimOf }, add);
+  const { mended, rejoining } = repairs;
   const prepared = new Map<HostId, PreparedNode>();
   for (const { host } of nodes) {
     const claim = claimOf(host);
@@ -64,21 +60,14 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
   }
   const ready = (on: HostId): readonly string[] => prepared.get(on)?.ready ?? [];
   const standing = standingControlPlanes(view);
-  const beside = stacked && made ? lostBeside(view, standing) : [];
-  // A machine can join only while an API server answers. If none answers, the joins are left to the next plan.
-  const rejoining = clusterOf(view) === null ? [] : beside;
-  // A member can be replaced only while etcd has a quorum. Without a quorum, this plan starts the stopped members, and the next plan replaces the lost ones.
-  const canReplace = stacked && (!made || currentLists(view).length > 0);
-  const cleared = canReplace ? replaceLost(view, beside, { after: forgotten, mended, ready }, add) : forgotten;
-  const place = placing(view, keys, ready, add);
+  const cleared = repairs.replaceLost(repairs.forgotten, ready);
+  const place = placing(view, [keys], ready, add);
   const begin = (on: HostId): readonly string[] => {
     const node = prepared.get(on);
     // Other steps wait until the node's packages are installed, because only one package manager can run on a machine at a time.
     return view.desired.software.source === 'packages' && node !== undefined ? node.software : [claimOf(on)];
   };
-  // A control plane whose member has lost its data is skipped until the member can be replaced, because its API server needs that member.
-  const able = stacked && !canReplace ? standing.filter(({ host }) => lossOf(view, host) !== 'data') : standing;
-  const upkeep = controlPlaneUpkeep(view, able, place, add);
+  const upkeep = controlPlaneUpkeep(view, repairs.able, place, add);
   const encryption = encryptionKeys(view, ready, add);
   return {
     view,
@@ -99,12 +88,12 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
 }
 
 /** Returns the function `place` of a {@link JoinSite}. It adds each step once. */
-export function placing(view: View, keys: string, ready: JoinSite['ready'], add: Add): JoinSite['place'] {
+export function placing(view: View, keys: readonly string[], ready: JoinSite['ready'], add: Add): JoinSite['place'] {
   const placed = new Map<HostId, readonly string[]>();
   return (on) => {
-    const before = [keys, ...ready(on)];
+    const before = [...keys, ...ready(on)];
     // A kubelet that comes back starts the API server, which should find etcd's new CA already.
-    const client = isKnown(view, on) && isCutOff(view, on) ? [keys] : before;
+    const client = isKnown(view, on) && isCutOff(view, on) ? keys : before;
     const steps = placed.get(on) ?? [
       add(controlPlaneKeys, on, before, 'kubeadm takes what it finds'),
       ...(view.desired.config.spec.etcd.topology === 'stacked'

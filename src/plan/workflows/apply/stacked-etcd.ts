@@ -1,4 +1,3 @@
-import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isFounded } from '../../../ports/vault.ts';
@@ -10,9 +9,7 @@ import { foundingBegins } from '../../../steps/etcd/cluster-identity.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdFounded } from '../../../steps/etcd/etcd-cluster.ts';
 import { etcdMemberFound, etcdMemberRun } from '../../../steps/etcd/etcd-member.ts';
-import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
 import { hostRecord } from '../../../steps/machine/host-record.ts';
-import type { Add } from '../../candidate.ts';
 import type { Site } from './site.ts';
 
 /**
@@ -30,33 +27,6 @@ export function foundMembers({ view, add, stacked, ready }: Site, own: readonly 
     return add(etcdMemberFound, host, [certificates], 'no machine ever has a manifest that founds a cluster');
   });
   return [begins, ...found];
-}
-
-/** Returns the machines whose member has lost its data, and that are no longer control planes. The cause is a manual `kubeadm reset` or an interrupted removal. */
-export function lostBeside({ desired, facts }: View, standing: readonly Node[]): readonly HostId[] {
-  const lost = desired.members.filter(({ host }) => lossOf({ desired, facts }, host) !== null);
-  return lost.map(({ host }) => host).filter((host) => !standing.some((node) => node.host === host));
-}
-
-/**
- * Lists the steps that replace members with lost or unusable data, one at a time. Machines in `beside` are skipped, because they have no kubelet yet that could
- * run a member. Returns the keys of the last steps.
- */
-export function replaceLost(
-  view: View,
-  beside: readonly HostId[],
-  { after, mended, ready }: Pick<Site, 'mended' | 'ready'> & { after: readonly string[] },
-  add: Add,
-): readonly string[] {
-  let last = after;
-  for (const { host } of view.desired.members.filter((one) => lossOf(view, one.host) !== null)) {
-    if (beside.includes(host)) continue;
-    const before = [...last, ...ready(host)];
-    const certificates =
-      mended.get(host) ?? add(etcdCertificates, host, before, 'mutual TLS between members and clients');
-    last = [add(etcdMemberReplace, host, [...before, certificates], 'it counts against the quorum')];
-  }
-  return last;
 }
 
 /** Whether the kubelet runs etcd on the machine already. */

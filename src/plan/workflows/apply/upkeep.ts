@@ -3,6 +3,7 @@ import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { notAtWork } from '../../../state/components-at-work.ts';
+import { workersBehind } from '../../../state/workers-behind.ts';
 import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneKubeconfigs } from '../../../steps/kubernetes/control-plane/control-plane-kubeconfigs.ts';
@@ -28,6 +29,10 @@ export interface ControlPlaneUpkeep {
   readonly restore: (after: readonly string[]) => readonly string[];
   /** Updates all remaining components, one machine at a time. Machines whose API server is down come first. */
   readonly keep: (after: readonly string[]) => readonly string[];
+  /** Issues the certificates and kubeconfigs that are missing, and the API servers' that are due. Restarts nothing. */
+  readonly issue: (after: readonly string[]) => readonly string[];
+  /** Renews the kubeconfigs that are due, and restarts their components with the manifests that they have. */
+  readonly renew: (after: readonly string[]) => readonly string[];
 }
 
 /** Returns the functions that add the maintenance steps for control planes. `place` returns the keys of the steps that put kubeadm's input files on a machine. */
@@ -78,19 +83,30 @@ export function controlPlaneUpkeep(
     for (const on of hosts.toSorted((a, b) => rank(a) - rank(b))) {
       previous = [...previous, ...filesOf(on, previous)];
       for (const component of components) previous = run(on, component, previous);
-      const why = 'without it nobody may ask the API any more';
-      for (const name of componentKubeconfigs) previous = [add(kubeconfigRenewed, on, previous, why, { name })];
+      previous = renewOn(previous, on);
     }
     return previous;
   }
 
-  return { restore, keep };
+  function renewOn(after: readonly string[], on: HostId): readonly string[] {
+    const why = 'without it nobody may ask the API any more';
+    return componentKubeconfigs.reduce((before, name) => [add(kubeconfigRenewed, on, before, why, { name })], after);
+  }
+
+  return {
+    restore,
+    keep,
+    issue: (after) => [...after, ...hosts.flatMap((on) => filesOf(on, after))],
+    renew: (after) => hosts.reduce(renewOn, after),
+  };
 }
 
 /** Updates the kubelets and kube-proxy to match cluster.yaml, one node after the other. */
-export function keepNodes({ desired }: View, after: readonly string[], add: Add): readonly string[] {
+export function keepNodes(view: View, after: readonly string[], add: Add): readonly string[] {
+  const { desired } = view;
   let previous = after;
-  for (const { host } of desired.nodes)
+  // A worker that is behind gets the settings with its upgrade, because its present kubelet may reject them.
+  for (const { host } of desired.nodes.filter((node) => !workersBehind(view).has(node.host)))
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet is for those that have joined, too')];
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
   if (desired.away.length > 0) return previous;

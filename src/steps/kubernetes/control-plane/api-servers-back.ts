@@ -1,10 +1,8 @@
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
-import type { HostId } from '../../../model/ids.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { wasCleared } from '../../../state/control-plane.ts';
 import { isKnown } from '../../../state/last-applied.ts';
-import { isSilent } from '../../../state/leaving-machine.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -16,10 +14,7 @@ import { apiServerBack } from './api-server.ts';
  */
 export const apiServersBack = defineStep({
   kind: 'api-servers-back',
-  traits: {
-    onlyWaits: true,
-    later: (view) => ({ when: 'an API server is ready', hosts: waitingHosts(view) }),
-  },
+  traits: { onlyWaits: true },
   risk: 'safe',
   attempts: 1,
   settleMs: 30_000,
@@ -45,14 +40,6 @@ export const apiServersBack = defineStep({
     throw new KeelsonError('kube.unreachable', 'no API server of the cluster has become ready', formerAdvice(view));
   },
 });
-
-/** Returns the machines that join or leave. Without an API server they have to wait for a later plan. */
-function waitingHosts(view: View): readonly HostId[] {
-  const joining = view.desired.nodes.filter(({ host }) => !isKnown(view, host));
-  // A dead machine that ran only an etcd member can be removed without an API server.
-  const leaving = view.desired.leaving.filter(({ host, role }) => role !== 'etcd' || !isSilent(view, host));
-  return [...new Set([...joining, ...leaving].map(({ host }) => host))];
-}
 
 /**
  * Returns special advice when all control planes in cluster.yaml are new or cleared, and the old ones are down. apply cannot repair the old API servers in this case,

@@ -8,6 +8,7 @@ import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
 import { isNodeGone } from '../../../state/known-machine.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { becauseOfLoad } from '../../../state/overload.ts';
+import { workersBehind } from '../../../state/workers-behind.ts';
 import { waitParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { watchPods } from './pod-watch.ts';
@@ -82,7 +83,8 @@ export function waitingIn(view: View): Waiting[] {
     const node = nodeFactOf(view, name);
     if (node === undefined)
       return [{ node: name, why: isNodeGone(view, host) ? `the Node ${name} was deleted` : `${name} has not joined` }];
-    if (joined) return [];
+    // A worker that is behind may need its upgrade to become Ready, and that step waits for it.
+    if (joined || workersBehind(view).has(host)) return [];
     if (!node.ready)
       return [
         { node: name, why: `${name} is not Ready: ${node.why === '' ? 'its kubelet does not say why' : node.why}` },

@@ -1,0 +1,81 @@
+import { commandOf } from '../desired/key-rotation.ts';
+import type { View } from '../facts/types.ts';
+import { type Finding, finding } from '../model/finding.ts';
+import type { HostId } from '../model/ids.ts';
+import { list } from '../model/text.ts';
+import { isAwaited } from '../state/awaited-programs.ts';
+import { nodeFactOf } from '../state/cluster-view.ts';
+import { isKnown } from '../state/last-applied.ts';
+import { situationOf } from '../state/situation.ts';
+import { isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
+import { isUnfinished, workersBehind } from '../state/workers-behind.ts';
+import type { Intent } from './types.ts';
+
+/**
+ * Returns the nodes that this run does not upgrade. Only `apply` upgrades nodes, and not for a renewal of certificates
+ * or during a rotation of Kubernetes' keys.
+ */
+export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> {
+  const upgrades = intent?.kind === 'apply' && desired.renewal === undefined && desired.keyRotation === undefined;
+  return new Set(upgrades ? intent.held : desired.nodes.map(({ host }) => host));
+}
+
+/** Returns the held control planes that lack the new version. The cluster's settings and the workers wait for them. */
+export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
+  const { change } = situationOf(view);
+  if (change === null) return [];
+  return standingControlPlanes(view)
+    .map(({ host }) => host)
+    .filter((on) => held.has(on) && !isControlPlaneAt(view, on, change));
+}
+
+/** Returns the nodes that keep another version than cluster.yaml names, because they or a control plane are held. */
+export function stayingBehind(view: View, intent: Intent): readonly HostId[] {
+  const held = heldIn(view, intent);
+  const servers = heldControlPlanes(view, held);
+  return [...servers, ...[...workersBehind(view).keys()].filter((on) => servers.length > 0 || held.has(on))];
+}
+
+/** Returns the warning about the nodes that stay behind. */
+export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
+  const hosts = stayingBehind(view, intent);
+  if (hosts.length === 0) return [];
+  const { config, keyRotation, renewal } = view.desired;
+  const stay = hosts.length === 1 ? 'stays' : 'stay';
+  const message = `${list(hosts, 8)} ${stay} behind: this run does not upgrade to ${config.spec.kubernetesVersion} there`;
+  const action =
+    keyRotation !== undefined
+      ? `Run ${commandOf(keyRotation)} to its end, and then keelson apply.`
+      : renewal !== undefined
+        ? 'Run keelson apply to continue the upgrade.'
+        : 'Run the same command without --only and --except to continue the upgrade.';
+  return [finding('status.behind', 'warning', message, { action })];
+}
+
+/**
+ * Returns the workers that are not Ready, and that the plan leaves out because it upgrades other nodes. Any step on
+ * them may fail, and would then keep the others back. The next plan repairs and upgrades them.
+ *
+ * A worker that has not come back from its own upgrade is not left out unless it is held, because the next worker
+ * would probably not come back either.
+ */
+export function postponedWorkers(view: View, intent: Intent): readonly HostId[] {
+  if (intent.kind !== 'apply') return [];
+  const held = heldIn(view, intent);
+  const ill = view.desired.nodes
+    .filter(
+      ({ role, name, host }) => role === 'worker' && nodeFactOf(view, name)?.ready === false && isKnown(view, host),
+    )
+    .map(({ host }) => host)
+    .filter((on) => held.has(on) || !isUnfinished(view, on));
+  const isUpgraded = (on: HostId): boolean => !held.has(on) && !ill.includes(on) && !isAwaited(view, on, 'kubelet');
+  const isOtherUpgraded = situationOf(view).goal === 'upgrade' || [...workersBehind(view).keys()].some(isUpgraded);
+  return isOtherUpgraded ? ill : [];
+}
+
+/** Returns the warning about a worker of {@link postponedWorkers}. */
+export function postponedFinding(view: View, host: HostId): Finding {
+  const message = `the node ${host} is not Ready: ${nodeFactOf(view, host)?.why ?? ''}`;
+  const action = `This plan leaves ${host} out. keelson apply repairs and upgrades it after the other nodes.`;
+  return finding('upgrade.unhealthy', 'warning', message, { host, action });
+}

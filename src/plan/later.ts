@@ -1,0 +1,163 @@
+import { hasTwoCas } from '../desired/key-rotation.ts';
+import type { View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
+import { awaitedOn } from '../state/awaited-programs.ts';
+import { kubeadmBegan } from '../state/cluster-complete.ts';
+import { hasOwnKeys, isLastState, nextPass, noteIn, recordedEncryption, wantedResources } from '../state/encryption.ts';
+import { formerKeyStillSigns } from '../state/kubelet-keys.ts';
+import { isKnown } from '../state/last-applied.ts';
+import { isSilent } from '../state/leaving-machine.ts';
+import { joinsOrLeaves, replacements } from '../state/lost-control-plane.ts';
+import { situationOf } from '../state/situation.ts';
+import { workersBehind } from '../state/workers-behind.ts';
+import { encryptionFilePlaced, encryptionFilesRemoved } from '../steps/encryption/encryption-file.ts';
+import { encryptionKept } from '../steps/encryption/encryption-kept.ts';
+import { encryptionInUse, encryptionMoved } from '../steps/encryption/encryption-moved.ts';
+import { formerValuesCleared, objectsRewritten } from '../steps/encryption/objects-rewritten.ts';
+import { apiServersBack } from '../steps/kubernetes/control-plane/api-servers-back.ts';
+import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
+import type { Later } from '../steps/lib/types.ts';
+import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
+import { joinsWithVersion } from '../steps/upgrade/joins-with-version.ts';
+import { packagesUpgraded } from '../steps/upgrade/next-packages.ts';
+import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../steps/upgrade/settings-upgraded.ts';
+import { upgradePrepared } from '../steps/upgrade/upgrade-prepared.ts';
+import { versionRecorded } from '../steps/upgrade/version-recorded.ts';
+import { workerUpgraded } from '../steps/upgrade/worker-upgraded.ts';
+import { inventory, unlistedIn } from '../steps/vault/inventory.ts';
+import { heldControlPlanes, heldIn } from './held.ts';
+import type { Intent, PlannedStep } from './types.ts';
+
+type Kind = Pick<PlannedStep, 'kind'>;
+
+interface Reason {
+  /** The reason applies to plans that have one of these steps. By default it applies to all plans of `apply`. */
+  after?: readonly Kind[];
+  /** Returns the work that is left; false when there is none. */
+  left: (view: View, intent: Intent) => Later | false;
+}
+
+const ENCRYPTING = [
+  encryptionMoved,
+  encryptionKept,
+  encryptionFilePlaced,
+  encryptionInUse,
+  encryptionFilesRemoved,
+  objectsRewritten,
+  formerValuesCleared,
+];
+
+const UPGRADING = [
+  controlPlaneUpgraded,
+  clusterSettingsUpgraded,
+  nodeSettingsUpgraded,
+  versionRecorded,
+  workerUpgraded,
+  packagesUpgraded,
+];
+
+/** Whether the step belongs to a change of the Kubernetes version. */
+export function isOfUpgrade({ kind }: Kind): boolean {
+  return [...UPGRADING, upgradePrepared, joinsWithVersion].some((step) => step.kind === kind);
+}
+
+const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ when: condition, hosts });
+
+/** All reasons for a further plan. The first one that applies is announced. */
+const reasons: readonly Reason[] = [
+  { left: (view) => situationOf(view).etcd === 'needs-certificates' && when('etcd answers again') },
+  { after: ENCRYPTING, left: (view) => hasNextPass(view) && when('this pass of the encryption is complete') },
+  { after: [apiServersBack], left: (view) => when('an API server is ready', joiningOrLeaving(view)) },
+  { left: whenKubeletsAreInstalled },
+  { after: UPGRADING, left: whenUpgraded },
+  // kubeadm writes only one of two CAs into the kubeconfigs of a new control plane.
+  {
+    after: [controlPlaneJoin],
+    left: ({ desired }) => hasTwoCas(desired) && when('the new control planes have joined'),
+  },
+  { left: (view) => situationOf(view).etcd === 'stopped' && when('etcd runs again', hostsOf(view.desired.leaving)) },
+  {
+    after: [inventory],
+    left: (view) => formerKeyStillSigns(view) && when('no control plane signs with the former keys'),
+  },
+  { after: [inventory], left: (view) => isRestored(view) && when('the restored cluster answers') },
+  { after: [inventory], left: whenBootstrapped },
+  { left: (view) => awaitsEtcd(view) && when('etcd answers again') },
+];
+
+/** Returns the work that a plan with these steps leaves for a further plan; undefined when it leaves none. */
+export function laterOf(steps: readonly Kind[], view: View, intent: Intent): Later | undefined {
+  const kinds = new Set(steps.map(({ kind }) => kind));
+  for (const { after, left } of reasons) {
+    const applies = after?.some(({ kind }) => kinds.has(kind)) ?? (intent.kind === 'apply' && kinds.size > 0);
+    const later = applies && left(view, intent);
+    if (later !== false) return later;
+  }
+  return undefined;
+}
+
+/** The keys that a restored backup needs are known only when etcd runs with its data. */
+function hasNextPass(view: View): boolean {
+  const state = nextPass(view)?.state ?? recordedEncryption(view);
+  return state !== undefined && !(isLastState(view.desired, state) && view.desired.cluster.seed === null);
+}
+
+/** Whether a pass of the encryption cannot begin because etcd does not answer, as with expired certificates. */
+function awaitsEtcd(view: View): boolean {
+  const { desired } = view;
+  if (noteIn(view) !== undefined || desired.controlPlanes.size === 0 || hasOwnKeys(desired)) return false;
+  const state = recordedEncryption(view);
+  return state === undefined ? wantedResources(desired).length > 0 : !isLastState(desired, state);
+}
+
+/** Returns the machines that can join or leave only while an API server answers. A dead etcd machine needs none. */
+function joiningOrLeaving(view: View): readonly HostId[] {
+  const joining = view.desired.nodes.filter(({ host }) => !isKnown(view, host));
+  const leaving = view.desired.leaving.filter(({ host, role }) => role !== 'etcd' || !isSilent(view, host));
+  return [...new Set(hostsOf([...joining, ...leaving]))];
+}
+
+/** The further plan is refused with the names of the machines on which the user has to install the kubelet. */
+function whenKubeletsAreInstalled(view: View, intent: Intent): Later | false {
+  const held = heldIn(view, intent);
+  if (heldControlPlanes(view, held).length > 0) return false;
+  const isDue = (on: HostId): boolean => situationOf(view).goal === 'upgrade' || workersBehind(view).has(on);
+  const hosts = awaitedOn(view, 'kubelet').filter((on) => !held.has(on) && isDue(on));
+  const { kubernetesVersion } = view.desired.config.spec;
+  return hosts.length > 0 && when(`you have installed the kubelet ${kubernetesVersion}`, hosts);
+}
+
+/** The further plan has the other changes of cluster.yaml, and the rest of the new software for upgraded workers. */
+function whenUpgraded(view: View, intent: Intent): Later | false {
+  const held = heldIn(view, intent);
+  if (heldControlPlanes(view, held).length > 0) return false;
+  const { machines, away } = view.desired;
+  const first = replacements(view);
+  const isUpgrade = situationOf(view).goal === 'upgrade';
+  const joining = machines.map(({ id }) => id).filter((id) => isUpgrade && !isKnown(view, id) && !first.includes(id));
+  const isWhole = held.size + away.length === 0 && !(isUpgrade && joinsOrLeaves(view));
+  return when(isWhole ? 'the whole cluster has the new version' : 'the upgrades of this plan are done', joining);
+}
+
+/** The settings of a restored cluster can be compared with cluster.yaml only when an API server runs. */
+function isRestored({ desired }: View): boolean {
+  return desired.cluster.seed !== null && desired.nodes.length > 0;
+}
+
+/**
+ * Only a complete cluster removes machines that an earlier run of the first apply has set up, and repairs what has
+ * changed on control planes since kubeadm began there.
+ */
+function whenBootstrapped(view: View): Later | false {
+  const hasBegun = (host: HostId): boolean => {
+    const node = view.facts.hosts.get(host)?.node;
+    return node?.is === 'known' && kubeadmBegan(node.value);
+  };
+  const isResumed = situationOf(view).goal === 'bootstrap' && [...view.desired.controlPlanes.keys()].some(hasBegun);
+  const unlisted = unlistedIn(view);
+  return (isResumed || unlisted.length > 0) && when('the first apply has ended', unlisted);
+}
+
+function hostsOf(machines: readonly { host: HostId }[]): readonly HostId[] {
+  return machines.map(({ host }) => host);
+}

@@ -1,0 +1,61 @@
+import type { Node } from '../../../desired/nodes.ts';
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { lossOf } from '../../../state/lost-member.ts';
+import { currentLists } from '../../../state/member-lists.ts';
+import { situationOf } from '../../../state/situation.ts';
+import { standingControlPlanes } from '../../../state/upgrade.ts';
+import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
+import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
+import type { Add } from '../../candidate.ts';
+import { forgetDead } from './leaving.ts';
+import { mendCertificates } from './machines.ts';
+
+/** The repairs with which every plan for control planes begins, in their order. */
+export interface Repairs {
+  /** The keys of the steps that replace damaged or expired certificates, for each machine with an etcd member. */
+  readonly mended: ReadonlyMap<HostId, string>;
+  /** The keys of the steps that remove dead machines from the cluster. */
+  readonly forgotten: readonly string[];
+  /**
+   * Lists the steps that replace stacked members with lost or damaged data, one at a time, and returns the last keys.
+   * `ready` returns the keys of the steps after which a machine can run a member.
+   */
+  readonly replaceLost: (after: readonly string[], ready: (on: HostId) => readonly string[]) => readonly string[];
+  /** Control planes that have lost their stacked member, and must join again with kubeadm, which creates a new one. */
+  readonly rejoining: readonly HostId[];
+  /** The control planes whose components can run after these repairs. */
+  readonly able: readonly Node[];
+}
+
+/** Lists the repairs that all other steps rely on. `members` are those whose certificates are repaired here. */
+export function repairCluster(
+  view: View,
+  members: readonly { host: HostId }[],
+  { after, claimOf }: { after: readonly string[]; claimOf: (on: HostId) => string },
+  add: Add,
+): Repairs {
+  const { goal, api } = situationOf(view);
+  const hosts = members.map(({ host }) => host);
+  const mended = mendCertificates(view, hosts, claimOf, add);
+  const forgotten = forgetDead(view, [...after, ...mended.values()], add);
+  const standing = standingControlPlanes(view);
+  const stacked = view.desired.config.spec.etcd.topology === 'stacked';
+  const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];
+  // These machines have no kubelet that could run a member, after a manual `kubeadm reset` or an interrupted removal.
+  const cleared = goal === 'bootstrap' ? [] : lost.filter((on) => !standing.some(({ host }) => host === on));
+  // Without a quorum, this plan starts the stopped members, and the next plan replaces the lost ones.
+  const canReplace = goal === 'bootstrap' || currentLists(view).length > 0;
+  const replaceLost: Repairs['replaceLost'] = (begin, ready) => {
+    let last = begin;
+    for (const on of canReplace ? lost.filter((host) => !cleared.includes(host)) : []) {
+      const before = [...last, ...ready(on)];
+      const issued = mended.get(on) ?? add(etcdCertificates, on, before, 'mutual TLS between members and clients');
+      last = [add(etcdMemberReplace, on, [...before, issued], 'it counts against the quorum')];
+    }
+    return last;
+  };
+  // An API server needs the member on its machine.
+  const able = standing.filter(({ host }) => canReplace || !stacked || lossOf(view, host) !== 'data');
+  return { mended, forgotten, replaceLost, rejoining: api === 'answers' ? cleared : [], able };
+}

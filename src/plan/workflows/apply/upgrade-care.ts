@@ -1,0 +1,75 @@
+import { controlPlaneCertificateFiles } from '../../../desired/cluster-keys.ts';
+import type { View } from '../../../facts/types.ts';
+import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import { tryParseCertificate } from '../../../model/x509.ts';
+import { readAt } from '../../../state/certificates.ts';
+import { lossOf } from '../../../state/lost-member.ts';
+import { isToJoin } from '../../../state/new-member.ts';
+import { situationOf } from '../../../state/situation.ts';
+import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
+import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
+import { kubeletCertificate } from '../../../steps/kubernetes/kubelet/kubelet-certificate.ts';
+import { rightsGiven } from '../../../steps/objects/rights-given.ts';
+import type { Add } from '../../candidate.ts';
+import { letWrite } from './etcd-space.ts';
+import { joinNewMembers } from './external-etcd.ts';
+import { claims } from './machines.ts';
+import { repairCluster } from './repairs.ts';
+import { placing } from './site.ts';
+import { controlPlaneUpkeep } from './upkeep.ts';
+
+/** The work that does not wait for the upgrade of the control planes. The functions return the keys of the last steps. */
+export interface Care {
+  /** The keys of the steps after which etcd takes writes, dead machines are gone, and certificates are in place. */
+  readonly cleared: readonly string[];
+  /** Lists the steps after which etcd has all its members. No member may restart before. */
+  readonly completeEtcd: (after: readonly string[]) => readonly string[];
+  /** Lists the renewals that need working control planes, and the changes of permissions. */
+  readonly renew: (after: readonly string[]) => readonly string[];
+}
+
+/**
+ * Lists the repairs and renewals with which an upgrade begins. None of them depends on the version of a control plane.
+ * Returns null if the upgrade has to wait for the next plan, because no API server answers with expired certificates.
+ */
+export function careFirst(view: View, add: Add): Care | null {
+  const { members, nodes } = view.desired;
+  const { api } = situationOf(view);
+  const claimOf = claims([], add);
+  const repairs = repairCluster(view, members, { after: letWrite(view, [], add), claimOf }, add);
+  const { mended, forgotten, able } = repairs;
+  const place = placing(view, [], () => [], add);
+  const upkeep = controlPlaneUpkeep(view, able, place, add);
+  const issued = upkeep.issue([...mended.values()]);
+  const kubelets = able.map(({ host }) => add(kubeletCertificate, host, issued, 'a kubelet needs it to start'));
+  const cleared = [...forgotten, ...issued, ...kubelets];
+  if (api === 'silent' && able.some(({ host }) => hasExpired(view, host))) {
+    add(apiServersBack, OPERATOR, upkeep.renew(cleared), 'the checks of an upgrade need an API server');
+    return null;
+  }
+  return {
+    cleared,
+    completeEtcd: (after) => {
+      const replaced = repairs.replaceLost([...cleared, ...after], () => []);
+      return joinNewMembers(view, { claimOf, mended, after: replaced }, add);
+    },
+    renew: (after) => {
+      // No step waits for this one, as in every other plan.
+      if (nodes.length > 0 && api === 'answers') add(rightsGiven, OPERATOR, after, 'permissions wait for no upgrade');
+      const renewed = members
+        .filter(({ host }) => !mended.has(host) && lossOf(view, host) === null && !isToJoin(view, host))
+        .reduce((last, { host }) => [add(etcdCertificates, host, last, 'renewals wait for no upgrade')], after);
+      return upkeep.renew(renewed);
+    },
+  };
+}
+
+/** Whether a certificate of the API server on this control plane has expired. */
+function hasExpired(view: View, on: HostId): boolean {
+  const files = view.facts.hosts.get(on)?.files;
+  if (files?.is !== 'known') return false;
+  return controlPlaneCertificateFiles.some(({ certPath }) => {
+    const certificate = tryParseCertificate(files.value.text.get(certPath) ?? '');
+    return certificate !== null && Date.parse(certificate.notAfter) <= readAt(view, on);
+  });
+}

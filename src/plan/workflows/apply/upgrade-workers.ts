@@ -1,0 +1,83 @@
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { compareVersions } from '../../../model/version.ts';
+import { isAwaited } from '../../../state/awaited-programs.ts';
+import { runsOtherContainerd } from '../../../state/bundle-runtime.ts';
+import { isClosed } from '../../../state/cordoned.ts';
+import { situationOf } from '../../../state/situation.ts';
+import { hasReached, isWayBack, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
+import { workersAtOnce } from '../../../state/worker-budget.ts';
+import { isUnfinished, workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
+import { packagesUpgraded } from '../../../steps/upgrade/next-packages.ts';
+import { upgradePrepared } from '../../../steps/upgrade/upgrade-prepared.ts';
+import { upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
+import { workerUpgraded } from '../../../steps/upgrade/worker-upgraded.ts';
+import type { Add } from '../../candidate.ts';
+import { renewRuntime } from './machines.ts';
+
+/** Lists the upgrades of the workers that are behind. They come last, so that no other work waits for a drain. */
+export function upgradeBehind(view: View, held: ReadonlySet<HostId>, after: readonly string[], add: Add): void {
+  const hop = workersChangeOf(view, held);
+  const { etcd, api } = situationOf(view);
+  // A further plan follows in each of these cases, and its repairs go first.
+  if (hop === null || api !== 'answers' || etcd !== 'usable' || view.desired.cluster.seed !== null) return;
+  const hosts = [...workersBehind(view).keys()].filter((on) => !held.has(on) && canChange(view, on, hop));
+  const prepared = new Map(hosts.map((on) => [on, prepare(on, [hop], after, add)]));
+  for (const [on, key] of upgradeWorkers(view, hop, prepared, after, add)) removeStaged(on, [key], add);
+}
+
+/**
+ * Lists the upgrade of each worker in `prepared`, which has the keys of their preparations. Returns the key of each
+ * worker's last step.
+ */
+export function upgradeWorkers(
+  view: View,
+  hop: VersionChange,
+  prepared: ReadonlyMap<HostId, string>,
+  after: readonly string[],
+  add: Add,
+): ReadonlyMap<HostId, string> {
+  // A worker at which an earlier run has stopped comes first, so that no other one is disturbed before it works.
+  const rank = (on: HostId): number => (isUnfinished(view, on) || isClosed(view, on) ? 0 : 1);
+  const hosts = [...prepared.keys()].filter((on) => canChange(view, on, hop)).toSorted((a, b) => rank(a) - rank(b));
+  const atOnce = workersAtOnce(view);
+  // The steps for containerd are not limited by the budget. Each waits for an earlier worker instead, so that a faulty
+  // containerd does not reach all workers. In a downgrade, containerd changes in the next plan.
+  const renewed: string[] = [];
+  const upgraded = hosts.map((on) => {
+    const isRenewed = !isWayBack(hop) && runsOtherContainerd(view, on);
+    const begin = [prepared.get(on) ?? '', ...after];
+    const needs = isRenewed ? renewRuntime(view, on, begin.concat(renewed[renewed.length - atOnce] ?? []), add) : begin;
+    const key = add(workerUpgraded, on, needs, 'a kubelet must not be newer than an API server', hop);
+    if (isRenewed) renewed.push(key);
+    return [on, key] as const;
+  });
+  return new Map(upgraded.map(([on, key]) => [on, installPackages(view, on, hop, key, add)]));
+}
+
+/**
+ * Whether a worker can get the version now. It cannot while the user has yet to install a program, or if it has to
+ * change in the other direction, as when the control planes go back to a version that it has not reached yet.
+ */
+function canChange(view: View, on: HostId, hop: VersionChange): boolean {
+  if (isAwaited(view, on, 'kubelet') || isAwaited(view, on, 'kubeadm')) return false;
+  const present = view.desired.software.source === 'preinstalled' ? null : kubeletVersion(view, on);
+  return present === null || compareVersions(present, hop.to) === 0 || !hasReached(present, hop);
+}
+
+/** Lists the steps that prepare a node for the version of each hop. Returns the key of the last step. */
+export function prepare(on: HostId, hops: readonly VersionChange[], after: readonly string[], add: Add): string {
+  const why = 'what the new programs refuse is found before anything ends';
+  const [last = ''] = hops.reduce((before, hop) => [add(upgradePrepared, on, before, why, hop)], after);
+  return last;
+}
+
+/** Lists the installation of the packages whose programs a node runs after the step `upgraded`. Returns the last key. */
+export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: Add): string {
+  if (view.desired.software.source !== 'packages') return upgraded;
+  return add(packagesUpgraded, on, [upgraded], 'the machine runs their programs by then', hop);
+}
+
+export function removeStaged(on: HostId, after: readonly string[], add: Add): void {
+  add(upgradeRemoved, on, after, 'the disk may need the room');
+}

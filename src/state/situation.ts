@@ -1,0 +1,88 @@
+import type { View } from '../facts/types.ts';
+import { quorumOf } from '../model/quorum.ts';
+import { isFounded } from '../ports/vault.ts';
+import { mendable } from './certificates.ts';
+import { isMade } from './cluster-complete.ts';
+import { clusterOf } from './cluster-view.ts';
+import { lossOf } from './lost-member.ts';
+import { currentLists, memberLists } from './member-lists.ts';
+import { holdsData, presentMembers } from './new-member.ts';
+import { type VersionChange, versionChangeOf } from './upgrade.ts';
+
+type Goal =
+  /**
+   * - `bootstrap`: the cluster has never been complete.
+   * - `converge`: the cluster is kept as cluster.yaml says. Workers may still have another version.
+   */
+  | { goal: 'bootstrap' | 'converge'; change: null }
+  /** The control planes, the cluster's settings or the machines of etcd have yet to get another version. */
+  | { goal: 'upgrade'; change: VersionChange };
+
+/** The state of a cluster that decides which steps `apply` lists, and whether another plan follows. */
+export type Situation = Goal & {
+  /**
+   * - `needs-certificates`: etcd cannot be asked before its certificates are replaced, and a member is lost. The plan
+   *   does nothing else.
+   * - `stopped`: no member answers, and machines are to leave. The plan starts etcd, and no machine leaves.
+   * - `usable`: the ordinary steps deal with whatever state etcd is in.
+   */
+  etcd: 'usable' | 'needs-certificates' | 'stopped';
+  /** `silent` means that the cluster has had API servers, and none answers. `absent` means that it has had none. */
+  api: 'answers' | 'silent' | 'absent';
+};
+
+const known = new WeakMap<View, Situation>();
+
+/** Returns the cluster's situation, which is computed once for each view. */
+export function situationOf(view: View): Situation {
+  const situation = known.get(view) ?? { ...goalOf(view), etcd: etcdOf(view), api: apiOf(view) };
+  known.set(view, situation);
+  return situation;
+}
+
+function goalOf(view: View): Goal {
+  const change = versionChangeOf(view);
+  if (change !== null) return { goal: 'upgrade', change };
+  const { nodes, cluster } = view.desired;
+  const exists = nodes.length === 0 ? isFounded(cluster.phase) : isMade(view);
+  return { goal: exists ? 'converge' : 'bootstrap', change };
+}
+
+function apiOf(view: View): Situation['api'] {
+  if (clusterOf(view) !== null) return 'answers';
+  return view.desired.nodes.length > 0 && isMade(view) ? 'silent' : 'absent';
+}
+
+function etcdOf(view: View): Situation['etcd'] {
+  if (needsCertificates(view)) return 'needs-certificates';
+  return isStopped(view) ? 'stopped' : 'usable';
+}
+
+/**
+ * Whether a stacked etcd has expired certificates and a lost member. API servers work over connections that are open,
+ * but keelson cannot ask etcd, and so cannot replace the member. No other member may restart before that.
+ */
+function needsCertificates(view: View): boolean {
+  const { config, members, rotation, keyRotation } = view.desired;
+  if (config.spec.etcd.topology !== 'stacked' || rotation !== undefined || keyRotation !== undefined) return false;
+  if (clusterOf(view) === null || currentLists(view).length > 0) return false;
+  return members.some(({ host }) => lossOf(view, host) !== null) && members.some(({ host }) => mendable(view, host));
+}
+
+/**
+ * Whether etcd's members must run before any machine leaves, because only etcd knows the present members. This applies
+ * when no member answers, and the plan can repair that. One such case is expired certificates. The other is an external
+ * etcd whose members are stopped, as after an interrupted restore, and whose staying members would have a quorum.
+ */
+function isStopped(view: View): boolean {
+  const { config, leaving } = view.desired;
+  const former = leaving.filter(({ member }) => member !== null);
+  if (former.length === 0 || memberLists(view).length > 0) return false;
+  const present = presentMembers(view);
+  // Once their certificates are replaced, the members can report their member list, even without a quorum.
+  if (present.some(({ host }) => mendable(view, host))) return true;
+  if (config.spec.etcd.topology !== 'external') return false;
+  const able = present.filter(({ host }) => holdsData(view, host));
+  const all = new Set([...present, ...former].map(({ host }) => host));
+  return able.length >= quorumOf(all.size);
+}

@@ -1,0 +1,103 @@
+import { paths } from '../desired/paths.ts';
+import { inventoryIn } from '../facts/inventory.ts';
+import type { View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
+import { compareVersions, isSameMinor, parseVersion } from '../model/version.ts';
+import { isAwaited } from './awaited-programs.ts';
+import { isMade } from './cluster-complete.ts';
+import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
+import { isClosed } from './cordoned.ts';
+import { isThere } from './fact.ts';
+import {
+  changeFrom,
+  hasToJoinAgain,
+  kubeletVersion,
+  packagedVersions,
+  type VersionChange,
+  versionChangeOf,
+} from './upgrade.ts';
+
+const known = new WeakMap<View, ReadonlyMap<HostId, readonly string[]>>();
+
+/**
+ * Returns the workers whose kubelet or packages have another version than cluster.yaml names, with these versions, and
+ * the workers that are not back from their upgrade. Only a worker's own upgrade may change its programs and the
+ * configuration of its kubelet.
+ */
+export function workersBehind(view: View): ReadonlyMap<HostId, readonly string[]> {
+  const behind =
+    known.get(view) ??
+    new Map(
+      joinedWorkers(view)
+        .map((on) => [on, otherVersions(view, on)] as const)
+        .filter(([on, versions]) => versions.length > 0 || isNotBack(view, on)),
+    );
+  known.set(view, behind);
+  return behind;
+}
+
+/** Returns the change of version that is left for the workers that are behind, apart from those in `except`. */
+export function workersChangeOf(view: View, except: ReadonlySet<HostId> = new Set()): VersionChange | null {
+  const left = [...workersBehind(view)].filter(([on]) => !except.has(on));
+  const to = view.desired.config.spec.kubernetesVersion;
+  const versions = left.flatMap(([, own]) => own);
+  // The former version of a worker that has the new one is unknown. Its step needs only a direction.
+  return left.length === 0 ? null : (changeFrom(versions, to) ?? { from: 'v0.0.0', to });
+}
+
+/** Returns the change of version that is left for this machine; null when there is none. */
+export function changeOn(view: View, on: HostId): VersionChange | null {
+  const to = view.desired.config.spec.kubernetesVersion;
+  return versionChangeOf(view) ?? changeFrom(workersBehind(view).get(on) ?? [], to);
+}
+
+/** Whether an upgrade has given the worker the configuration of the new version, and has not come to its end there. */
+export function isUnfinished(view: View, on: HostId): boolean {
+  const files = view.facts.hosts.get(on)?.files;
+  const settled = files?.is === 'known' ? files.value.text.get(paths.upgradeSettled)?.trim() : undefined;
+  return settled === view.desired.config.spec.kubernetesVersion && isUpgradeStaged(view, on);
+}
+
+/** Whether the worker's upgrade still waits for its Node to be Ready, or for its pods. */
+export function isNotBack(view: View, on: HostId): boolean {
+  if (!isUnfinished(view, on)) return false;
+  return isClosed(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
+}
+
+/** Whether a worker that is behind would start a kubelet of another minor version, which may reject new settings. */
+export function hasOldKubelet(view: View, on: HostId): boolean {
+  const tools = view.facts.hosts.get(on)?.tools;
+  const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
+  if (installed === undefined || !workersBehind(view).has(on)) return false;
+  return !isSameMinor(`v${installed}`, view.desired.config.spec.kubernetesVersion);
+}
+
+function isUpgradeStaged({ facts }: View, on: HostId): boolean {
+  const files = facts.hosts.get(on)?.files;
+  return files?.is === 'known' && isThere(files.value, paths.upgradePrepared);
+}
+
+/** Returns the workers that are nodes. A worker whose Node was deleted joins again, with the new version. */
+function joinedWorkers(view: View): readonly HostId[] {
+  if (inventoryIn(view) === undefined || !isMade(view)) return [];
+  return view.desired.nodes
+    .filter(
+      ({ host, name, role }) =>
+        role === 'worker' &&
+        (clusterOf(view) === null || nodeFactOf(view, name) !== undefined) &&
+        view.facts.hosts.get(host)?.node.is === 'known' &&
+        !hasToJoinAgain(view, host),
+    )
+    .map(({ host }) => host);
+}
+
+function otherVersions(view: View, on: HostId): readonly string[] {
+  const { software, config } = view.desired;
+  const to = config.spec.kubernetesVersion;
+  const others = [kubeletVersion(view, on) ?? [], software.source === 'preinstalled' ? [] : packagedVersions(view, on)]
+    .flat()
+    .filter((version) => parseVersion(version) !== null && compareVersions(version, to) !== 0);
+  // The patch version of a preinstalled kubelet is the user's choice, unless an upgrade has begun on the machine.
+  const isChoice = isAwaited(view, on, 'kubelet') && !isUpgradeStaged(view, on);
+  return isChoice ? others.filter((version) => !isSameMinor(version, to)) : others;
+}
