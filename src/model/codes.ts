@@ -1699,9 +1699,8 @@ export const errorCodes = {
   },
   'upgrade.certificate': {
     exit: 5,
-    when: 'Certificates on a machine have expired, or expire within a day. An upgrade does not renew them, so they could expire while it runs.',
-    action:
-      'Set spec.kubernetesVersion back to the running version, and run keelson apply, which renews the certificates. Then upgrade.',
+    when: 'Certificates on a machine have expired, or expire within a day, and the version of Kubernetes is to change.',
+    action: 'Run keelson apply, which renews the certificates before it upgrades the machine.',
   },
   'upgrade.webhook': {
     exit: 5,
@@ -1712,7 +1711,8 @@ export const errorCodes = {
   'upgrade.command': {
     exit: 1,
     when: 'The command of spec.upgrade.beforeBatch or spec.upgrade.onDrainedNode has failed. keelson has stopped before the next node.',
-    action: 'Read the command’s output, and remove the cause. Then run the same keelson command again: it repeats your command.',
+    action:
+      'Read the command’s output, and remove the cause. Then run the same keelson command again: it repeats your command.',
   },
   'upgrade.not-ready': {
     exit: 1,

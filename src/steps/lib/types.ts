@@ -67,8 +67,6 @@ export interface StepTraits {
   mayWait?: true;
   /** The step only waits, and changes nothing. */
   onlyWaits?: true;
-  /** Returns the work that is left for another plan, after a plan with this step; null when no further plan is needed. */
-  later?: (view: View) => Later | null;
 }
 
 /** A service of which the cluster needs at least one working instance. */

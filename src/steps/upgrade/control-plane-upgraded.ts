@@ -39,7 +39,6 @@ import { keepNewImages } from './next-images.ts';
 import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
 import { placeNewManifests } from './upgrade-prepared.ts';
-import { whenUpgraded } from './when-upgraded.ts';
 
 const LOAD_BALANCERS_MS = 3_000;
 
@@ -50,7 +49,6 @@ const LOAD_BALANCERS_MS = 3_000;
  */
 export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'control-plane-upgraded',
-  traits: { later: whenUpgraded },
   risk: 'disruptive',
   // There is no retry, because it would interrupt the machine again. If the user repeats the command, the upgrade continues with this machine.
   attempts: 1,

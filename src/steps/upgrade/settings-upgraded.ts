@@ -13,7 +13,6 @@ import { hopParams, type StoredHop } from './hop.ts';
 import { isToldVersion } from './joins-with-version.ts';
 import { disableProxy, proxyChanges, upgradeProxy } from './proxy-upgraded.ts';
 import { kubeletFileChanges, upgradeWithKubeadm } from './run-kubeadm.ts';
-import { whenUpgraded } from './when-upgraded.ts';
 
 /** Whether kubeadm has already upgraded this machine's settings to the version `hop.to` or a later one. */
 export function isSettled(view: View, on: HostId, hop: { from: string; to: string }): boolean {
@@ -28,7 +27,7 @@ export function isSettled(view: View, on: HostId, hop: { from: string; to: strin
  */
 export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'cluster-settings-upgraded',
-  traits: { besideEtcd: true, later: whenUpgraded },
+  traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 30_000,
@@ -78,7 +77,7 @@ function skipsDns({ desired }: View): boolean {
 /** Updates a control plane's kubelet settings with the new kubeadm. */
 export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'node-settings-upgraded',
-  traits: { besideEtcd: true, later: whenUpgraded },
+  traits: { besideEtcd: true },
   risk: 'safe',
   attempts: 2,
   settleMs: 30_000,

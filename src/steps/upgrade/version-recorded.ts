@@ -2,15 +2,13 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import { hasReached } from '../../state/upgrade.ts';
 import { defineStep } from '../lib/types.ts';
 import { hopParams, type StoredHop } from './hop.ts';
-import { whenUpgraded } from './when-upgraded.ts';
 
 /**
- * Records a Kubernetes version in the vault. The final version of an upgrade is recorded when the whole cluster runs it, and an intermediate version when all
- * control planes run it. Other changes in cluster.yaml are applied only after the final version is recorded.
+ * Records a Kubernetes version in the vault when all control planes and the cluster's settings have it. Most other
+ * changes in cluster.yaml are applied only after the final version is recorded. Workers may still be behind then.
  */
 export const versionRecorded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'version-recorded',
-  traits: { later: whenUpgraded },
   risk: 'safe',
   attempts: 1,
   settleMs: 0,

@@ -21,7 +21,6 @@ import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
 import { kubeletFileChanges } from './run-kubeadm.ts';
 import { isSettled, settleNode } from './settings-upgraded.ts';
-import { whenUpgraded } from './when-upgraded.ts';
 
 const READY_MS = 180_000;
 const POLL_MS = 500;
@@ -29,7 +28,7 @@ const POLL_MS = 500;
 /** Upgrades a worker. If the minor version changes, the node is drained first, and uncordoned after the upgrade. */
 export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'worker-upgraded',
-  traits: { besideEtcd: true, sparesEtcd: true, later: whenUpgraded },
+  traits: { besideEtcd: true, sparesEtcd: true },
   risk: 'disruptive',
   attempts: 2,
   settleMs: 60_000,

@@ -1,6 +1,6 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { components } from '../../../desired/components.ts';
-import { chainOf, hasTwoCas } from '../../../desired/key-rotation.ts';
+import { chainOf } from '../../../desired/key-rotation.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint, kubeadmNodeOf } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
@@ -34,12 +34,7 @@ import { uploadKeys } from './upload-keys.ts';
 /** Joins an additional control plane. Control planes join one at a time, because each join adds a learner to etcd, and etcd allows only one learner. */
 export const controlPlaneJoin = defineStep<{ within: string }, { within: string }>({
   kind: 'control-plane-join',
-  traits: {
-    addsMember: true,
-    seenByApi: true,
-    // kubeadm writes only one of two CAs into the kubeconfigs of a new control plane.
-    later: ({ desired }) => (hasTwoCas(desired) ? { when: 'the new control planes have joined', hosts: [] } : null),
-  },
+  traits: { addsMember: true, seenByApi: true },
   risk: 'safe',
   attempts: 3,
   settleMs: ({ within }) => goDurationSeconds(within) * 1000,

@@ -8,6 +8,7 @@ import { systemctl } from '../../../ports/commands/services.ts';
 import { kubeadmDropIn, kubeletWithoutProxy } from '../../../render/systemd.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
+import { hasOldKubelet } from '../../../state/workers-behind.ts';
 import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
@@ -69,10 +70,10 @@ function isStopped(view: View, on: HostId): boolean {
 
 /**
  * Returns the kubelet's files to write. A stopped kubelet also gets its new configuration before it starts, because the present configuration may have a
- * setting that makes the kubelet exit at each start.
+ * setting that makes the kubelet exit at each start. The kubelet of a worker that is behind may not understand the new one.
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
-  const config = isStopped(view, on) ? kubeletFile(view, on) : null;
+  const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;
   return [...nodeKubeletFiles(view, on), ...(config === null ? [] : [config])];
 }
 
