@@ -66,6 +66,36 @@ function collect(text: string, previous: unknown): unknown {
   return [...(Array.isArray(previous) ? previous : []), text];
 }
 
+function timeOfDayOption(text: string): string {
+  if (!/^(?:[01]?\d|2[0-3]):[0-5]\d$/.test(text))
+    throw new InvalidArgumentError('Write a local time of day like 05:00 or 23:30.');
+  return text;
+}
+
+/** Returns the flags that choose the machines to upgrade or to reboot. */
+function choice(verb: string): readonly OptionSpec[] {
+  return [
+    {
+      flags: '--only <NODES>',
+      description: `${verb} only these: names or roles (worker-1,worker-2; control-plane), or a label selector (pool=gpu); repeatable`,
+      values: 'hosts',
+      parse: collect,
+    },
+    {
+      flags: '--except <NODES>',
+      description: `do not ${verb} these; takes what --only takes`,
+      values: 'hosts',
+      parse: collect,
+    },
+  ];
+}
+
+const until: OptionSpec = {
+  flags: '--until <TIME>',
+  description: 'begin nothing after this local time, such as 05:00; nodes in progress are finished',
+  parse: timeOfDayOption,
+};
+
 const except: OptionSpec = {
   flags: '--except <HOST>',
   description: 'a machine that may be left out when it cannot be reached; repeatable',
@@ -246,6 +276,7 @@ export const commands: readonly CommandSpec[] = [
       { flags: '--out <FILE>', description: 'also write the plan to a file, for keelson apply FILE', values: 'files' },
       html,
       { flags: '--detailed-exitcode', description: 'exit code 2 when there are changes, 0 when there are none' },
+      ...choice('upgrade'),
       { flags: '--restart-founding', description: 'plan to start a founding over that never had a quorum' },
     ],
     examples: [
@@ -264,7 +295,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'apply',
     summary: 'Make it so: show the plan, ask, run it, verify',
     details:
-      'May be interrupted and run again at any moment: it looks at the machines and goes on. The first Ctrl-C ends at the next safe boundary, the second at once. With PLANFILE it plans again, and refuses when the configuration differs or a step is needed that the file does not hold; what is already done is skipped. Without one, a plan that turns out not to be enough is made again, shown and asked about. With -o json the result is one document on standard output, and events are JSON lines on standard error.',
+      'May be interrupted and run again at any moment: it looks at the machines and goes on. The first Ctrl-C finishes the nodes in progress, and the second stops at once. --only and --except choose the nodes that get another version of Kubernetes; other changes go to all machines. With PLANFILE it plans again, and refuses when the configuration differs or a step is needed that the file does not hold; what is already done is skipped. Without one, a plan that turns out not to be enough is made again, shown and asked about. With -o json the result is one document on standard output, and events are JSON lines on standard error.',
     arguments: [{ name: '[PLANFILE]', description: 'a plan written by keelson plan --out', values: 'files' }],
     options: [
       { flags: '--diff', description: 'show the differences of files in the plan' },
@@ -280,12 +311,16 @@ export const commands: readonly CommandSpec[] = [
           'stop before the next step once a write to etcd or to the API had to wait for longer: 5s. The summary tells the longest wait in any case',
         parse: durationOption,
       },
+      ...choice('upgrade'),
+      until,
       { flags: '--skip-backup', description: 'do not save the data of etcd before an upgrade of Kubernetes or etcd' },
       { flags: '--restart-founding', description: 'start a founding over, with a new token, that never had a quorum' },
     ],
     examples: [
       { says: 'See the plan, say yes', line: 'keelson apply' },
       { says: 'Without questions', line: 'keelson apply --yes' },
+      { says: 'Upgrade the control planes now, and the workers later', line: 'keelson apply --only control-plane' },
+      { says: 'One pool, in a maintenance window', line: 'keelson apply --only pool=batch --until 05:00' },
       { says: 'A plan that was agreed on', line: 'keelson apply change.plan --yes' },
       {
         says: 'Two machines were taken out of cluster.yaml',
@@ -874,10 +909,12 @@ export const commands: readonly CommandSpec[] = [
     name: 'reboot',
     summary: 'Reboot machines one by one, after their pods have moved away',
     details:
-      'Those whose distribution asks for it (/run/reboot-required on Debian and Ubuntu, needs-restarting -r on Red Hat), or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits for that. When it is interrupted, the same command goes on, and no machine reboots twice.',
+      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command goes on, and no machine reboots twice.',
     arguments: [{ name: '[HOST...]', description: 'machines (default: those that ask for a reboot)', values: 'hosts' }],
     options: [
       { flags: '--all', description: 'every machine of the cluster' },
+      ...choice('reboot'),
+      until,
       { flags: '--dry-run', description: 'show which machines would reboot, and in which order; change nothing' },
     ],
     examples: [
@@ -885,6 +922,7 @@ export const commands: readonly CommandSpec[] = [
       { says: 'Which machines would that be', line: 'keelson reboot --dry-run' },
       { says: 'One machine, without a question', line: 'keelson reboot worker-0 --yes' },
       { says: 'Every machine of the cluster', line: 'keelson reboot --all' },
+      { says: 'Every worker of one pool, until 5 o’clock', line: 'keelson reboot --all --only pool=gpu --until 05:00' },
     ],
     load: async () => (await import('./commands/reboot.ts')).reboot,
   },

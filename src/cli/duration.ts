@@ -21,3 +21,11 @@ export function parseMoment(text: string, now: Date): Date | null {
   const date = new Date(`${day}T${time}${zone}`);
   return day === undefined || Number.isNaN(date.getTime()) ? null : date;
 }
+
+/** Returns the milliseconds until the local clock next shows a time of day such as `05:00`. */
+export function untilNext(time: string, now: Date): number {
+  const [hours = 0, minutes = 0] = time.split(':').map(Number);
+  const on = (day: number): number =>
+    new Date(now.getFullYear(), now.getMonth(), day, hours, minutes).getTime() - now.getTime();
+  return on(now.getDate()) > 0 ? on(now.getDate()) : on(now.getDate() + 1);
+}

@@ -16,7 +16,7 @@ it('cancels first, then stops at once, and says so', () => {
 
 it('at a timeout ends like the first signal, with exit code 1', () => {
   const ending = interruption();
-  ending.timedOut('10m');
+  ending.timedOut('--timeout 10m');
   expect([ending.cancel.aborted, ending.stop.aborted]).toEqual([true, false]);
   expect(ending.reason()).toMatchObject({ code: 'timeout', exitCode: 1 });
   ending.signalled();

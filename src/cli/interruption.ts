@@ -9,8 +9,8 @@ export interface Interruption {
   readonly stop: AbortSignal;
   /** Called by the process for each SIGINT, SIGTERM or SIGHUP. */
   readonly signalled: () => void;
-  /** Called when `--timeout` expires. Has the same effect as the first signal, but with a different error. */
-  readonly timedOut: (timeout: string) => void;
+  /** Called when `--timeout` expires or `--until` is reached, with that flag and its value. Has the same effect as the first signal, but with a different error. */
+  readonly timedOut: (limit: string) => void;
   /** Registers a callback that tells the user what a signal will do. It is used for work that cannot stop at once. Returns a function that removes the callback. */
   readonly announceTo: (tell: (text: string) => void) => () => void;
   /** Whether work is running that needs some time to end safely. */
@@ -37,11 +37,11 @@ export function interruption(): Interruption {
         tell?.('stopping at once');
       }
     },
-    timedOut: (timeout) => {
+    timedOut: (limit) => {
       if (reason !== null) return;
-      reason = new KeelsonError('timeout', `not done within --timeout ${timeout}`);
+      reason = new KeelsonError('timeout', `not done within ${limit}`);
       cancel.abort(reason);
-      tell?.(`--timeout ${timeout} has passed: stopping at the next safe boundary`);
+      tell?.(`${limit} has passed: stopping at the next safe boundary`);
     },
     announceTo: (next) => {
       const before = tell;

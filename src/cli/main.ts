@@ -3,6 +3,7 @@ import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { cannotWrite } from '../model/file-error.ts';
 import { document, jsonText, serialise } from '../operations/reports/document.ts';
 import type { Handler } from './define.ts';
+import { untilNext } from './duration.ts';
 import type { Interruption } from './interruption.ts';
 import type { Io } from './io.ts';
 import { clusterFlags, forSameCluster } from './next-command.ts';
@@ -12,6 +13,7 @@ import { type GlobalOptions, makeSession, type OutputFormat, type Session } from
 import { typedPaths } from './typed-paths.ts';
 import { errorLines } from './views/human/error.ts';
 import { makeStyle, wantsColour } from './views/human/style.ts';
+import { duration } from './views/human/text.ts';
 
 /** Runs the command line and returns the exit code. Never throws, and does not exit the process. */
 export async function main(
@@ -69,14 +71,19 @@ export async function main(
   }
 }
 
-async function withTimeout(session: Session, run: () => Promise<number>): Promise<number> {
-  const { timeout } = session.options;
-  if (timeout === undefined) return run();
-  const timer = setTimeout(() => session.interruption.timedOut(timeout.text), timeout.ms);
+async function withTimeout({ options, interruption, io, tell }: Session, run: () => Promise<number>): Promise<number> {
+  const limits =
+    options.timeout === undefined ? [] : [{ flag: `--timeout ${options.timeout.text}`, ms: options.timeout.ms }];
+  if (options.until !== undefined) {
+    const ms = untilNext(options.until, io.now());
+    tell(`No new node begins after ${options.until} local time, which is in ${duration(ms)}.`);
+    limits.push({ flag: `--until ${options.until}`, ms });
+  }
+  const timers = limits.map(({ flag, ms }) => setTimeout(() => interruption.timedOut(flag), ms));
   try {
     return await run();
   } finally {
-    clearTimeout(timer);
+    for (const timer of timers) clearTimeout(timer);
   }
 }
 

@@ -3,6 +3,7 @@ import type { PlanReport } from '../operations/reports/plan-report.ts';
 import type { RunReport } from '../operations/reports/run-report.ts';
 import type { OneRun, Tells } from '../operations/run-and-report.ts';
 import type { Target } from '../operations/target.ts';
+import type { PlannedStep } from '../plan/types.ts';
 import { nextCommand } from './next-command.ts';
 import type { Session } from './session.ts';
 import { startProgress } from './start-progress.ts';
@@ -14,16 +15,21 @@ import type { Progress } from './views/progress.ts';
 export function shownBy(
   session: Session,
   { waitsFor = () => [], diff }: { waitsFor?: () => readonly string[]; diff?: unknown } = {},
-): Required<Tells> {
+): Required<Tells> & Required<Pick<Progress, 'aside'>> {
   let progress: Progress | null = null;
+  let planned: readonly PlannedStep[] = [];
   return {
+    aside: (work) => progress?.aside?.(work) ?? work(),
     note: (text) => (progress === null ? session.tell(text) : progress.note(text)),
-    plan: (report) => showPlan(session, report, diff),
+    plan: (report) => {
+      planned = report.result.ok ? report.result.plan.steps : [];
+      showPlan(session, report, diff);
+    },
     event: (event) => progress?.event(event),
     report: (report, next) => showSummary(session, report, next),
     reading: (work) => session.during(waitsFor, work),
     running: async (work) => {
-      progress = startProgress(session);
+      progress = startProgress(session, planned);
       const silence = session.interruption.announceTo(progress.stopping);
       try {
         return await work();

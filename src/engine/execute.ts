@@ -1,4 +1,3 @@
-import { turns } from './turns.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { OPERATOR, type StepId } from '../model/ids.ts';
 import type { Plan, PlannedStep } from '../plan/types.ts';
@@ -9,6 +8,7 @@ import { hostGates, machineOf, type RunContext } from './run-context.ts';
 import { runStep } from './run-step.ts';
 import { assertRunnable, nextToStart } from './schedule.ts';
 import { inStep, newStepRun, type StepRun } from './step-run.ts';
+import { turns } from './turns.ts';
 import type { EngineDeps, RunOutcome, RunSignals, StepEnd } from './types.ts';
 import { viewStore } from './view-store.ts';
 
@@ -106,6 +106,7 @@ async function runAll<V>(
   const done = new Set<StepId>();
   const running = new Map<StepId, { planned: PlannedStep; end: Promise<void> }>();
   const failed: PlannedStep[] = [];
+  const { question } = ctx.deps;
   const inUse = ctx.deps.views.inUse(ctx.deps.view);
 
   async function runOne(step: StepRun<V>): Promise<void> {
@@ -129,6 +130,8 @@ async function runAll<V>(
       );
       const step = planned === undefined ? undefined : steps.get(planned.id);
       if (planned === undefined || step === undefined) break;
+      // Nothing runs beside a step that is not safe, so no other step waits for the answer.
+      if (planned.id === question?.before && !(await isConfirmed(question, ctx))) return ends;
       left.delete(planned);
       step.horizon = horizonOf(planned, steps);
       running.set(planned.id, { planned, end: runOne(step) });
@@ -136,6 +139,11 @@ async function runAll<V>(
     if (running.size === 0) return ends;
     await Promise.race([...running.values()].map((r) => r.end));
   }
+}
+
+/** A question that is interrupted counts as declined. */
+async function isConfirmed<V>({ confirm }: NonNullable<EngineDeps['question']>, ctx: RunContext<V>): Promise<boolean> {
+  return (await unlessAborted(confirm(), ctx.hard).catch(() => false)) && !ctx.cancel.aborted;
 }
 
 function horizonOf<V>(planned: PlannedStep, steps: ReadonlyMap<StepId, StepRun<V>>): StepRun<V>['horizon'] {

@@ -1,4 +1,3 @@
-import type { RunLocally } from '../ports/world.ts';
 import type { FactRef, View } from '../facts/types.ts';
 import type { KeelsonError } from '../model/errors.ts';
 import type { RunEvent } from '../model/events.ts';
@@ -15,6 +14,7 @@ import type { Machine } from '../ports/machine.ts';
 import type { Random } from '../ports/random.ts';
 import type { JournalWriter, RunStore } from '../ports/run-store.ts';
 import type { Vault } from '../ports/vault.ts';
+import type { RunLocally } from '../ports/world.ts';
 import type { Step, StoredParams } from '../steps/lib/types.ts';
 import type { Views } from './views.ts';
 
@@ -71,6 +71,8 @@ export interface EngineDeps<V = View> extends Omit<Ports, 'runStore' | 'bundleKu
   /** Receives each event once, in order, after the event was written to the journal. */
   emit: (event: RunEvent) => void;
   limits: EngineLimits;
+  /** A step that is not safe, and begins only if `confirm` resolves to true. Otherwise the run ends as cancelled. */
+  question?: { before: StepId; confirm: () => Promise<boolean> };
 }
 
 export interface RunSignals {

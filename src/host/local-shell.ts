@@ -15,7 +15,12 @@ export function localShell(directory: string): RunLocally {
     new Promise((resolve, reject) => {
       signal.throwIfAborted();
       const env = { ...process.env, ...environment };
-      const child = spawn('sh', ['-c', line], { cwd: directory, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+      const child = spawn('sh', ['-c', line], {
+        cwd: directory,
+        env,
+        detached: true,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      });
       const said = { stdout: '', stderr: '' };
       for (const name of ['stdout', 'stderr'] as const)
         child[name].setEncoding('utf8').on('data', (text: string) => {
@@ -23,7 +28,7 @@ export function localShell(directory: string): RunLocally {
         });
       const end = (): void => {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
-        reject(signal.reason);
+        reject(new Error('the command was stopped', { cause: signal.reason }));
       };
       signal.addEventListener('abort', end, { once: true });
       child.on('error', reject);

@@ -2027,9 +2027,9 @@ export const errorCodes = {
   usage: { exit: 1, when: 'The command line is wrong.', action: 'Run keelson --help, or keelson COMMAND --help.' },
   timeout: {
     exit: 1,
-    when: 'A command did not finish within --timeout.',
+    when: 'A command did not finish within --timeout, or before the time of --until.',
     action:
-      'Run the same command again with a longer --timeout, or without it. If the command waited for something that needs your help, such as a machine that is down, fix that first.',
+      'Run the same command again: it continues where it stopped. Give it more time if it needs that. If the command waited for something that needs your help, such as a machine that is down, fix that first.',
   },
   interrupted: {
     exit: 130,

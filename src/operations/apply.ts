@@ -5,12 +5,13 @@ import type { HostId } from '../model/ids.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
 import { refuseLocked, releaseDeadLock } from './lock.ts';
+import { isChosen, type MachineChoice } from './machine-choice.ts';
 import { refuseUnnamed, unnamedRemovals } from './removal.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
 import { planOf, refused } from './run.ts';
 import { runAndReport, type Tells } from './run-and-report.ts';
-import type { MaxGap, Planned, Target, Wanted } from './target.ts';
+import type { LastControlPlane, MaxGap, Planned, Target, Wanted } from './target.ts';
 
 /** Callbacks for the confirmations that `apply` needs. The answers may come from a person, a flag or a program. */
 export interface Asks {
@@ -21,9 +22,12 @@ export interface Asks {
    * machines to remove, unless there is only one.
    */
   name?: (host: HostId) => Promise<boolean>;
+  /** Confirms, during the run, that the last control plane gets a newer minor version. Without this callback the run goes on. */
+  lastControlPlane?: LastControlPlane;
 }
 
-export interface ApplyRequest extends Asks, Tells {
+/** `only` and `except` choose the nodes that are upgraded. All other changes go to all machines. */
+export interface ApplyRequest extends Asks, Tells, MachineChoice {
   /** A plan that was approved earlier. Only its steps run. */
   approved?: Plan;
   /** The machines that may leave the cluster. */
@@ -72,7 +76,7 @@ export async function apply(target: Target, request: ApplyRequest): Promise<RunR
       const held: RunReport | null = before;
       before = null;
       try {
-        const run = planned.run(approved ?? plan, request.maxGap);
+        const run = planned.run(approved ?? plan, request.maxGap, request.lastControlPlane);
         const next = plan.later === undefined ? 'status' : 'apply';
         const report = await runAndReport(
           target,
@@ -95,32 +99,51 @@ export async function apply(target: Target, request: ApplyRequest): Promise<RunR
   }
 }
 
-export interface PreviewRequest extends Pick<ApplyRequest, 'restartFounding'>, Pick<Tells, 'reading'> {
+export interface PreviewRequest
+  extends Pick<ApplyRequest, 'restartFounding' | 'only' | 'except'>,
+    Pick<Tells, 'reading'> {
   signal?: AbortSignal;
 }
 
 /** Returns the plan that `apply` would run, without changing anything. `unfit` lists the findings that would make `apply` refuse this plan. */
 export async function preview(
   target: Target,
-  { restartFounding, reading = (work) => work, signal = never }: PreviewRequest = {},
+  { reading = (work) => work, signal = never, ...request }: PreviewRequest = {},
 ): Promise<PlanReport> {
-  const planned = await reading(target.plan(applying(restartFounding), { signal }));
+  const planned = await reading(target.plan(applying(request), { signal }));
   const unfit = await reading(planned.unfit(signal));
   return { ...planned.report, unfit, ...(planned.saveFirst === undefined ? {} : { savesFirst: true }) };
 }
 
-function applying(restartFounding = false): Wanted {
-  return { kind: 'apply', ...(restartFounding ? { restartFounding } : {}) };
+/** Returns what to plan. A saved plan brings the flags with which it was made. */
+function applying({
+  approved,
+  restartFounding,
+  only = [],
+  except = [],
+}: Pick<ApplyRequest, 'approved' | 'restartFounding' | 'only' | 'except'>): Wanted {
+  const saved = approved?.intent.kind === 'apply' ? approved.intent : undefined;
+  const choice = { only, except };
+  if (saved !== undefined && isChosen(choice))
+    throw new KeelsonError('usage', 'a saved plan has chosen its nodes already', {
+      action: 'Leave out --only and --except here, and give them to keelson plan --out.',
+    });
+  return {
+    kind: 'apply',
+    ...(restartFounding === true || saved?.restartFounding === true ? { restartFounding: true } : {}),
+    ...(isChosen(choice) ? { choice } : {}),
+    ...(saved?.held === undefined ? {} : { held: saved.held }),
+  };
 }
 
 /** Makes the plan with fresh facts. Rejects when the plan is refused, or has steps that the approved plan lacks. */
 async function planToRun(
   target: Target,
-  { approved, restartFounding, note = () => {}, reading = (work) => work }: ApplyRequest,
+  request: ApplyRequest,
   signal: AbortSignal,
 ): Promise<{ planned: Planned; plan: Plan }> {
-  const restarts = approved?.intent.kind === 'apply' && approved.intent.restartFounding;
-  const planned = await reading(target.plan(applying(restartFounding || restarts), { signal, onWait: note }));
+  const { approved, note = () => {}, reading = (work) => work } = request;
+  const planned = await reading(target.plan(applying(request), { signal, onWait: note }));
   const { report } = planned;
   const fresh = planOf(report.result);
   if (approved === undefined) return { planned, plan: fresh };

@@ -2,13 +2,15 @@ import { nodesOf } from '../desired/nodes.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
-import type { Intent, IntentOf } from '../plan/types.ts';
+import type { IntentOf } from '../plan/types.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { needsBackup, saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
 import { findBeforeDrains } from './drain-findings.ts';
+import { askingBeforeLast } from './last-control-plane.ts';
 import { findLeftBehind } from './left-behind.ts';
+import { heldBy } from './machine-choice.ts';
 import type { Context } from './open/context.ts';
 import { probedRun } from './probed-run.ts';
 import { layoutOf } from './reports/layout.ts';
@@ -57,19 +59,30 @@ export function machinesTarget(context: Context): Target {
       const { createBackup } = await import('./backup/create.ts');
       return createBackup(context, { ...request, configuration: context.text }, signal);
     },
-    plan: (wanted, request) =>
+    plan: async (wanted, request) =>
       wanted.kind === 'reset'
         ? planToReset(context, wanted, request)
-        : planIntent(context, wanted.kind === 'reboot' ? toReboot(context, wanted) : wanted, request),
+        : planIntent(context, await intentOf(context, wanted, request.signal), request),
     [Symbol.asyncDispose]: () => context[Symbol.asyncDispose](),
   };
 }
 
-async function planIntent(
+type PlannedIntent = IntentOf<'apply' | 'back-up' | 'reboot' | 'rotate'>;
+
+/** Returns the intent, in which `--only` and `--except` have become the list of machines that they leave out. */
+async function intentOf(
   context: Context,
-  intent: Extract<Intent, { kind: 'apply' | 'back-up' | 'reboot' | 'rotate' }>,
-  { signal, onWait }: PlanRequest,
-): Promise<Planned> {
+  wanted: Exclude<Wanted, { kind: 'reset' }>,
+  signal: AbortSignal,
+): Promise<PlannedIntent> {
+  if (wanted.kind !== 'apply' && wanted.kind !== 'reboot') return wanted;
+  const { choice, ...rest } = wanted;
+  const intent = rest.kind === 'reboot' ? toReboot(context, rest) : rest;
+  const held = choice === undefined ? [] : await heldBy(choice, context.subject.config, context.ports.kube, signal);
+  return held.length === 0 ? intent : { ...intent, held };
+}
+
+async function planIntent(context: Context, intent: PlannedIntent, { signal, onWait }: PlanRequest): Promise<Planned> {
   const { subject, ports } = context;
   if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
     throw new KeelsonError('usage', 'cluster.yaml has no spec.backup, and so no targets', {
@@ -79,7 +92,10 @@ async function planIntent(
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
   const { result, view } = made;
-  let away = result.warnings;
+  const { held = [] } = 'held' in intent ? intent : {};
+  // A machine that the user has left out is not missed.
+  const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
+  let away: readonly Finding[] = result.warnings.filter(isAway);
   const before = [
     ...(intent.kind === 'apply' ? await findBeforeUpgrade(made, ports, signal) : []),
     ...(await findBeforeDrains(made, ports, signal)),
@@ -96,19 +112,15 @@ async function planIntent(
     beforeNext: 'That plan is done. keelson reads the cluster again, and plans what is left.',
     unfit: async (asked) => [...errorsIn(before), ...(await unfitFindings(context, made, asked))],
     ...(result.ok && needsBackup(result.plan, view) ? { saveFirst } : {}),
-    run: (approved, maxGap) => (operating, request) => {
-      const run = (signals: typeof request.signals) =>
-        runPlan(subject, ports, operating, {
-          ...request,
-          signals,
-          intent,
-          approved,
-          seen: view,
-          leftOut: (found) => {
-            away = oneOfEach([...away, ...found]);
-          },
-        });
+    run: (approved, maxGap, lastControlPlane) => (operating, request) => {
+      const leftOut = (found: readonly Finding[]): void => {
+        away = oneOfEach([...away, ...found.filter(isAway)]);
+      };
       const plan = result.ok ? result.plan : approved;
+      const run = (signals: typeof request.signals) =>
+        askingBeforeLast({ plan, view }, lastControlPlane, (question) =>
+          runPlan(subject, ports, operating, { ...request, signals, intent, approved, seen: view, leftOut, question }),
+        );
       return probedRun(ports, { view, plan, maxGap }, request.signals, run);
     },
     leftOut: () => away,

@@ -2,14 +2,15 @@ import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Asks, isStale, MOST_CHANGES, notAll } from './apply.ts';
 import { refuseLocked } from './lock.ts';
+import { isChosen, type MachineChoice } from './machine-choice.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
 import { planOf, refused } from './run.ts';
 import { runAndReport, type Tells } from './run-and-report.ts';
 import type { Planned, Target, Wanted } from './target.ts';
 
-/** Selects the machines to reboot. By default these are the machines whose operating system reports that a reboot is required. */
-export interface WhichMachines {
+/** Selects the machines to reboot. By default these are the machines whose operating system reports that a reboot is required. `only` and `except` narrow the selection. */
+export interface WhichMachines extends MachineChoice {
   /** The machines to reboot, even if their operating system does not require it. */
   hosts?: readonly string[];
   all?: boolean;
@@ -70,12 +71,18 @@ export async function previewReboot(
   return { ...planned.report, unfit: await reading(planned.unfit(signal)) };
 }
 
-function wantedBy({ hosts = [], all = false }: WhichMachines): Wanted {
+function wantedBy({ hosts = [], all = false, only = [], except = [] }: WhichMachines): Wanted {
   if (all && hosts.length > 0)
     throw new KeelsonError('usage', '--all stands for every machine, but machines are named here', {
       action: 'Name the machines, or give --all.',
     });
-  return { kind: 'reboot', which: all ? 'all' : hosts.length > 0 ? 'named' : 'asked', hosts };
+  const choice = { only, except };
+  return {
+    kind: 'reboot',
+    which: all ? 'all' : hosts.length > 0 ? 'named' : 'asked',
+    hosts,
+    ...(isChosen(choice) ? { choice } : {}),
+  };
 }
 
 /** Returns the report. Rejects if a worker that may need a reboot was unreachable. */

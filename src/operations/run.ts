@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../config/schema.ts';
 import type { OperatorFiles } from '../desired/operator-files.ts';
 import type { Renewal, Software } from '../desired/types.ts';
 import { executePlan } from '../engine/execute.ts';
-import type { Ports, RunOutcome, RunSignals } from '../engine/types.ts';
+import type { EngineDeps, Ports, RunOutcome, RunSignals } from '../engine/types.ts';
 import { machineViews } from '../engine/views.ts';
 import { type ReadView, viewReader } from '../facts/gather.ts';
 import type { View } from '../facts/types.ts';
@@ -101,6 +101,7 @@ export interface RunRequest {
   /** Receives messages that belong to no step: unreachable machines, locks that were taken over. */
   note: (text: string) => void;
   signals: RunSignals;
+  question?: EngineDeps['question'];
 }
 
 export interface Ran<V = View> extends RunOutcome<V> {
@@ -170,6 +171,7 @@ export async function runPlan(
           journal,
           emit: request.emit,
           limits,
+          ...(request.question === undefined ? {} : { question: request.question }),
         },
         signals,
       ),

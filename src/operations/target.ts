@@ -6,6 +6,7 @@ import type { Machine } from '../ports/machine.ts';
 import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { Operator } from './locked-run.ts';
+import type { MachineChoice } from './machine-choice.ts';
 import type { OpenOptions } from './open/context.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
@@ -51,11 +52,12 @@ export interface TargetBackup extends Omit<BackupRequest, 'configuration'> {
 }
 
 export type Wanted =
-  | { kind: 'apply'; restartFounding?: true }
+  /** `held` comes from a saved plan, in which `choice` has become a list of machines. */
+  | { kind: 'apply'; restartFounding?: true; choice?: MachineChoice; held?: readonly HostId[] }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
   | { kind: 'back-up' }
   /** Reboots machines. `hosts` is used only if `which` is `named`. */
-  | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[] }
+  | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
   /** Runs the next pass of a rotation. */
   | IntentOf<'rotate'>
   /** Resets the former members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
@@ -82,12 +84,15 @@ export interface Planned {
    */
   readonly saveFirst?: (signal: AbortSignal, note: (text: string) => void) => Promise<BackupReport | null>;
   /** Returns a function that plans again under the lock and runs the new plan. That plan may contain only steps that `approved` also has. */
-  readonly run: (approved: Plan, maxGap?: MaxGap) => RunOnce;
+  readonly run: (approved: Plan, maxGap?: MaxGap, lastControlPlane?: LastControlPlane) => RunOnce;
   /** Returns a finding for each machine that was unreachable during planning or during the run. */
   readonly leftOut: () => readonly Finding[];
   /** Called after the last run. Rejects for problems that no step can detect. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
 }
+
+/** Asks whether to upgrade the last control plane, after which no rollback is possible. */
+export type LastControlPlane = (host: HostId) => Promise<boolean>;
 
 /** The longest time that a write to the cluster may wait during a run: in milliseconds, and as the user has written it. */
 export interface MaxGap {

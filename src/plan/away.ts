@@ -24,7 +24,7 @@ export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
     ({ role, host }) =>
       role === 'worker' &&
       !others.some(({ name }) => name === host) &&
-      !(intent.kind === 'reboot' && isInReboot(view, host)),
+      !(intent.kind === 'reboot' && isInReboot(view, host) && intent.held?.includes(host) !== true),
   );
   return workers.flatMap(({ host }) => {
     const fact = facts.hosts.get(host)?.machine;

@@ -3,6 +3,7 @@ import type { HostId } from '../model/ids.ts';
 import { backupKey } from './backup/backup-key.ts';
 import { backupMade } from './backup/backup-made.ts';
 import { backupSchedule } from './backup/backup-schedule.ts';
+import { batchBegins } from './drain/batch-begins.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from './encryption/encryption-file.ts';
 import { encryptionKept } from './encryption/encryption-kept.ts';
 import { encryptionInUse, encryptionMoved, encryptionRotated } from './encryption/encryption-moved.ts';
@@ -204,6 +205,7 @@ export const stepKinds: readonly Step[] = [
   packagesUpgraded,
   versionRecorded,
   upgradeRemoved,
+  batchBegins,
   rebootBegun,
   machineRebooted,
   rebootEnded,

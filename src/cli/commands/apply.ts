@@ -4,6 +4,7 @@ import type { Asks } from '../../operations/apply.ts';
 import type { MaxGap, Target } from '../../operations/target.ts';
 import type { Plan } from '../../plan/types.ts';
 import type { Handler } from '../define.ts';
+import { choiceIn } from '../machine-choice.ts';
 import { withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
@@ -26,11 +27,16 @@ export async function applyTo(
   agreed = false,
 ): Promise<number> {
   const { apply } = await import('../../operations/apply.ts');
+  const { aside, ...tells } = shownBy(session, { ...target, diff: options.diff });
+  const question = (host: HostId): string =>
+    `Upgrade the last control plane, ${host}? After it, only a restore brings back the old version.`;
   const report = await apply(target, {
-    ...shownBy(session, { ...target, diff: options.diff }),
+    ...tells,
     ...answersOf(session, target, agreed),
+    ...(session.options.yes ? {} : { lastControlPlane: (host) => aside(() => session.confirm(question(host))) }),
     ...(approved === undefined ? {} : { approved }),
     ...(options.maxGap === undefined ? {} : { maxGap: options.maxGap as MaxGap }),
+    ...choiceIn(options),
     remove: (options.remove ?? []) as readonly string[],
     restartFounding: options.restartFounding === true,
     skipBackup: options.skipBackup === true,

@@ -2,6 +2,7 @@ import { errorCodes } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { Handler } from '../define.ts';
+import { choiceIn } from '../machine-choice.ts';
 import { withTarget } from '../open.ts';
 import { pageWriter } from '../page-writer.ts';
 import { tellRunAtWork } from '../run-at-work.ts';
@@ -15,6 +16,7 @@ export const plan: Handler = async (session, _args, options) => {
     const { preview } = await import('../../operations/apply.ts');
     const report = await preview(target, {
       restartFounding: options.restartFounding === true,
+      ...choiceIn(options),
       reading: (work) => session.during(target.waitsFor, work),
       signal: session.interruption.cancel,
     });

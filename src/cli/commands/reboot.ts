@@ -1,5 +1,6 @@
 import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { Handler } from '../define.ts';
+import { choiceIn } from '../machine-choice.ts';
 import { withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import { planLines } from '../views/human/plan.ts';
@@ -9,7 +10,7 @@ export const reboot: Handler = async (session, [named], options) =>
   withTarget(session, async (target) => {
     const operations = await import('../../operations/reboot.ts');
     const tells = shownBy(session, target);
-    const which = { hosts: named as readonly string[], all: options.all === true };
+    const which = { hosts: named as readonly string[], all: options.all === true, ...choiceIn(options) };
     if (options.dryRun === true) {
       const { cancel } = session.interruption;
       const report = await operations.previewReboot(target, { ...which, reading: tells.reading, signal: cancel });

@@ -50,6 +50,10 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action:
         'Its pods move when the nodes of their cluster are drained. Give -f with the file of a cluster of machines.',
     });
+  if (wanted.kind === 'apply' && wanted.choice !== undefined)
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no nodes to choose', {
+      action: 'Leave out --only and --except.',
+    });
   if (wanted.kind === 'rotate' && wanted.keys !== undefined)
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no keys of Kubernetes', {
       action: 'Write keelson rotate etcd-ca, or give -f with the file of a cluster of machines.',

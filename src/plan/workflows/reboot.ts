@@ -13,6 +13,7 @@ import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { IntentOf } from '../types.ts';
+import { inBatches, type WorkerSteps } from './batches.ts';
 
 type RebootIntent = IntentOf<'reboot'>;
 
@@ -23,17 +24,21 @@ type RebootIntent = IntentOf<'reboot'>;
 export function rebootCandidates(view: View, intent: RebootIntent): readonly Candidate[] {
   const { found, add } = candidateList();
   const request = requestOf(view, intent);
-  const hosts = inOrder(view, request);
+  const hosts = inOrder(view, request).filter((on) => intent.held?.includes(on) !== true);
   if (hosts.length === 0) return found;
   const params = requestParams(request);
   let last = [add(rebootBegun, OPERATOR, [], 'an interrupted reboot goes on, and reboots no machine twice', params)];
   const isWorker = (on: HostId): boolean =>
     view.desired.nodes.some(({ host, role }) => host === on && role === 'worker');
-  const bring = (on: HostId, why: string): string =>
-    add(machineRebooted, on, last, why, { from: request.boots[on] ?? '' });
-  for (const on of hosts) if (!isWorker(on)) last = [bring(on, 'one machine at a time')];
-  const workers = hosts.filter(isWorker);
-  if (workers.length > 0) last = workers.map((on) => bring(on, 'what all others need has rebooted'));
+  const bring = (on: HostId, after: readonly string[], why: string): string =>
+    add(machineRebooted, on, after, why, { from: request.boots[on] ?? '' });
+  for (const on of hosts) if (!isWorker(on)) last = [bring(on, last, 'one machine at a time')];
+  const workers: WorkerSteps = {
+    hosts: hosts.filter(isWorker),
+    isDue: (on) => machineFacts(view, on)?.bootId === request.boots[on],
+    addWorker: (on, after) => bring(on, after, 'what all others need has rebooted'),
+  };
+  if (workers.hosts.length > 0) last = [...inBatches(view, workers, last, add).values()];
   add(rebootEnded, OPERATOR, last, 'the next reboot is another request', params);
   return found;
 }
@@ -52,6 +57,9 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
     if (machine !== null && (boots[host] === undefined || machine.rebootFor !== undefined))
       boots[host] = machine.bootId;
   }
+  // A held machine keeps its entry only if it has rebooted, so that a later command does not reboot it twice.
+  for (const host of intent.held ?? [])
+    if ((machineFacts(view, host)?.bootId ?? boots[host]) === boots[host]) delete boots[host];
   return { of, boots };
 }
 

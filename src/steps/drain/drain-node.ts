@@ -11,7 +11,7 @@ import { anyServer, readyServers } from './any-server.ts';
 import { awaitAgents, awaitReplacements, readAwaited, recordWorkloads } from './awaited-workloads.ts';
 import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
-import { mustSucceed } from './users-command.ts';
+import { mustSucceed, oneLine } from './users-command.ts';
 
 // An upgrade or a reboot of a node lies between `drainNode` and `returnNode`.
 
@@ -80,7 +80,7 @@ export async function returnNode(world: World, view: View, on: HostId): Promise<
 /** Returns the lines of a plan for the command that runs on each drained node. */
 export function usersCommandChanges({ desired }: View): readonly Change[] {
   const line = desired.config.spec.upgrade?.onDrainedNode;
-  return line === undefined ? [] : [{ summary: `run on it: ${line.trim().replaceAll('\n', ' ⏎ ')}` }];
+  return line === undefined ? [] : [{ summary: `run on it: ${oneLine(line)}` }];
 }
 
 async function runUsersCommand(world: World, view: View): Promise<void> {

@@ -13,3 +13,8 @@ export function mustSucceed(world: World, title: string, { exitCode, stdout, std
   const message = `the command of ${title} ended with exit code ${exitCode}${last === '' ? '' : `: ${last}`}`;
   throw new KeelsonError('upgrade.command', message, { output });
 }
+
+/** Returns a command of several lines as one line of a plan. */
+export function oneLine(command: string): string {
+  return command.trim().replaceAll(/\s*\n\s*/g, ' \\n ');
+}

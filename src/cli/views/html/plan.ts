@@ -3,7 +3,7 @@ import { quorumOf } from '../../../model/quorum.ts';
 import type { Layout } from '../../../operations/reports/layout.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
-import { disturbed, laterLines, leavingText, marginOf, SAVES_FIRST } from '../human/plan.ts';
+import { disturbed, laterLines, leavingText, marginOf, paceLines, SAVES_FIRST } from '../human/plan.ts';
 import { count } from '../human/text.ts';
 import { type Content, html } from './html.ts';
 import { machinesPicture, nameList, type Tile, tileOf } from './machines.ts';
@@ -23,6 +23,7 @@ export function planPage(report: PlanReport, layout: Layout | undefined): string
     verdict: verdictOf(report),
     remarks: [
       'Making this plan has changed nothing.',
+      ...(plan === null ? [] : paceLines(plan)),
       ...(report.savesFirst === true ? [SAVES_FIRST] : []),
       ...(plan === null ? [] : laterLines(plan, Number.POSITIVE_INFINITY).filter((line) => line !== '')),
     ],

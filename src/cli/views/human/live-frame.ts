@@ -1,7 +1,9 @@
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { isEnded, type RunReport, type StepReport, tookMs } from '../../../operations/reports/run-report.ts';
+import { timeLeft } from '../../../operations/reports/time-left.ts';
+import type { PlannedStep } from '../../../plan/types.ts';
 import type { Style } from './style.ts';
-import { count, duration, harmless, padEnd, stopwatch, truncate, width, wrap } from './text.ts';
+import { count, duration, harmless, padEnd, roughly, stopwatch, truncate, width, wrap } from './text.ts';
 
 export interface FrameOptions {
   style: Style;
@@ -13,6 +15,8 @@ export interface FrameOptions {
   tick: number;
   /** Shown in the last line while a signal is stopping the run. */
   stopping: string;
+  /** The steps of the plan, from which the time that is left is estimated. */
+  planned?: readonly PlannedStep[];
 }
 
 const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'] as const;
@@ -64,7 +68,8 @@ export function frame(report: RunReport, options: FrameOptions): string[] {
   if (lines.length > room) shown.splice(room - 1, 1, style.dim(`  and ${count(lines.length - room + 1, 'more line')}`));
   const ended = report.steps.filter(isEnded).length;
   const elapsed = stopwatch(nowMs - Date.parse(report.startedAt));
-  const total = `${ended} of ${count(report.steps.length, 'step')} · ${elapsed}`;
+  const left = timeLeft(options.planned ?? [], report.steps, nowMs);
+  const total = `${ended} of ${count(report.steps.length, 'step')} · ${elapsed}${left === null ? '' : ` · ${roughly(left)} left`}`;
   const last = [...(counted ? [style.dim(total)] : []), ...stopping];
   // One column stays empty, because some terminals wrap a line that uses the last column.
   return [...shown, ...last].map((line) => truncate(line, columns - 1));

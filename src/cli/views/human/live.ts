@@ -1,4 +1,5 @@
 import { isEnded, reporter } from '../../../operations/reports/run-report.ts';
+import type { PlannedStep } from '../../../plan/types.ts';
 import type { Output } from '../../io.ts';
 import type { Progress } from '../progress.ts';
 import { endedLine, frame } from './live-frame.ts';
@@ -9,6 +10,7 @@ export interface LiveOptions {
   output: Output;
   style: Style;
   now: () => Date;
+  planned?: readonly PlannedStep[];
   /** Calls `call` at this interval in milliseconds until the returned function is called. */
   every: (ms: number, call: () => void) => () => void;
 }
@@ -21,13 +23,14 @@ const BEGIN_UPDATE = '\u001b[?2026h';
 const END_UPDATE = '\u001b[?2026l';
 
 /** Shows a few lines at the bottom, redrawn at most ten times a second. Lines about finished steps are printed above them, and scroll like normal output. */
-export function liveProgress({ output, style, now, every }: LiveOptions): Progress {
+export function liveProgress({ output, style, now, every, planned = [] }: LiveOptions): Progress {
   const { report, add } = reporter();
   let drawn: readonly string[] = [];
   let above: string[] = [];
   let tick = 0;
   let stopping = '';
   let open = true;
+  let isAside = false;
 
   /**
    * Returns the escape codes that move the cursor to the start of the last drawn frame. If the window has become narrower, a line of that frame may take
@@ -46,10 +49,16 @@ export function liveProgress({ output, style, now, every }: LiveOptions): Progre
     return above.length === 0 ? '' : `\u001b[J${above.map((line) => `${line}\n`).join('')}`;
   }
 
+  function clear(): void {
+    output.write(`${back(output.size().columns)}${ended()}\u001b[J${SHOW_CURSOR}`);
+    drawn = [];
+    above = [];
+  }
+
   function draw(): void {
-    if (!open) return;
+    if (!open || isAside) return;
     const { columns, rows } = output.size();
-    const next = frame(report, { style, columns, rows, nowMs: now().getTime(), tick, stopping });
+    const next = frame(report, { style, columns, rows, nowMs: now().getTime(), tick, stopping, planned });
     if (above.length === 0 && same(next, drawn)) return;
     const text = next.map((line) => `\u001b[2K${line}\n`).join('');
     output.write(`${BEGIN_UPDATE}${HIDE_CURSOR}${back(columns)}${ended()}${text}\u001b[J${END_UPDATE}`);
@@ -85,11 +94,20 @@ export function liveProgress({ output, style, now, every }: LiveOptions): Progre
       if (report.startedAt === null) above.push(style.yellow(stopping));
       draw();
     },
+    aside: async (work) => {
+      clear();
+      isAside = true;
+      try {
+        return await work();
+      } finally {
+        isAside = false;
+      }
+    },
     close: () => {
       if (!open) return;
       stopTimer();
       stopResize();
-      output.write(`${back(output.size().columns)}${ended()}\u001b[J${SHOW_CURSOR}`);
+      clear();
       open = false;
     },
   };

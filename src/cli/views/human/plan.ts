@@ -1,9 +1,10 @@
 import { type HostId, KUBERNETES, OPERATOR, type StepId } from '../../../model/ids.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
+import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
-import { count, harmless, harmlessReport, padStart, width, wrap } from './text.ts';
+import { count, harmless, harmlessReport, padStart, roughly, width, wrap } from './text.ts';
 
 export interface PlanViewOptions {
   style: Style;
@@ -50,6 +51,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
       ...(warned.length > 0 ? ['', ...warned.slice(0, -1)] : []),
     ];
   }
+  const pace = paceLines(plan);
   const numbers = new Map(plan.steps.map((s, n) => [s.id, n + 1]));
   const groups = byHost(plan, report.hosts);
   const machines = groups.filter(({ host }) => host !== OPERATOR && host !== KUBERNETES).length;
@@ -77,7 +79,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
       ];
     }),
     ...disturbance(plan, report.voters, style, columns),
-    ...workerLines(plan),
+    ...(pace.length === 0 ? [] : [...pace.flatMap((line) => wrap(line, columns)), '']),
     ...warned,
     ...findingsBlock(
       `keelson ${intent.kind === 'reboot' ? 'reboot' : 'apply'} refuses this plan until these are mended`,
@@ -327,10 +329,16 @@ function disturbance({ steps }: Plan, voters: number, style: Style, columns: num
   ];
 }
 
-/** Returns a line with the number of workers that are upgraded at the same time. */
-function workerLines({ steps }: Plan): string[] {
-  const budget = steps.find((step) => step.budget?.name === 'workers')?.budget;
-  return budget === undefined ? [] : [`workers: ${budget.atOnce} at a time`, ''];
+/** Returns the number of workers that are disturbed at a time, the order of their zones, and the time for all nodes. */
+export function paceLines({ steps }: Plan): string[] {
+  const budgets = steps.flatMap(({ budget }) => (budget?.name.startsWith('workers') === true ? budget : []));
+  const zones = [...new Set(budgets.map(({ name }) => name.replace(/^workers(?: in zone )?/, '') || 'no zone'))];
+  const order = zones.length > 1 ? `, zone by zone: ${zones.join(' → ')}` : '';
+  const ms = timeLeft(steps);
+  return [
+    ...budgets.slice(0, 1).map(({ atOnce }) => `workers: ${atOnce} at a time${order}`),
+    ...(ms === null ? [] : [`time: ${roughly(ms)}, at usual speeds; the run measures its own`]),
+  ];
 }
 
 /** Returns the name of the machine or pod that a step disrupts. */

@@ -116,3 +116,11 @@ export function bytes(n: number): string {
   }
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
 }
+
+/** Formats an estimated duration without false precision, for example `about 4 min` or `about 2 h 10 min`. */
+export function roughly(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / 60_000));
+  if (minutes < 58) return `about ${minutes < 20 ? minutes : Math.round(minutes / 5) * 5} min`;
+  const tens = Math.round(minutes / 10);
+  return `about ${Math.floor(tens / 6)} h${tens % 6 === 0 ? '' : ` ${(tens % 6) * 10} min`}`;
+}

@@ -1,15 +1,20 @@
 import type { RunEvent } from '../../../model/events.ts';
 import { type HostId, OPERATOR, type StepId } from '../../../model/ids.ts';
-import { count, duration, harmless } from '../human/text.ts';
+import { reporter } from '../../../operations/reports/run-report.ts';
+import { timeLeft } from '../../../operations/reports/time-left.ts';
+import type { PlannedStep } from '../../../plan/types.ts';
+import { count, duration, harmless, roughly } from '../human/text.ts';
 import type { Progress } from '../progress.ts';
 
 export interface PlainOptions {
   write: (text: string) => void;
   now: () => Date;
+  planned?: readonly PlannedStep[];
 }
 
 /** Writes one line for each event, `[host] time text`: for log files, pipes and CI. */
-export function plainProgress({ write, now }: PlainOptions): Progress {
+export function plainProgress({ write, now, planned = [] }: PlainOptions): Progress {
+  const run = reporter();
   const steps = new Map<StepId, { on: HostId; title: string; startedAt: string }>();
 
   function line(who: string, at: string, text: string): void {
@@ -25,6 +30,13 @@ export function plainProgress({ write, now }: PlainOptions): Progress {
       if (event.type === 'step.started' && event.attempt === 1 && step !== undefined) step.startedAt = event.at;
       const [who, text] = tell(event, step);
       if (text !== '') line(who, event.at, text);
+      run.add(event);
+      const isDisturbance =
+        event.type === 'step.finished' &&
+        !('error' in event) &&
+        planned.some(({ id, risk }) => id === event.step && risk !== 'safe');
+      const left = isDisturbance ? timeLeft(planned, run.report.steps, Date.parse(event.at)) : null;
+      if (left !== null) line('keelson', event.at, `${roughly(left)} left`);
     },
     note: (text) => line('keelson', now().toISOString(), text),
     stopping: (text) => line('keelson', now().toISOString(), text),

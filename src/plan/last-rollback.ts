@@ -1,0 +1,25 @@
+import type { View } from '../facts/types.ts';
+import { compareVersions, isSameMinor } from '../model/version.ts';
+import { isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
+import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
+import { hopParams } from '../steps/upgrade/hop.ts';
+import type { Plan, PlannedStep } from './types.ts';
+
+/**
+ * Returns the step that gives the last control plane a newer minor version. No rollback is possible after it, except
+ * from a backup. Undefined if the plan leaves a control plane behind, or begins with the last one: the plan's own
+ * confirmation is the question then.
+ */
+export function endsRollback({ steps }: Plan, view: View): PlannedStep | undefined {
+  const exchanges = steps.filter(({ kind, risk }) => kind === controlPlaneUpgraded.kind && risk !== 'safe');
+  const [first] = exchanges;
+  if (first === undefined) return undefined;
+  const hop = hopParams(first.params);
+  if (isSameMinor(hop.from, hop.to) || compareVersions(hop.to, hop.from) < 0) return undefined;
+  const own = exchanges.filter(({ params }) => hopParams(params).to === hop.to);
+  const isWhole = standingControlPlanes(view).every(
+    ({ host }) => own.some(({ on }) => on === host) || isControlPlaneAt(view, host, hop),
+  );
+  const step = own.at(-1);
+  return isWhole && step !== first ? step : undefined;
+}

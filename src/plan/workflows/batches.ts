@@ -1,0 +1,46 @@
+import type { View } from '../../facts/types.ts';
+import { type HostId, OPERATOR } from '../../model/ids.ts';
+import { workersAtOnce, zoneOf } from '../../state/worker-budget.ts';
+import { batchBegins } from '../../steps/drain/batch-begins.ts';
+import type { Add } from '../candidate.ts';
+
+export interface WorkerSteps {
+  /** The workers in their order. The zone of the first one is finished first. */
+  hosts: readonly HostId[];
+  /** Whether a worker has yet to be disturbed. Any other one only waits for its pods, or is done. */
+  isDue: (on: HostId) => boolean;
+  /** Adds the steps of one worker, and returns the key of the last one. */
+  addWorker: (on: HostId, after: readonly string[]) => string;
+}
+
+/**
+ * Lists the steps that upgrade or reboot workers, zone by zone, and returns the key of each worker's last step. The next
+ * worker begins as soon as the budget has room. Only `pause` and `beforeBatch` need fixed batches, which wait for their
+ * slowest worker.
+ */
+export function inBatches(
+  view: View,
+  { hosts, isDue, addWorker }: WorkerSteps,
+  after: readonly string[],
+  add: Add,
+): ReadonlyMap<HostId, string> {
+  const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
+  const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];
+  const { pause, beforeBatch } = view.desired.config.spec.upgrade ?? {};
+  if (pause === undefined && beforeBatch === undefined) {
+    for (const on of zones.flat()) keys.set(on, addWorker(on, after));
+    return keys;
+  }
+  const size = workersAtOnce(view);
+  const batches = zones.flatMap((zone) =>
+    Array.from({ length: Math.ceil(zone.length / size) }, (_, n) => zone.slice(n * size, (n + 1) * size)),
+  );
+  let last = [...after, ...keys.values()];
+  for (const [n, batch] of batches.entries()) {
+    const params = { nodes: batch.join(','), pause: (n === 0 ? undefined : pause) ?? '0s' };
+    const begun = [add(batchBegins, OPERATOR, last, 'spec.upgrade says what comes between batches', params)];
+    for (const on of batch) keys.set(on, addWorker(on, begun));
+    last = batch.flatMap((on) => keys.get(on) ?? []);
+  }
+  return keys;
+}

@@ -1,0 +1,40 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { list } from '../../model/text.ts';
+import { textParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { mustSucceed, oneLine } from './users-command.ts';
+
+/** `nodes` has the workers of the batch, with commas between them. `pause` is a duration, and `0s` before the first batch. */
+type Batch = Readonly<Record<'nodes' | 'pause', string>>;
+
+/** Waits for `spec.upgrade.pause`, and runs `spec.upgrade.beforeBatch`. The workers of the batch begin after this step. */
+export const batchBegins = defineStep<Batch, Batch>({
+  kind: 'batch-begins',
+  traits: { besideEtcd: true, leavesNoTrace: true },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: textParams('nodes', 'pause'),
+  title: ({ nodes }) => `begin the batch of ${list(nodes.split(','))}`,
+  reads: () => [],
+  judge: ({ pause }, { desired }) => {
+    const line = desired.config.spec.upgrade?.beforeBatch;
+    const summaries = [
+      ...(goDurationSeconds(pause) > 0 ? [`wait ${pause}`] : []),
+      ...(line === undefined ? [] : [`run on this computer: ${oneLine(line)}`]),
+    ];
+    return summaries.length === 0
+      ? { is: 'satisfied' }
+      : { is: 'needed', changes: summaries.map((summary) => ({ summary })) };
+  },
+  apply: async ({ nodes, pause }, world, { desired }) => {
+    await world.clock.sleep(goDurationSeconds(pause) * 1000, world.idle);
+    const { config } = desired;
+    const line = config.spec.upgrade?.beforeBatch;
+    if (line === undefined) return;
+    world.note('running spec.upgrade.beforeBatch');
+    const environment = { KEELSON_CLUSTER: config.metadata.name, KEELSON_NODES: nodes.replaceAll(',', ' ') };
+    // The first Ctrl-C ends the command too, because no batch follows it then.
+    mustSucceed(world, 'spec.upgrade.beforeBatch', await world.runLocally(line, environment, world.idle));
+  },
+});
