@@ -4,6 +4,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeEvicted, KubeEviction, KubePodRef, KubeRef, KubeRemoval, KubeRemoved } from '../../ports/kube-api.ts';
 import type { KubeStore } from './kube-store.ts';
+import { crashesOn, runControllers } from './workloads.ts';
 
 /** The time from when a pod is scheduled until it is ready. */
 const START_MS = 2_000;
@@ -11,16 +12,12 @@ const START_MS = 2_000;
 const END_MS = 3_000;
 
 interface PodShape {
-  spec?: { nodeName?: string };
+  spec?: { nodeName?: string; nodeSelector?: Readonly<Record<string, string>>; tolerations?: readonly object[] };
   status?: { phase?: string; conditions?: readonly { type: string; status: string }[] };
 }
 
 interface NodeShape {
   spec?: { unschedulable?: boolean; taints?: readonly { key: string; effect: string }[] };
-}
-
-interface SetShape {
-  spec?: { replicas?: number; template?: { metadata?: { labels?: Readonly<Record<string, string>> } } };
 }
 
 interface BudgetShape {
@@ -39,12 +36,12 @@ export interface PodsWorld {
 }
 
 /**
- * Updates all pods to the current time. Kubelets start and stop pods. The garbage collector removes the pods of deleted or out-of-service nodes. ReplicaSets
- * create replacements, which are then scheduled. Other controllers are not simulated, because they do not affect keelson's steps.
+ * Updates all pods to the current time. Kubelets start and stop pods. The garbage collector removes the pods of deleted or out-of-service nodes. Controllers
+ * create replacements, which are then scheduled.
  */
 export function settlePods(store: KubeStore, world: PodsWorld): void {
   for (const pod of store.all('Pod')) settlePod(store, pod, world);
-  for (const set of store.all('ReplicaSet')) fill(store, set, world);
+  runControllers(store, (pod) => place(store, pod, world.nowMs));
 }
 
 /** Updates the mirror pod of a static pod, as the kubelet does. A changed manifest replaces the pod. A pod with the image tag `broken` never runs. */
@@ -80,10 +77,15 @@ function settlePod(store: KubeStore, pod: KubeObject, { nowMs, speaks }: PodsWor
   }
   const since = Number(pod.metadata.annotations?.[PLACED] ?? 0);
   const starts = shapeOf(pod).status?.phase === 'Pending' && speaks(nodeName) && nowMs >= since + START_MS;
-  if (starts) store.put({ ...pod, status: { phase: 'Running', conditions: READY } }, 'kubelet');
+  const isOwn = pod.metadata.annotations?.[PLACED] !== undefined && shapeOf(pod).status?.phase === 'Running';
+  if (!starts && !(isOwn && speaks(nodeName))) return;
+  const works = !crashesOn(store, pod, node);
+  if (starts || works !== isReady(pod))
+    store.put({ ...pod, status: { phase: 'Running', conditions: works ? READY : UNREADY } }, 'kubelet');
 }
 
 const READY = [{ type: 'Ready', status: 'True' }];
+const UNREADY = [{ type: 'Ready', status: 'False' }];
 /** An annotation that only the simulation uses: the time at which the pod was scheduled. */
 const PLACED = 'sim/placed';
 
@@ -93,9 +95,12 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
     return;
   }
   const load = (name: string): number => store.all('Pod').filter((p) => shapeOf(p).spec?.nodeName === name).length;
+  // Any toleration stands for one of all taints.
+  const { nodeSelector = {}, tolerations = [] } = shapeOf(pod).spec ?? {};
   const [node] = store
     .all('Node')
-    .filter((n) => isReady(n) && !isClosed(n))
+    .filter((n) => isReady(n) && (tolerations.length > 0 || !isClosed(n)))
+    .filter((n) => selects({ matchLabels: nodeSelector }, n.metadata.labels ?? {}))
     .map(({ metadata }) => metadata.name)
     .sort((a, b) => load(a) - load(b) || (a < b ? -1 : 1));
   if (node === undefined) return;
@@ -104,33 +109,6 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
     { ...pod, metadata: { ...pod.metadata, annotations }, spec: { ...shapeOf(pod).spec, nodeName: node } },
     'scheduler',
   );
-}
-
-function fill(store: KubeStore, set: KubeObject, { nowMs }: PodsWorld): void {
-  const { replicas = 1, template } = (set as SetShape).spec ?? {};
-  const { name, namespace = 'default', uid = '' } = set.metadata;
-  const own = store
-    .all('Pod')
-    .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid) === true);
-  const missing = replicas - own.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length;
-  for (let n = 0; n < missing; n += 1) {
-    const made = store.put(
-      {
-        apiVersion: 'v1',
-        kind: 'Pod',
-        metadata: {
-          name: `${name}-${store.revision}`,
-          namespace,
-          labels: template?.metadata?.labels ?? {},
-          ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name, uid, controller: true }],
-        },
-        spec: {},
-        status: { phase: 'Pending' },
-      },
-      'controller',
-    );
-    place(store, made, nowMs);
-  }
 }
 
 /** Deletes a pod as the API server does. A scheduled pod is only marked for deletion, and disappears after its kubelet has stopped it. */
@@ -186,7 +164,8 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
     .filter((p) => p.metadata.namespace === namespace && p.metadata.deletionTimestamp === undefined)
     .filter((p) => covers(budget, p));
   const healthy = covered.filter(isReady).length;
-  const minAvailable = spec.minAvailable ?? covered.length - (spec.maxUnavailable ?? covered.length);
+  const expected = Math.max(covered.length, Object(budget.status).expectedPods ?? 0);
+  const minAvailable = spec.minAvailable ?? expected - (spec.maxUnavailable ?? expected);
   const spare = healthy - minAvailable;
   // A pod that is not ready may be evicted as long as the ready pods satisfy the budget.
   if (spare > 0 || (!isReady(pod) && spare >= 0)) return null;
