@@ -33,15 +33,16 @@ export interface CheckedPlan {
  */
 export async function checkUpgrade(
   made: MadePlan,
+  intent: Intent,
   ports: Asked,
   signal: AbortSignal,
   policy: Policy = standardPolicy,
 ): Promise<CheckedPlan> {
   const { result, view } = made;
-  const found = await runChecks(made, ports, signal);
+  const found = intent.kind === 'apply' ? await runChecks(made, intent, ports, signal) : [];
   const blocked = blockedBy(errorsIn(found), view);
   if (!result.ok || blocked === null) return { result, found };
-  const { intent, basis } = result.plan;
+  const { basis } = result.plan;
   const unchecked = plannedView(view, intent).desired.away.map(({ id }) => id);
   const held = [...new Set([...heldIn(view, intent), ...blocked, ...unchecked])];
   const rest = planner(view, { kind: 'apply', held }, policy, basis.config, basis.at).result;
@@ -53,25 +54,29 @@ export async function checkUpgrade(
   };
 }
 
-/** Returns the findings of {@link checkUpgrade}. */
+/** Returns the findings of {@link checkUpgrade} for an `apply` that holds no node. */
 export async function findBeforeUpgrade(
   made: MadePlan,
   ports: Asked,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  return (await checkUpgrade(made, ports, signal)).found;
+  return (await checkUpgrade(made, { kind: 'apply' }, ports, signal)).found;
 }
 
 /**
  * Queries no machine if the plan upgrades nothing, and no worker that it leaves behind. The checks also run for a
  * refused plan, unless the new version itself was refused.
  */
-async function runChecks({ result, view: all }: MadePlan, ports: Asked, signal: AbortSignal): Promise<Finding[]> {
+async function runChecks(
+  { result, view: all }: MadePlan,
+  intent: Intent,
+  ports: Asked,
+  signal: AbortSignal,
+): Promise<Finding[]> {
   const isMeant = result.ok
     ? result.plan.steps.some(isOfUpgrade)
     : !result.refusals.some(({ code }) => code === 'change.kubernetes-version');
   if (!isMeant) return [];
-  const intent: Intent = result.ok ? result.plan.intent : { kind: 'apply' };
   const staying = stayingBehind(all, intent);
   const workers = staying.filter((on) => !all.desired.controlPlanes.has(on));
   const view = withoutAway(plannedView(all, intent), workers);

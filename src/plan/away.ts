@@ -58,11 +58,6 @@ export function withoutAway(view: View, away: readonly HostId[]): View {
 
 const NOT_ASKED = { because: 'it did not answer', code: undefined };
 
-/** Whether a plan's warning is about an unreachable worker. Such a warning makes the command end with an error. */
-export function isAboutAway({ code }: Finding): boolean {
-  return code.startsWith('host.');
-}
-
 /** Returns the warning about a worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
 export function awayFinding(view: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
   const fact = view.facts.hosts.get(host)?.machine;
