@@ -18,7 +18,7 @@ import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
 import { makePlan, runPlan, withoutDead } from './run.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
-import { errorsIn, findBeforeUpgrade, withFindings } from './upgrade-findings.ts';
+import { checkUpgrade, errorsIn, withFindings } from './upgrade-findings.ts';
 import { mustBeHeldOnce } from './virtual-ip-unique.ts';
 
 /** Wraps an opened cluster of machines as a {@link Target}, the common interface for both kinds of cluster. */
@@ -91,15 +91,13 @@ async function planIntent(context: Context, intent: PlannedIntent, { signal, onW
   const make = () => makePlan(subject, ports, intent, signal);
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
-  const { result, view } = made;
+  const { view } = made;
+  const { result, found } = await checkUpgrade(made, intent, ports, signal);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has left out is not missed.
   const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
   let away: readonly Finding[] = result.warnings.filter(isAway);
-  const before = [
-    ...(intent.kind === 'apply' ? await findBeforeUpgrade(made, ports, signal) : []),
-    ...(await findBeforeDrains(made, ports, signal)),
-  ];
+  const before = [...found, ...(await findBeforeDrains(made, ports, signal))];
   const movesOn =
     intent.kind === 'rotate' && intent.undo !== true && result.ok && result.plan.steps[0]?.kind === keysMoved.kind;
   const behind = movesOn ? await findLeftBehind(view, ports.kube, signal) : [];
@@ -113,13 +111,21 @@ async function planIntent(context: Context, intent: PlannedIntent, { signal, onW
     unfit: async (asked) => [...errorsIn(before), ...(await unfitFindings(context, made, asked))],
     ...(result.ok && needsBackup(result.plan, view) ? { saveFirst } : {}),
     run: (approved, maxGap, lastControlPlane) => (operating, request) => {
-      const leftOut = (found: readonly Finding[]): void => {
-        away = oneOfEach([...away, ...found.filter(isAway)]);
+      const leftOut = (more: readonly Finding[]): void => {
+        away = oneOfEach([...away, ...more.filter(isAway)]);
       };
       const plan = result.ok ? result.plan : approved;
       const run = (signals: typeof request.signals) =>
         askingBeforeLast({ plan, view }, lastControlPlane, (question) =>
-          runPlan(subject, ports, operating, { ...request, signals, intent, approved, seen: view, leftOut, question }),
+          runPlan(subject, ports, operating, {
+            ...request,
+            signals,
+            intent: plan.intent,
+            approved,
+            seen: view,
+            leftOut,
+            question,
+          }),
         );
       return probedRun(ports, { view, plan, maxGap }, request.signals, run);
     },
