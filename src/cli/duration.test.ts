@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseMoment } from './duration.ts';
+import { parseMoment, untilNext } from './duration.ts';
 
 it.each([
   ['2h', '2026-03-01T10:00:00.000Z'],
@@ -12,4 +12,9 @@ it.each([
   ['yesterday', undefined],
 ])('the time %s is %s', (text, time) => {
   expect(parseMoment(text, new Date('2026-03-01T12:00:00Z'))?.toISOString()).toBe(time);
+});
+
+it('a time of day is the next one on the local clock', () => {
+  const evening = new Date(2026, 0, 31, 22, 30);
+  expect(['23:00', '5:00', '22:30'].map((time) => untilNext(time, evening) / 60_000)).toEqual([30, 390, 1440]);
 });

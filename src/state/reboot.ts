@@ -38,6 +38,11 @@ export function isInReboot(view: View, host: HostId): boolean {
   return rebootUnderWay(view)?.boots[host] !== undefined;
 }
 
+/** Whether the machine has booted since an unfinished reboot request recorded it. */
+export function hasRebooted(view: View, host: HostId): boolean {
+  return isInReboot(view, host) && rebootUnderWay(view)?.boots[host] !== machineFacts(view, host)?.bootId;
+}
+
 export function machineFacts({ facts }: View, host: HostId): MachineFacts | null {
   const fact = facts.hosts.get(host)?.machine;
   return fact?.is === 'known' ? fact.value : null;

@@ -13,6 +13,7 @@ import { upgradePrepared } from '../../../steps/upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { workerUpgraded } from '../../../steps/upgrade/worker-upgraded.ts';
 import type { Add } from '../../candidate.ts';
+import { inBatches } from '../batches.ts';
 import { renewRuntime } from './machines.ts';
 
 /** Lists the upgrades of the workers that are behind. They come last, so that no other work waits for a drain. */
@@ -44,15 +45,17 @@ export function upgradeWorkers(
   // The steps for containerd are not limited by the budget. Each waits for an earlier worker instead, so that a faulty
   // containerd does not reach all workers. In a downgrade, containerd changes in the next plan.
   const renewed: string[] = [];
-  const upgraded = hosts.map((on) => {
+  const addWorker = (on: HostId, before: readonly string[]): string => {
     const isRenewed = !isWayBack(hop) && runsOtherContainerd(view, on);
-    const begin = [prepared.get(on) ?? '', ...after];
+    const begin = [prepared.get(on) ?? '', ...before];
     const needs = isRenewed ? renewRuntime(view, on, begin.concat(renewed[renewed.length - atOnce] ?? []), add) : begin;
     const key = add(workerUpgraded, on, needs, 'a kubelet must not be newer than an API server', hop);
     if (isRenewed) renewed.push(key);
-    return [on, key] as const;
-  });
-  return new Map(upgraded.map(([on, key]) => [on, installPackages(view, on, hop, key, add)]));
+    return key;
+  };
+  const isDue = (on: HostId): boolean => !hasReached(kubeletVersion(view, on) ?? hop.from, hop);
+  const upgraded = inBatches(view, { hosts, isDue, addWorker }, after, add);
+  return new Map([...upgraded].map(([on, key]) => [on, installPackages(view, on, hop, key, add)]));
 }
 
 /**

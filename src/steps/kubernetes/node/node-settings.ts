@@ -1,10 +1,13 @@
 import { CONTROL_PLANE_TAINT, type Node } from '../../../desired/nodes.ts';
 import type { KubeNodeFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
+import type { HostId } from '../../../model/ids.ts';
 import { AWAITED } from '../../../state/awaited-pods.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { CONTROL_PLANE_LABEL, lostMark } from '../../../state/control-plane.ts';
 import { LEAVING, leavingMarks } from '../../../state/cordoned.ts';
+import { hasRebooted } from '../../../state/reboot.ts';
+import { isNotBack } from '../../../state/workers-behind.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -42,7 +45,7 @@ export const nodeSettings = defineStep({
       ...roleChanges(view, node),
       ...labelChanges(node, fact),
       ...taintChanges(node, fact),
-      ...stayChanges(fact),
+      ...stayChanges(view, on, fact),
       ...socketAnnotationChanges(view, on),
     ];
     return needed(changes.length > 0 ? changes : noteChanges(node, fact));
@@ -57,7 +60,7 @@ export const nodeSettings = defineStep({
     if (roleChanges(view, node).length > 0) await mark(world, cluster.through, node.name);
     if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
     const gone = formerLabels(node, fact);
-    const stays = stayChanges(fact).length > 0;
+    const stays = stayChanges(view, on, fact).length > 0;
     const takesAway = gone.length > 0 || taintChanges(node, fact).length > 0 || stays;
     const applied = await world.kube.apply(
       call,
@@ -178,8 +181,12 @@ function wantedTaints(node: Node, fact: KubeNodeFact): readonly { key: string; v
   return [...others, ...node.taints];
 }
 
-/** Returns the changes that undo the cordon on a machine that was about to leave, but stays. */
-function stayChanges(fact: KubeNodeFact): Change[] {
+/**
+ * Returns the changes that undo the cordon on a machine that was about to leave or to reboot, but stays as it is. A node
+ * that is not back from its upgrade or reboot is left to that step, which first waits for its pods.
+ */
+function stayChanges(view: View, on: HostId, fact: KubeNodeFact): Change[] {
+  if (isNotBack(view, on) || (fact.annotations[AWAITED] !== undefined && hasRebooted(view, on))) return [];
   const mark = [LEAVING, AWAITED].find((key) => fact.annotations[key] !== undefined);
   if (mark === undefined) return [];
   return [{ summary: uncordons(fact) ? 'uncordon: it stays in the cluster' : `take away the annotation ${mark}` }];
