@@ -7,6 +7,7 @@ import type { Finding, Severity } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
+import { trustsOurs } from '../../state/node-remains.ts';
 
 export interface CheckInput {
   view: View;
@@ -72,10 +73,10 @@ export function subjects({ view, preflight }: CheckInput): Subject[] {
 
 /**
  * Whether the machine belongs to this cluster, so that the programs on it are keelson's. The host record on the machine decides. If there is no record, the
- * vault's inventory decides.
+ * vault's inventory decides, or the cluster's CA, which a machine has that was joined by hand.
  */
 export function isOurs({ view, id, facts }: Subject): boolean {
-  if (facts.record?.is === 'absent') return isKnownMachine(view, id);
+  if (facts.record?.is === 'absent') return isKnownMachine(view, id) || trustsOurs(view, id);
   const { uid } = view.desired.cluster;
   return uid !== null && facts.record?.is === 'record' && facts.record.record.clusterUid === uid;
 }
