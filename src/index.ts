@@ -124,6 +124,8 @@ export type {
 export { planDocument } from './operations/reports/plan-document.ts';
 export type { PlanReport } from './operations/reports/plan-report.ts';
 export { type RunReport, reportOf, type StepReport } from './operations/reports/run-report.ts';
+export { restore } from './operations/restore.ts';
+export type { RestoreTargetRequest, WhichRestore } from './operations/restore-request.ts';
 export { previewRotation, type RotatedName, type RotateRequest, rotate } from './operations/rotate.ts';
 export { type RotationReport, readRotation } from './operations/rotation-status.ts';
 export {

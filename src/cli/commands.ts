@@ -707,7 +707,7 @@ export const commands: readonly CommandSpec[] = [
       { says: 'When that backup was the wrong one', line: 'keelson restore --undo' },
       { says: 'To an etcd on Kubernetes', line: 'keelson restore latest -f etcd.yaml' },
     ],
-    load: async () => (await import('./commands/etcd-cluster/restore.ts')).restore,
+    load: async () => (await import('./commands/restore.ts')).restore,
   },
   {
     name: 'certificates',

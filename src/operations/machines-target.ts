@@ -5,14 +5,15 @@ import { hostId } from '../model/ids.ts';
 import type { IntentOf } from '../plan/types.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { planWithMembersBack } from './await-members.ts';
-import { needsBackup, saveBeforeUpgrade } from './backup/before-upgrade.ts';
+import { needsBackup } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
 import { findBeforeDrains } from './drain-findings.ts';
 import { askingBeforeLast } from './last-control-plane.ts';
 import { findLeftBehind } from './left-behind.ts';
 import { heldBy } from './machine-choice.ts';
+import { machinesRestorer } from './machines-restorer.ts';
+import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
-import { probedRun } from './probed-run.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
@@ -22,7 +23,7 @@ import { checkUpgrade, errorsIn, withFindings } from './upgrade-findings.ts';
 import { mustBeHeldOnce } from './virtual-ip-unique.ts';
 
 /** Wraps an opened cluster of machines as a {@link Target}, the common interface for both kinds of cluster. */
-export function machinesTarget(context: Context): Target {
+export function machinesTarget(context: Context, means: Means = standardMeans): Target {
   const { subject, ports, machines, operator } = context;
   return {
     name: subject.config.metadata.name,
@@ -61,8 +62,9 @@ export function machinesTarget(context: Context): Target {
     },
     plan: async (wanted, request) =>
       wanted.kind === 'reset'
-        ? planToReset(context, wanted, request)
-        : planIntent(context, await intentOf(context, wanted, request.signal), request),
+        ? planToReset(context, means, wanted, request)
+        : planIntent(context, means, await intentOf(context, wanted, request.signal), request),
+    restorer: async () => machinesRestorer(context, means, async () => machinesTarget(await context.reopen(), means)),
     [Symbol.asyncDispose]: () => context[Symbol.asyncDispose](),
   };
 }
@@ -82,17 +84,22 @@ async function intentOf(
   return held.length === 0 ? intent : { ...intent, held };
 }
 
-async function planIntent(context: Context, intent: PlannedIntent, { signal, onWait }: PlanRequest): Promise<Planned> {
+async function planIntent(
+  context: Context,
+  { policy, probedRun, saveBeforeUpgrade }: Means,
+  intent: PlannedIntent,
+  { signal, onWait }: PlanRequest,
+): Promise<Planned> {
   const { subject, ports } = context;
   if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
     throw new KeelsonError('usage', 'cluster.yaml has no spec.backup, and so no targets', {
       action: 'Without --to-targets the backup comes to this computer.',
     });
-  const make = () => makePlan(subject, ports, intent, signal);
+  const make = () => makePlan(subject, ports, intent, signal, policy);
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });
   const { view } = made;
-  const { result, found } = await checkUpgrade(made, intent, ports, signal);
+  const { result, found } = await checkUpgrade(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has left out is not missed.
   const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
@@ -117,15 +124,21 @@ async function planIntent(context: Context, intent: PlannedIntent, { signal, onW
       const plan = result.ok ? result.plan : approved;
       const run = (signals: typeof request.signals) =>
         askingBeforeLast({ plan, view }, lastControlPlane, (question) =>
-          runPlan(subject, ports, operating, {
-            ...request,
-            signals,
-            intent: plan.intent,
-            approved,
-            seen: view,
-            leftOut,
-            question,
-          }),
+          runPlan(
+            subject,
+            ports,
+            operating,
+            {
+              ...request,
+              signals,
+              intent: plan.intent,
+              approved,
+              seen: view,
+              leftOut,
+              question,
+            },
+            policy,
+          ),
         );
       return probedRun(ports, { view, plan, maxGap }, request.signals, run);
     },
@@ -147,16 +160,18 @@ function toReboot({ subject }: Context, wanted: Extract<Wanted, { kind: 'reboot'
 
 async function planToReset(
   context: Context,
+  { policy }: Means,
   wanted: Extract<Wanted, { kind: 'reset' }>,
   { signal }: PlanRequest,
 ): Promise<Planned> {
   const { subject, ports } = context;
-  const { result, intent } = await planReset(subject, ports, wanted, signal);
+  const { result, intent } = await planReset(subject, ports, wanted, signal, policy);
   return {
     report: planReport(context, intent, result),
     locked: resetLocks(subject, ports, intent),
     unfit: async () => [],
-    run: (approved) => (operator, request) => runReset(subject, ports, operator, { ...request, intent, approved }),
+    run: (approved) => (operator, request) =>
+      runReset(subject, ports, operator, { ...request, intent, approved }, policy),
     leftOut: () => [],
     verify: async () => {},
   };

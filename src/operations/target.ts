@@ -11,6 +11,7 @@ import type { OpenOptions } from './open/context.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
+import type { Restorer } from './restorer.ts';
 import type { RotationReport } from './rotation-status.ts';
 import type { RunOnce } from './run-and-report.ts';
 
@@ -39,6 +40,8 @@ export interface Target extends AsyncDisposable {
   readonly backUp: (request: TargetBackup, signal: AbortSignal) => Promise<BackupReport>;
   /** Reads all facts, and makes a plan. Changes nothing. The result may be a refusal. */
   readonly plan: (wanted: Wanted, request: PlanRequest) => Promise<Planned>;
+  /** Returns the parts from which `restore` is made. */
+  readonly restorer: () => Promise<Restorer>;
 }
 
 /** The status of a cluster or of an etcd on Kubernetes, with the kind of its JSON document. */

@@ -18,21 +18,15 @@ export const apply: Handler = async (session, [planFile], options) => {
   return withTarget(session, (target) => applyTo(session, target, options, approved));
 };
 
-/** Runs apply, and answers its questions from the flags or by asking the user. If `agreed` is true, the user is asked only to confirm the removal of machines. */
-export async function applyTo(
-  session: Session,
-  target: Target,
-  options: Options,
-  approved?: Plan,
-  agreed = false,
-): Promise<number> {
+/** Runs apply, and answers its questions from the flags or by asking the user. */
+export async function applyTo(session: Session, target: Target, options: Options, approved?: Plan): Promise<number> {
   const { apply } = await import('../../operations/apply.ts');
   const { aside, ...tells } = shownBy(session, { ...target, diff: options.diff });
   const question = (host: HostId): string =>
     `Upgrade the last control plane, ${host}? After it, only a restore brings back the old version.`;
   const report = await apply(target, {
     ...tells,
-    ...answersOf(session, target, agreed),
+    ...answersOf(session, target),
     ...(session.options.yes ? {} : { lastControlPlane: (host) => aside(() => session.confirm(question(host))) }),
     ...(approved === undefined ? {} : { approved }),
     ...(options.maxGap === undefined ? {} : { maxGap: options.maxGap as MaxGap }),
@@ -45,12 +39,16 @@ export async function applyTo(
   return report === null ? 1 : 0;
 }
 
-function answersOf(session: Session, { kind, name }: Target, agreed: boolean): Asks {
+function answersOf(session: Session, { kind, name }: Target): Asks {
   return {
-    confirm: async () => agreed || session.confirm(`Apply this plan to ${kind} ${name}?`),
-    // With `--yes` the user is not asked to type the names of machines that leave. `--remove` confirms their removal instead.
-    ...(session.options.yes ? {} : { name: (host) => typeName(session, host) }),
+    confirm: () => session.confirm(`Apply this plan to ${kind} ${name}?`),
+    ...namesTyped(session),
   };
+}
+
+/** Returns the question for each machine that leaves. With `--yes` nobody is asked, and `--remove` confirms the removals instead. */
+export function namesTyped(session: Session): Pick<Asks, 'name'> {
+  return session.options.yes ? {} : { name: (host) => typeName(session, host) };
 }
 
 /** Asks the user to type the machine's name, because a removed machine cannot be added back with its data. */

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { type HostId, hostId, type StepId } from '../../model/ids.ts';
-import type { Plan } from '../../plan/types.ts';
+import type { PlannedStep } from '../../plan/types.ts';
 import type { RestoreIntent } from '../../plan/workflows/restore.ts';
 import { restoreStop } from '../../steps/etcd/restore.ts';
 import { type MadePlan, makePlan } from '../run.ts';
@@ -32,7 +32,7 @@ export async function restoreIntent({ file, destroyed }: RestoreRequest, identit
 }
 
 /** Returns the steps of a restore that stop etcd and the API servers. */
-export function stopsIn({ steps }: Plan): ReadonlySet<StepId> {
+export function stopsIn({ steps }: { steps: readonly Pick<PlannedStep, 'id' | 'kind'>[] }): ReadonlySet<StepId> {
   return new Set(steps.flatMap(({ id, kind }) => (kind === restoreStop.kind ? [id] : [])));
 }
 

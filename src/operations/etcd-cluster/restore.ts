@@ -4,10 +4,32 @@ import type { SetRestore } from '../../etcd-cluster/plan/restore.ts';
 import { fullName } from '../../etcd-cluster/render/names.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { retiredName } from '../../vault/vault.ts';
-import { type SavedBefore, savedName } from '../backup/before-restore.ts';
+import { lastSaved, type SavedBefore, savedName } from '../backup/before-restore.ts';
 import { restoreIntent } from '../backup/restore.ts';
+import { setPlanReport } from '../reports/plan-report.ts';
+import type { Restorer } from '../restorer.ts';
 import { backUpEtcdCluster, type SetBackupRequest } from './backup.ts';
 import type { EtcdClusterContext } from './open.ts';
+import { applyEtcdCluster, machinesOf, planEtcdCluster } from './run.ts';
+
+/** Returns the parts of a restore for an etcd on Kubernetes. */
+export function setRestorer(context: EtcdClusterContext): Restorer {
+  return {
+    lastSaved: () => lastSaved(fullName(context.config)),
+    plan: async ({ file }, signal) => {
+      const intent = await restoreOfSet(context, file);
+      const { result } = await planEtcdCluster(context, signal, intent);
+      return {
+        is: 'restore',
+        createdAt: intent.backup.createdAt,
+        report: setPlanReport(context, result),
+        locked: machinesOf(context),
+        saveFirst: (request, limit) => saveSetBefore(context, request, limit),
+        run: (approved) => (operator, request) => applyEtcdCluster(context, operator, { ...request, approved }, intent),
+      };
+    },
+  };
+}
 
 /** Reads the whole backup, and returns the parameters of its restore. Rejects when any part of the backup is damaged. */
 export async function restoreOfSet(context: EtcdClusterContext, file: string): Promise<SetRestore> {

@@ -32,6 +32,7 @@ export function setTarget(context: EtcdClusterContext): Target {
       return backUpEtcdCluster(context, { note: () => {}, ...request }, signal);
     },
     plan: (wanted, request) => plan(context, wanted, request),
+    restorer: async () => (await import('./restore.ts')).setRestorer(context),
     [Symbol.asyncDispose]: () => context[Symbol.asyncDispose](),
   };
 }

@@ -70,6 +70,8 @@ export interface Context extends Located, AsyncDisposable {
   ports: Ports;
   machines: Machines;
   operator: (command: string) => Promise<Operator>;
+  /** Opens the same configuration again, with the machines that the vault records now. The caller must dispose of the result. */
+  reopen: () => Promise<Context>;
 }
 
 /** Reads and checks the configuration. Rejects with `config.*`, and lists all problems. */
@@ -181,6 +183,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
       ports,
       machines,
       operator: async (command) => ({ owner: await thisOperator(command), isDead: await deadOwner() }),
+      reopen: () => openContext({ ...options, text: located.text }),
       [Symbol.asyncDispose]: async () => {
         close();
         await machines.close();

@@ -1,0 +1,30 @@
+import { type Policy, standardPolicy } from '../plan/policy.ts';
+import { lastSaved, saveBefore } from './backup/before-restore.ts';
+import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
+import { backupFromMember } from './backup/from-member.ts';
+import { restoreIntent } from './backup/restore.ts';
+import { probedRun } from './probed-run.ts';
+
+/**
+ * The parts of the operations on machines that a simulation replaces, besides the ports. It plants faults through the policy. It keeps backups in memory,
+ * because files take real time, and it has clients of its own that write to the cluster during a run.
+ */
+export interface Means {
+  readonly policy: Policy;
+  readonly probedRun: typeof probedRun;
+  readonly saveBeforeUpgrade: typeof saveBeforeUpgrade;
+  readonly saveBeforeRestore: typeof saveBefore;
+  readonly backupFromMember: typeof backupFromMember;
+  readonly lastSaved: typeof lastSaved;
+  readonly restoreIntent: typeof restoreIntent;
+}
+
+export const standardMeans: Means = {
+  policy: standardPolicy,
+  probedRun,
+  saveBeforeUpgrade,
+  saveBeforeRestore: saveBefore,
+  backupFromMember,
+  lastSaved,
+  restoreIntent,
+};
