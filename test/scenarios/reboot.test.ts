@@ -177,6 +177,6 @@ it('reboots a worker that was named, and refuses a machine that is not part of t
   const sim = await runningCluster(shape, 1);
   const boots = watchBoots(sim);
   expect(describeApplied(await reboot(sim, shape, named('worker-0')))).toBe('done');
-  expect(describeApplied(await reboot(sim, shape, named('worker-7')))).toMatch(/^reboot\.not-applied: worker-7 /);
+  expect(describeApplied(await reboot(sim, shape, named('worker-7')))).toMatch(/^host\.unknown: worker-7 /);
   expect(boots()).toEqual(['worker-0']);
 });

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { makePlan } from '../../src/operations/run.ts';
-import type { Intent } from '../../src/plan/types.ts';
+import type { IntentOf } from '../../src/plan/types.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { cutForms } from '../../src/testing/sim/gate.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
@@ -12,7 +12,7 @@ import { halfFounded } from './sim/half-founded.ts';
 import { newCluster, policy, type Shape, subjectOf } from './sim/world.ts';
 
 const shape: Shape = { members: 3, source: 'preinstalled' };
-const restart: Intent = { kind: 'apply', restartFounding: true };
+const restart: IntentOf<'apply'> = { kind: 'apply', restartFounding: true };
 const HOUR = 3_600_000;
 /** The distance between the calls at which a run is cut. */
 const STRIDE = 17;
@@ -121,7 +121,7 @@ async function callsOf(sim: SimCluster): Promise<number> {
 }
 
 /** Runs the command again and again. When a quorum has come about meanwhile, it goes on without the flag, as the refusal says. */
-async function converge(sim: SimCluster, first: Intent): Promise<string> {
+async function converge(sim: SimCluster, first: IntentOf<'apply'>): Promise<string> {
   let intent = first;
   let last = '';
   for (let n = 0; n < 6; n += 1) {

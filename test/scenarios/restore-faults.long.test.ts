@@ -90,7 +90,7 @@ describe.each(['1', '3', 'stacked-3+1'])('a restore of a healthy cluster (%s)', 
     sim.ending = false;
     expect([has(sim, first), sim.etcd.serving()]).toEqual([true, members]);
     expect([checkMade(sim), sim.check()]).toEqual([[], []]);
-    expect(describeApplied(await undo(sim, shape))).toBe('nothing-to-do');
+    expect(codeOf(await undo(sim, shape))).toBe('restore.no-way-back');
   });
 });
 
@@ -254,7 +254,7 @@ it('a member that may serve restored data is not left alone, although the vault 
   expect(describeApplied(await restore(sim, process, shape, file, own))).toBe('died');
   expect([sim.vault.identity?.etcd.clusterId, sim.etcd.serving()]).toEqual([former, [first]]);
   sim.cutOff(first, 'operator');
-  expect(describeApplied(await undo(sim, shape))).toBe('nothing-to-do');
+  expect(codeOf(await undo(sim, shape))).toBe('restore.no-way-back');
   expect(codeOf(await restore(sim, sim.process(), shape, file, own))).toBe('restore.may-live');
   sim.heal(first);
   await sim.clock.advance(30_000);
@@ -278,7 +278,7 @@ it('a restore that an older keelson began comes to its end', async () => {
   first?.putFile(`${DATA}/member/.restored-instead-of-${former}`, '', '600', 0);
   expect(sim.vault.identity?.etcd.clusterId).toBe(former);
   // The restored data may have served: the old data would bring lower revisions.
-  expect(describeApplied(await undo(sim, shape))).toBe('nothing-to-do');
+  expect(codeOf(await undo(sim, shape))).toBe('restore.no-way-back');
   await sim.clock.advance(30_000);
   expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
   expect(await putBack(sim, shape)).toBe('nothing-to-do');

@@ -130,16 +130,14 @@ const kinds: Kinds<LifeEvent> = {
     fits: ({ sim }) => sim.handedOver && sim.etcd.serving().length === 0 && sim.etcd.raft.acknowledged() > 0,
     happens: async (life) => {
       const { sim, shape, restores, mutation } = life;
-      const own = mutation.policy ?? policy;
-      const start = () => fresh(sim, sim.desk, mutation);
-      const saving = restores.saveFromMember(start, shape, own);
-      const saved = await sim.clock.drive(noted(sim, start(), 'restore --from-member', saving), HOURS);
-      if (saved.is === 'failed' || saved.is === 'died') return;
+      const process = fresh(sim, sim.desk, mutation);
+      const work = restores.run(process, shape, mutation.policy ?? policy, [...sim.destroyed], {
+        file: '--from-member',
+      });
+      const ended = await sim.clock.drive(noted(sim, process, 'restore --from-member', work), HOURS);
+      if (ended.is !== 'done' && !restores.begun) return;
       life.hasRestored = true;
       life.backsUpSince = null;
-      const process = start();
-      const work = restores.run(process, shape, own, [...sim.destroyed]);
-      await sim.clock.drive(noted(sim, process, 'restore', work), HOURS);
     },
     line: () => 'keelson restore --from-member',
   },

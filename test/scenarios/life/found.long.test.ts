@@ -306,9 +306,7 @@ it('restore --from-member takes the data of the last machine while the others ar
   for (const name of ['etcd-0', 'etcd-1']) sim.destroy(hostId(name));
   await sim.clock.advance(20_000);
   const restores = new Restores(sim);
-  const saving = restores.saveFromMember(() => sim.process(), three, policy);
-  expect(describeApplied(await sim.clock.drive(saving, HOURS))).toBe('done');
-  const restoring = restores.run(sim.process(), three, policy, [...sim.destroyed]);
+  const restoring = restores.run(sim.process(), three, policy, [...sim.destroyed], { file: '--from-member' });
   expect(describeApplied(await sim.clock.drive(restoring, HOURS))).toBe('done');
   restores.check();
   expect([sim.etcd.serving(), sim.check()]).toEqual([['etcd-2'], []]);

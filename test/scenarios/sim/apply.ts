@@ -1,15 +1,23 @@
 import type { Ports } from '../../../src/engine/types.ts';
 import type { ErrorCode } from '../../../src/model/codes.ts';
 import { asKeelsonError, type KeelsonError } from '../../../src/model/errors.ts';
-import type { RunEvent } from '../../../src/model/events.ts';
 import type { StepId } from '../../../src/model/ids.ts';
-import { planWithMembersBack } from '../../../src/operations/await-members.ts';
-import { makePlan, type Ran, refused, runPlan, type Subject } from '../../../src/operations/run.ts';
+import { type ApplyRequest, apply as applyTo } from '../../../src/operations/apply.ts';
+import { reboot } from '../../../src/operations/reboot.ts';
+import { noRun, type RunReport } from '../../../src/operations/reports/run-report.ts';
+import { restore } from '../../../src/operations/restore.ts';
+import { makePlan, planOf as planIn, type Ran, type Subject } from '../../../src/operations/run.ts';
+import { runAndReport } from '../../../src/operations/run-and-report.ts';
+import type { Target } from '../../../src/operations/target.ts';
 import type { Policy } from '../../../src/plan/policy.ts';
-import type { Intent, Plan } from '../../../src/plan/types.ts';
+import type { Intent, IntentOf, Plan } from '../../../src/plan/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
+import { targetIn } from './target.ts';
 import { type Shape, policy as standard, subjectOf } from './world.ts';
+
+/** The commands that need no backup and no reset. `put-back` stands for `restore --undo` without the `apply` that follows. */
+export type SimIntent = Exclude<Intent, { kind: 'restore' | 'reset' | 'survivors' }>;
 
 /** The end of one `keelson apply`. */
 export type Applied = { is: 'done' | 'nothing-to-do' | 'died' } | { is: 'failed'; error: KeelsonError };
@@ -19,7 +27,9 @@ export interface ApplyOptions {
   /** The cluster that is to be made; by default that of the shape. */
   subject?: Subject;
   /** `keelson apply` by default. */
-  intent?: Intent;
+  intent?: SimIntent;
+  /** More flags and answers for the operation. */
+  request?: Partial<ApplyRequest>;
   /** A saved plan; by default the plan of this moment. */
   approved?: Plan;
   /** `cancel` stands for SIGINT, and `stop` for a second one. */
@@ -32,51 +42,85 @@ export interface ApplyOptions {
 
 const never = new AbortController().signal;
 
-/** Plans, approves the plan, and runs it, as the command does. The process ends with it. */
-export async function apply(process: SimProcess, shape: Shape, options: ApplyOptions = {}): Promise<Applied> {
+/** Runs the operation of the intent, and agrees to all that it asks. The process ends with it. */
+export function apply(process: SimProcess, shape: Shape, options: ApplyOptions = {}): Promise<Applied> {
   const { policy = standard, intent = { kind: 'apply' }, cancel = never, stop = never } = options;
-  const { subject = subjectOf(shape) } = options;
+  const { subject = subjectOf(shape), approved, note = () => {} } = options;
+  let shown = approved;
+  const request: ApplyRequest = {
+    confirm: async () => true,
+    name: async () => true,
+    plan: ({ result }) => {
+      shown = approved ?? planIn(result);
+    },
+    event: (event) => {
+      if (event.type === 'step.started' && !shown?.steps.some(({ id }) => id === event.step))
+        options.unshown?.(event.step);
+    },
+    note,
+    signals: { cancel, stop },
+    ...(approved === undefined ? {} : { approved }),
+    ...options.request,
+  };
+  const target = targetIn(process, subject, { policy }, { reopen: leaveOutApply });
+  return reported(process, () => operate(target, intent, request));
+}
 
-  const signal = AbortSignal.any([cancel, stop]);
-  const { clock } = process.ports;
-  const note = options.note ?? (() => {});
-
-  async function once(): Promise<{ ran: Ran | 'nothing-to-do'; again: boolean }> {
-    const made = await planWithMembersBack(() => makePlan(subject, process.ports, intent, signal, policy), {
-      clock,
-      note,
-      signal,
-    });
-    if (!made.result.ok) throw refused(made.result.refusals);
-    const { plan } = made.result;
-    if (plan.steps.length === 0) return { ran: 'nothing-to-do', again: false };
-    const approved = options.approved ?? plan;
-    const shown = new Set(approved.steps.map(({ id }) => id));
-    const emit = (event: RunEvent): void => {
-      if (event.type === 'step.started' && !shown.has(event.step)) options.unshown?.(event.step);
-    };
-    const ran = await runPlan(
-      subject,
-      process.ports,
-      process,
-      { intent, approved, seen: made.view, emit, note, signals: { cancel, stop } },
-      policy,
-    );
-    const done = ran !== 'nothing-to-do' && ran.error === undefined;
-    // `keelson rotate` leaves the second plan to `keelson apply`.
-    const follows = plan.later !== undefined && intent.kind !== 'rotate';
-    return { ran, again: done && options.approved === undefined && follows };
+function operate(target: Target, intent: SimIntent, request: ApplyRequest): Promise<RunReport | null> {
+  switch (intent.kind) {
+    case 'apply':
+      return applyTo(target, {
+        except: intent.held ?? [],
+        restartFounding: intent.restartFounding === true,
+        ...request,
+      });
+    case 'reboot':
+      return reboot(target, {
+        except: intent.held ?? [],
+        ...request,
+        hosts: intent.hosts,
+        all: intent.which === 'all',
+      });
+    case 'put-back':
+      return restore(target, { ...request, undo: true });
+    case 'discard-old':
+      return restore(target, { ...request, discardOld: true });
+    default:
+      return runOnePlan(target, intent, request);
   }
+}
 
+/** Runs a single plan: that of `backup create --to-targets`, or one pass of a rotation. */
+async function runOnePlan(
+  target: Target,
+  wanted: IntentOf<'rotate' | 'back-up'>,
+  { signals = { cancel: never, stop: never }, ...tells }: ApplyRequest,
+): Promise<RunReport> {
+  const planned = await target.plan(wanted, { signal: signals.cancel, onWait: tells.note ?? (() => {}) });
+  const plan = planIn(planned.report.result);
+  if (plan.steps.length === 0) return { ...noRun, outcome: 'nothing-to-do' };
+  tells.plan?.(planned.report);
+  return runAndReport(target, { command: wanted.kind, run: planned.run(plan) }, signals, tells);
+}
+
+const LEFT_OUT = new Error('the apply after the restore is left out');
+
+/** Ends a restore when it opens the cluster again for the `apply` that follows. */
+export function leaveOutApply(): Promise<never> {
+  return Promise.reject(LEFT_OUT);
+}
+
+/** Lets an operation run to its end, or to its process' death; the process ends with it. */
+export function reported(process: SimProcess, operation: () => Promise<RunReport | null>): Promise<Applied> {
   return ended(process, async () => {
-    let { ran, again } = await once();
-    // The command does the same: machines that could not be looked at before may need something, too.
-    while (again) {
-      const next = await once();
-      if (next.ran === 'nothing-to-do') break;
-      ({ ran, again } = next);
+    try {
+      const report = await operation();
+      const isIdle = report === null || (report.outcome === 'nothing-to-do' && (report.earlier ?? []).length === 0);
+      return isIdle ? 'nothing-to-do' : {};
+    } catch (error) {
+      if (error === LEFT_OUT) return {};
+      throw error;
     }
-    return ran;
   });
 }
 

@@ -3,7 +3,7 @@ import { readLock, unlock } from '../../../src/operations/lock.ts';
 import type { Policy } from '../../../src/plan/policy.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { type Applied, type ApplyOptions, apply, describeApplied } from './apply.ts';
-import type { Restores } from './restoring.ts';
+import type { BackupFile, Restores } from './restoring.ts';
 import { policy, type Shape } from './world.ts';
 
 /** A fault that is planted in keelson, to see that the simulation finds it. */
@@ -57,8 +57,10 @@ export async function restoreOne(
   process: Process,
   shape: Shape,
   { restores, mutation }: Restoring,
+  { file, whole }: { file?: BackupFile; whole?: boolean },
 ): Promise<Applied> {
-  return noted(sim, process, 'restore', restores.run(process, shape, mutation.policy ?? policy));
+  const reopen = whole === true ? () => fresh(sim, sim.desk, mutation) : undefined;
+  return noted(sim, process, 'restore', restores.run(process, shape, mutation.policy ?? policy, [], { file, reopen }));
 }
 
 /** Writes down how a command begins and ends. Its errors must be those that it knows. */

@@ -3,17 +3,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type SavedBefore, saveBefore } from '../../../src/operations/backup/before-restore.ts';
 import { type BackupReport, createBackup } from '../../../src/operations/backup/create.ts';
-import { backupFromMember, refuseQuorum } from '../../../src/operations/backup/from-member.ts';
+import { backupFromMember } from '../../../src/operations/backup/from-member.ts';
 import { isGone, planRebirth, type Rebirth } from '../../../src/operations/backup/rebuild-cluster.ts';
 import { planRestore, restoreIntent } from '../../../src/operations/backup/restore.ts';
+import type { Means } from '../../../src/operations/means.ts';
 import { systemClock } from '../../../src/operations/open/local.ts';
+import { restore as restoreTo } from '../../../src/operations/restore.ts';
 import { makePlan, type Subject } from '../../../src/operations/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
 import { realFileSystem } from '../../../src/vault/files.ts';
 import { makeIdentity } from '../../../src/vault/identity.ts';
-import { type Applied, apply, describeApplied } from './apply.ts';
+import { type Applied, apply, describeApplied, reported } from './apply.ts';
 import { restoreWith } from './restoring.ts';
+import { targetIn } from './target.ts';
 import { type Shape, subjectOf } from './world.ts';
 
 const HOURS = 6 * 3_600_000;
@@ -123,20 +126,22 @@ export async function saveFirst(
   return saved;
 }
 
-/** Saves the data of the member whose log ends last, as `keelson restore --from-member` does first. */
+/** Saves the data of the member whose log ends last, with a `keelson restore --from-member` whose plan is not confirmed. */
 export async function saveSurvivor(sim: SimCluster, shape: Shape, own: Backups): Promise<BackupReport> {
-  const look = async (work: 'begin' | 'end'): Promise<void> => {
-    const ended = await sim.clock.drive(apply(sim.process(), shape, { intent: { kind: 'survivors', work } }));
-    if (ended.is !== 'done') throw new Error(describeApplied(ended));
+  const process = sim.process();
+  let saved: BackupReport | undefined;
+  const means: Partial<Means> = {
+    backupFromMember: async (context, view, request, signal) => {
+      saved = await backupFromMember(context, view, { ...request, folder: own.folder }, signal);
+      return saved;
+    },
   };
-  await look('begin');
-  const { process, context } = contextOf(sim, shape, own);
-  const { view } = await sim.clock.drive(makePlan(context.subject, context.ports, { kind: 'apply' }, never));
-  refuseQuorum(view);
-  const saving = backupFromMember(context, view, { configuration: '', folder: own.folder }, never);
-  const saved = await meanwhile(sim, saving);
-  process.exit();
-  await look('end');
+  const target = targetIn(process, subjectOf(shape), means, { identityFile: own.identityFile, folder: own.folder });
+  const ended = await meanwhile(
+    sim,
+    reported(process, () => restoreTo(target, { fromMember: true, confirm: async () => false })),
+  );
+  if (saved === undefined) throw new Error(describeApplied(ended));
   return saved;
 }
 

@@ -1,19 +1,23 @@
 import { createHash } from 'node:crypto';
 import type { Ports } from '../../../src/engine/types.ts';
 import { clientEndpoint } from '../../../src/facts/etcd.ts';
+import type { View } from '../../../src/facts/types.ts';
+import { KeelsonError } from '../../../src/model/errors.ts';
 import type { HostId } from '../../../src/model/ids.ts';
 import { latestMember } from '../../../src/operations/backup/from-member.ts';
-import { isGone, planRebirth } from '../../../src/operations/backup/rebuild-cluster.ts';
-import { withRoom } from '../../../src/operations/backup/room.ts';
-import { makePlan, refused, runPlan, type Subject } from '../../../src/operations/run.ts';
-import { type Policy, standardPolicy } from '../../../src/plan/policy.ts';
+import type { Means } from '../../../src/operations/means.ts';
+import { restore } from '../../../src/operations/restore.ts';
+import { makePlan, type Subject } from '../../../src/operations/run.ts';
+import type { Policy } from '../../../src/plan/policy.ts';
 import type { BackupToRestore } from '../../../src/plan/types.ts';
 import type { RestoreIntent } from '../../../src/plan/workflows/restore.ts';
 import type { EtcdEndpoint } from '../../../src/ports/etcd-admin.ts';
+import { restoredOn } from '../../../src/state/restored-on.ts';
 import { survivorEndpoint } from '../../../src/steps/etcd/survivor.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
-import { type Applied, apply, ended } from './apply.ts';
+import { type Applied, leaveOutApply, reported } from './apply.ts';
+import { contextOf, targetIn } from './target.ts';
 import { policy, type Shape, subjectOf } from './world.ts';
 
 const never = new AbortController().signal;
@@ -30,34 +34,44 @@ interface Saved {
  * machines know a snapshot by its checksum.
  */
 async function save(sim: SimCluster, process: SimProcess, shape: Shape): Promise<Saved | null> {
+  const written = writtenNow(sim);
+  const saving = makePlan(subjectOf(shape), process.ports, { kind: 'apply' }, never, policy).then(({ view }) =>
+    saveFrom(sim, process.ports, view, written),
+  );
+  const saved = await sim.clock.drive(saving);
+  process.exit();
+  return saved;
+}
+
+/** Writes a key through each member. Returns the time, and the keys that etcd has acknowledged. */
+function writtenNow(sim: SimCluster): { at: string; keys: readonly string[] } {
   const at = sim.clock.now().toISOString();
   const wanted = [...sim.machines.keys()].map((host) => ({ host, key: `at ${at} through ${host}` }));
-  const keys = wanted.flatMap(({ host, key }) => (sim.etcd.clientPut(host, key, 'there') ? [key] : []));
-  const backup = await sim.clock.drive(snapshotOf(sim, process, subjectOf(shape), at));
-  process.exit();
+  return { at, keys: wanted.flatMap(({ host, key }) => (sim.etcd.clientPut(host, key, 'there') ? [key] : [])) };
+}
+
+async function saveFrom(
+  sim: SimCluster,
+  ports: Ports,
+  view: View,
+  { at, keys }: ReturnType<typeof writtenNow>,
+): Promise<Saved | null> {
+  const [first, ...others] = view.desired.members.filter(({ host }) => sim.etcd.serving().includes(host));
+  const { identity } = sim.vault;
+  const backup =
+    first === undefined || identity === null
+      ? null
+      : await readFrom(ports, view, clientEndpoint(view.desired, sim.rng.pick([first, ...others])), {
+          clusterUid: identity.clusterUid,
+          createdAt: at,
+        });
   sim.note(backup === null ? 'nobody gives a backup' : `backup ${backup.file}, with ${keys.length} keys`);
   return backup === null ? null : { backup, keys };
 }
 
-async function snapshotOf(
-  sim: SimCluster,
-  { ports }: SimProcess,
-  subject: Subject,
-  createdAt: string,
-): Promise<BackupToRestore | null> {
-  const { view } = await makePlan(subject, ports, { kind: 'apply' }, never, policy);
-  const [first, ...others] = view.desired.members.filter(({ host }) => sim.etcd.serving().includes(host));
-  const { identity } = sim.vault;
-  if (first === undefined || identity === null) return null;
-  return readFrom(ports, subject, clientEndpoint(view.desired, sim.rng.pick([first, ...others])), {
-    clusterUid: identity.clusterUid,
-    createdAt,
-  });
-}
-
 async function readFrom(
   ports: Ports,
-  subject: Subject,
+  { desired }: View,
   endpoint: EtcdEndpoint,
   made: Pick<BackupToRestore, 'clusterUid' | 'createdAt' | 'member'>,
 ): Promise<BackupToRestore | null> {
@@ -70,39 +84,37 @@ async function readFrom(
     file: `/${made.createdAt}.backup`,
     sha256: hash.digest('hex'),
     bytes: snapshot.value.sizeBytes,
-    cluster: subject.config.metadata.name,
+    cluster: desired.config.metadata.name,
     ...made,
     revision: read.value.revision,
     etcdVersion: '3.6.8',
   };
 }
 
-/** Plans, approves and runs a restore, as the command does, without the apply that follows. */
+const agreed = { confirm: async () => true, name: async () => true };
+
+/** Runs `keelson restore --skip-backup` of the intent's backup, without the apply that follows. */
 export function restoreWith(
   process: SimProcess,
   subject: Subject,
   intent: RestoreIntent,
-  own: Policy = standardPolicy,
+  own: Policy = policy,
 ): Promise<Applied> {
-  const { ports } = process;
-  return ended(process, async () => {
-    const made = await makePlan(subject, ports, intent, never, own);
-    const { result, view } = await withRoom(made, intent.backup.bytes, { ports }, never);
-    if (isGone(view)) {
-      const { plan, begin } = await planRebirth({ subject, ports }, { view, intent }, never);
-      if (!plan.result.ok) throw refused(plan.result.refusals);
-      await begin();
-      return {};
-    }
-    if (!result.ok) throw refused(result.refusals);
-    const run = { intent, approved: result.plan, seen: view, emit: () => {}, note: () => {} };
-    return runPlan(subject, ports, process, { ...run, signals: { cancel: never, stop: never } }, own);
-  });
+  const means = { policy: own, restoreIntent: async () => intent };
+  const target = targetIn(process, subject, means, { reopen: leaveOutApply });
+  return reported(process, () => restore(target, { ...agreed, file: intent.backup.file, skipBackup: true }));
 }
 
 /** The words with which an operator tells `keelson restore` which backup to take. */
 export const backupFiles = ['latest', 'the-first.backup', '--undo'] as const;
 export type BackupFile = (typeof backupFiles)[number];
+
+interface RestoreFlags {
+  /** By default the restore takes the same backup as the one before, or the last one that was made since. It saves nothing first then. */
+  file?: BackupFile | '--from-member' | undefined;
+  /** Starts the process for the `apply` that follows the restore. By default that apply is left out. */
+  reopen?: (() => SimProcess) | undefined;
+}
 
 /** The backups of one simulated cluster, and what becomes of it when they are restored. */
 export class Restores {
@@ -137,69 +149,91 @@ export class Restores {
     this.#is = 'none';
   }
 
-  /** Saves what etcd has, as `keelson restore` does before it begins. */
-  async saveBefore(process: SimProcess, shape: Shape): Promise<void> {
-    if (this.#sim.vault.identity?.etcd.restoredOn !== undefined) return;
-    this.#wayBack = (await save(this.#sim, process, shape)) ?? this.#wayBack;
-  }
-
   has(file: BackupFile): boolean {
     return this.#find(file) !== null;
-  }
-
-  /** Names the backup that the next restores take. */
-  choose(file: BackupFile): void {
-    this.#saved = this.#find(file) ?? this.#saved;
-    if (this.#is === 'done') this.#is = 'none';
   }
 
   #find(file: BackupFile): Saved | null {
     return file === '--undo' ? this.#wayBack : ((file === 'latest' ? this.#all[0] : this.#all.at(-1)) ?? null);
   }
 
-  /** Saves what the member with the latest log has, although etcd has no quorum, as `keelson restore --from-member` does first. */
-  async saveFromMember(start: () => SimProcess, shape: Shape, own: Policy): Promise<Applied> {
-    const { etcd, machines, clock } = this.#sim;
-    const destroyed = [...this.#sim.destroyed];
-    const keys = [...machines.values()].flatMap(({ id }) => {
-      const data = this.#sim.answers(id) ? etcd.data(id) : undefined;
-      return data === undefined ? [] : etcd.raft.acknowledgedIn(data).map(({ key }) => key);
-    });
-    const look = (work: 'begin' | 'end'): Promise<Applied> =>
-      apply(start(), shape, { policy: own, intent: { kind: 'survivors', work, destroyed } });
-    const begun = await look('begin');
-    if (begun.is === 'failed' || begun.is === 'died') return begun;
-    const { ports, exit } = start();
-    const { view } = await makePlan(subjectOf(shape), ports, { kind: 'apply' }, never, own);
-    const best = await latestMember(ports, view, never);
-    const { identity } = this.#sim.vault;
-    const made = { clusterUid: identity?.clusterUid ?? '', createdAt: clock.now().toISOString() };
-    const backup =
-      best === undefined
-        ? null
-        : await readFrom(ports, subjectOf(shape), survivorEndpoint(best.host), { ...made, member: best.host });
-    exit();
-    const last = await look('end');
-    if (backup !== null)
-      this.#saved = { backup, keys: [...new Set(keys)].filter((key) => !/^(?: |keelson)/.test(key)) };
-    return last;
+  /** Runs `keelson restore`, with `--destroyed` for these machines. The backups are in memory. */
+  async run(
+    process: SimProcess,
+    shape: Shape,
+    own: Policy,
+    destroyed: readonly HostId[] = [],
+    { file, reopen }: RestoreFlags = {},
+  ): Promise<Applied> {
+    const sim = this.#sim;
+    const subject = subjectOf(shape);
+    const [was, wasEnding] = [this.#is, sim.ending];
+    let runsBefore: number | null = null;
+    const restoreIntent: Means['restoreIntent'] = async () => {
+      if (file !== undefined && file !== '--from-member') this.#saved = this.#find(file) ?? this.#saved;
+      if (this.#saved === null) throw new Error('there is no backup');
+      // A restore ends all members. Until it is done there is no quorum to keep.
+      [this.#is, sim.ending, runsBefore] = ['begun', true, sim.journals.size];
+      return { kind: 'restore', backup: this.#saved.backup, destroyed, word: String(sim.clock.wallMs()) };
+    };
+    let isOver = false;
+    const afterRestore = async () => {
+      isOver = true;
+      // An undo that reads no backup has moved the old data back.
+      if (runsBefore === null) this.over();
+      // A cluster that is made anew is nobody's until apply has ended.
+      else [this.#is, sim.ending] = ['done', sim.vault.identity?.seed !== undefined];
+      return reopen === undefined ? leaveOutApply() : contextOf(reopen(), subject);
+    };
+    const target = targetIn(
+      process,
+      subject,
+      { ...this.#files(), policy: own, restoreIntent },
+      { reopen: afterRestore },
+    );
+    const which =
+      file === '--undo'
+        ? { undo: true }
+        : file === '--from-member'
+          ? { fromMember: true }
+          : { file: file ?? 'the same' };
+    const skipBackup = file === undefined || file === '--undo';
+    const applied = await reported(process, () => restore(target, { ...agreed, ...which, destroyed, skipBackup }));
+    // A restore that is refused has changed nothing.
+    if (!isOver && runsBefore === sim.journals.size)
+      [this.#is, sim.ending] = [was === 'done' ? 'none' : was, wasEnding];
+    return applied;
   }
 
-  /** `keelson restore` with the last backup, and `--destroyed` for these machines. */
-  async run(process: SimProcess, shape: Shape, own: Policy, destroyed: readonly HostId[] = []): Promise<Applied> {
-    if (this.#saved === null) throw new Error('there is no backup');
-    const [was, wasEnding, runs] = [this.#is, this.#sim.ending, this.#sim.journals.size];
-    // A restore ends all members. Until it is done there is no quorum to keep.
-    this.#sim.ending = true;
-    this.#is = 'begun';
-    const word = String(this.#sim.clock.now().getTime());
-    const intent = { kind: 'restore', backup: this.#saved.backup, destroyed, word } as const;
-    const applied = await restoreWith(process, subjectOf(shape), intent, own);
-    // A cluster that is made anew is nobody's until apply has ended.
-    if (applied.is === 'done') [this.#is, this.#sim.ending] = ['done', this.#sim.vault.identity?.seed !== undefined];
-    // One that is refused has changed nothing.
-    else if (this.#sim.journals.size === runs) [this.#is, this.#sim.ending] = [was, wasEnding];
-    return applied;
+  /** Returns the means that write and find backups. */
+  #files(): Pick<Means, 'saveBeforeRestore' | 'backupFromMember' | 'lastSaved'> {
+    const sim = this.#sim;
+    return {
+      saveBeforeRestore: async ({ ports }, view) => {
+        if (restoredOn(view) !== undefined) return null;
+        const saved = await saveFrom(sim, ports, view, writtenNow(sim));
+        this.#wayBack = saved ?? this.#wayBack;
+        return saved === null ? null : { file: saved.backup.file, isWayBack: true };
+      },
+      backupFromMember: async ({ ports }, view) => {
+        const best = await latestMember(ports, view, never);
+        const keys = [...sim.machines.keys()].flatMap((id) => {
+          const data = sim.answers(id) ? sim.etcd.data(id) : undefined;
+          return data === undefined ? [] : sim.etcd.raft.acknowledgedIn(data).map(({ key }) => key);
+        });
+        const made = { clusterUid: sim.vault.identity?.clusterUid ?? '', createdAt: sim.clock.now().toISOString() };
+        const backup =
+          best && (await readFrom(ports, view, survivorEndpoint(best.host), { ...made, member: best.host }));
+        if (!backup) throw new KeelsonError('backup.member', 'no machine has data of etcd that can be read');
+        this.#saved = { backup, keys: [...new Set(keys)].filter((key) => !/^(?: |keelson)/.test(key)) };
+        const { bytes, member = '', ...note } = backup;
+        return { ...note, member, etcdClusterId: null, kubernetesVersion: '', sizeBytes: bytes, databaseBytes: bytes };
+      },
+      lastSaved: async () => {
+        if (this.#wayBack === null) throw new KeelsonError('restore.no-way-back', 'no restore has saved anything');
+        return this.#wayBack.backup.file;
+      },
+    };
   }
 
   /** Says that keelson has found a restore that was cut off. */

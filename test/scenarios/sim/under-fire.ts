@@ -37,10 +37,11 @@ export interface ApplyAct extends UnderFire {
   rival?: { at: number; steals: boolean };
 }
 
-/** `keelson restore`, without the apply that follows. Without `file` it takes the same backup as the restore before, or the last one that was made since. */
+/** `keelson restore`. The apply that follows runs only with `whole`. Without `file` it takes the same backup as the restore before, or the last one that was made since. */
 export interface RestoreAct extends UnderFire {
   is: 'restore';
   file?: BackupFile;
+  whole?: boolean;
 }
 
 /** Lets a command run while faults strike. */
@@ -103,11 +104,7 @@ export async function restoreUnderFire(
   { shape }: { shape: Shape },
   { act, restores, mutation }: Restoring & { act: RestoreAct },
 ): Promise<void> {
-  if (act.file !== undefined) {
-    restores.choose(act.file);
-    if (act.file !== '--undo') await restores.saveBefore(fresh(sim, sim.desk, mutation), shape);
-  }
-  const run = (process: Process) => restoreOne(sim, process, shape, { restores, mutation });
+  const run = (process: Process) => restoreOne(sim, process, shape, { restores, mutation }, act);
   await sim.clock.drive(underFire(sim, act, mutation, run), HOURS);
 }
 
