@@ -88,6 +88,7 @@ export {
 export { type KubeconfigReport, type KubeconfigRequest, openKubeconfig } from './operations/kubeconfig.ts';
 export { type HostLock, type LockReport, readLock, type StealReport, unlock } from './operations/lock.ts';
 export { type LoginReport, type LoginRequest, storeLogins } from './operations/login.ts';
+export type { MachineChoice } from './operations/machine-choice.ts';
 export {
   type Context,
   type Located,

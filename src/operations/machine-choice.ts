@@ -1,10 +1,15 @@
 import type { ClusterConfig } from '../config/schema.ts';
 import { nodesOf } from '../desired/nodes.ts';
+import type { View } from '../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
+import { type Finding, finding } from '../model/finding.ts';
 import { type HostId, hostId } from '../model/ids.ts';
 import { selects } from '../model/label-selector.ts';
 import { parseSelector } from '../model/selector-text.ts';
 import { list } from '../model/text.ts';
+import { stayingBehind } from '../plan/held.ts';
+import { isOfUpgrade } from '../plan/later.ts';
+import type { Plan } from '../plan/types.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
 
@@ -58,6 +63,21 @@ export async function heldBy(
   return hosts
     .map(({ name }) => hostId(name))
     .filter((host) => excepted.has(host) || (only.length > 0 && !chosen.has(host)));
+}
+
+/**
+ * Refuses a choice that does not do what it seems to. The flags of `apply` hold back upgrades only, so somebody who wants
+ * a canary for another change would otherwise restart every kubelet.
+ */
+export function idleChoice({ intent, steps }: Plan, view: View): readonly Finding[] {
+  if (intent.kind !== 'apply' || steps.some(isOfUpgrade) || stayingBehind(view, intent).length > 0) return [];
+  const isNode = (on: HostId): boolean => view.desired.nodes.some(({ host }) => host === on);
+  const disturbed = (intent.held ?? []).filter(
+    (on) => isNode(on) && steps.some((step) => step.on === on && step.risk !== 'safe'),
+  );
+  if (disturbed.length === 0) return [];
+  const message = `--only and --except choose the nodes of an upgrade, but this plan upgrades none, and disturbs ${list(disturbed)}`;
+  return [finding('usage', 'error', message, { action: 'Run the command without these flags.' })];
 }
 
 /** Reads the labels of the Nodes. The labels in cluster.yaml count too, because `apply` sets them before it upgrades a worker. */

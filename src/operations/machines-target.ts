@@ -10,7 +10,7 @@ import { unfitFindings } from './check.ts';
 import { findBeforeDrains } from './drain-findings.ts';
 import { askingBeforeLast } from './last-control-plane.ts';
 import { findLeftBehind } from './left-behind.ts';
-import { heldBy } from './machine-choice.ts';
+import { heldBy, idleChoice } from './machine-choice.ts';
 import { machinesRestorer } from './machines-restorer.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
@@ -104,7 +104,11 @@ async function planIntent(
   // A machine that the user has left out is not missed.
   const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
   let away: readonly Finding[] = result.warnings.filter(isAway);
-  const before = [...found, ...(await findBeforeDrains(made, ports, signal))];
+  const before = [
+    ...found,
+    ...(await findBeforeDrains(made, ports, signal)),
+    ...(made.result.ok ? idleChoice(made.result.plan, view) : []),
+  ];
   const movesOn =
     intent.kind === 'rotate' && intent.undo !== true && result.ok && result.plan.steps[0]?.kind === keysMoved.kind;
   const behind = movesOn ? await findLeftBehind(view, ports.kube, signal) : [];

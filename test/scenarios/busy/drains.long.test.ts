@@ -47,7 +47,9 @@ it('a replacement that does not start stops a reboot at the first worker, and th
     /^drain\.worse-off: .* worker-0 .*: ReplicaSet default\/shop has 2 of 4 ready pods: shop-\d+ is not scheduled$/,
   );
   expect([boots(), cordoned(sim)]).toEqual([['cp-0', 'worker-0'], []]);
-  await deploy(sim, replicaSet('shop', 2));
+  for (const { metadata, spec } of present(sim)?.all('Pod') ?? [])
+    if (Object(spec).nodeName === undefined) present(sim)?.remove(pod(metadata.name));
+  await deploy(sim, replicaSet('shop', 4));
   expect([await run({ intent: all }), boots()]).toEqual(['done', EVERY_NODE]);
 });
 

@@ -18,6 +18,7 @@ export interface Command extends Pick<ApplyOptions, 'intent' | 'cancel' | 'appro
   /** The version in cluster.yaml; by default the new one for `apply`, and the old one for `reboot`. */
   version?: string;
   upgrade?: Spec['upgrade'];
+  kubelet?: Spec['kubelet'];
   /** Returns what cluster.yaml says about a machine besides. */
   host?: (name: string) => Partial<Spec['hosts'][number]>;
   request?: Partial<ApplyRequest>;
@@ -42,11 +43,14 @@ export async function oldCluster(text: string): Promise<Busy> {
   return {
     sim,
     shown,
-    run: async ({ version, upgrade, host = () => ({}), request, onCall = () => {}, ...options } = {}) => {
+    run: async ({ version, upgrade, kubelet, host = () => ({}), request, onCall = () => {}, ...options } = {}) => {
       const shape = at(version ?? (options.intent === undefined ? NEW : OLD));
       const plain = subjectOf(shape);
       const hosts = plain.config.spec.hosts.map((one) => ({ ...one, ...host(one.name) }));
-      const config = { ...plain.config, spec: { ...plain.config.spec, hosts, ...(upgrade && { upgrade }) } };
+      const config = {
+        ...plain.config,
+        spec: { ...plain.config.spec, hosts, ...(upgrade && { upgrade }), ...(kubelet && { kubelet }) },
+      };
       const subject = { ...plain, config, configDigest: configDigest(config) };
       sim.reconfigure(config, subject.software);
       const asked = { ...options, subject, request: { plan: (report: PlanReport) => shown.push(report), ...request } };

@@ -40,6 +40,14 @@ describe('--only and --except', () => {
     },
   );
 
+  it('are refused when nothing is to be upgraded, and another change would disturb other nodes', async () => {
+    const { run } = await oldCluster('stacked-1+2');
+    expect(await run({ version: OLD, request: { only: ['worker-0'] } })).toBe('nothing-to-do');
+    expect(await run({ version: OLD, kubelet: { maxPods: 200 }, request: { only: ['worker-0'] } })).toBe(
+      'usage: --only and --except choose the nodes of an upgrade, but this plan upgrades none, and disturbs cp-0 and worker-1',
+    );
+  });
+
   it('stay with a saved plan', async () => {
     const { run, shown, upgraded } = await oldCluster('stacked-1+2');
     await run({ request: { except: ['worker-1'], confirm: async () => false } });
