@@ -21,8 +21,7 @@ type Goal =
 /** The state of a cluster that decides which steps `apply` lists, and whether another plan follows. */
 export type Situation = Goal & {
   /**
-   * - `needs-certificates`: etcd cannot be asked before its certificates are replaced, and a member is lost. The plan
-   *   does nothing else.
+   * - `needs-certificates`: the plan only replaces etcd's damaged or expired certificates.
    * - `stopped`: no member answers, and machines are to leave. The plan starts etcd, and no machine leaves.
    * - `usable`: the ordinary steps deal with whatever state etcd is in.
    */
@@ -59,14 +58,17 @@ function etcdOf(view: View): Situation['etcd'] {
 }
 
 /**
- * Whether a stacked etcd has expired certificates and a lost member. API servers work over connections that are open,
- * but keelson cannot ask etcd, and so cannot replace the member. No other member may restart before that.
+ * Whether everything else waits until etcd has new certificates. An upgrade always does, because its checks need members
+ * that answer. Otherwise this concerns a stacked etcd with a member that is lost or leaves. API servers work over
+ * connections that are open, but keelson cannot ask etcd, and so cannot remove the member. No other one may restart before.
  */
 function needsCertificates(view: View): boolean {
-  const { config, members, rotation, keyRotation } = view.desired;
-  if (config.spec.etcd.topology !== 'stacked' || rotation !== undefined || keyRotation !== undefined) return false;
-  if (clusterOf(view) === null || currentLists(view).length > 0) return false;
-  return members.some(({ host }) => lossOf(view, host) !== null) && members.some(({ host }) => mendable(view, host));
+  const { config, members, leaving, rotation } = view.desired;
+  if (rotation !== undefined || !members.some(({ host }) => mendable(view, host))) return false;
+  if (versionChangeOf(view) !== null) return true;
+  if (config.spec.etcd.topology !== 'stacked' || clusterOf(view) === null || currentLists(view).length > 0)
+    return false;
+  return members.some(({ host }) => lossOf(view, host) !== null) || leaving.some(({ member }) => member !== null);
 }
 
 /**

@@ -1,5 +1,4 @@
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isNotBack } from '../../../state/workers-behind.ts';
 import { workerJoin } from '../../../steps/kubernetes/kubeadm/kubeadm-join.ts';
 import { nodeRegistered } from '../../../steps/kubernetes/kubelet/node-registered.ts';
 import { nodeNetwork } from '../../../steps/kubernetes/node/node-network.ts';
@@ -32,8 +31,6 @@ export function joinNodes(
     if (role === 'worker') joins.set(host, add(workerJoin, host, [...begin, ...ready(host)], 'pods run there'));
   const settings = nodes.map(({ host }) => {
     const join = joins.get(host);
-    // The step would uncordon a worker whose upgrade has yet to see it come back.
-    if (join !== undefined && isNotBack(view, host)) return join;
     const before = join === undefined ? [...joined, ...hardened] : [join];
     // An existing control plane registers again right before its settings are applied. Its kubelet registers the Node without taints, so the taint must follow
     // at once.
