@@ -203,7 +203,7 @@ interface DaemonSetShape {
   spec?: {
     template?: {
       metadata?: { annotations?: Readonly<Record<string, string>> };
-      spec?: { containers?: readonly { image?: string }[] };
+      spec?: { containers?: readonly { name?: string; image?: string }[] };
     };
   };
   status?: {
@@ -221,7 +221,7 @@ export function kubeProxyFact(map: KubeObject, daemonSet: KubeObject | null): Ku
   const { metadata, spec, status = {} } = daemonSet as KubeObject & DaemonSetShape;
   const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
   const seen = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-  const image = spec?.template?.spec?.containers?.[0]?.image;
+  const image = spec?.template?.spec?.containers?.find(({ name }) => name === 'kube-proxy')?.image;
   return {
     config,
     changed: map.metadata.annotations?.[PROXY_CONFIG] ?? '',

@@ -1683,7 +1683,7 @@ export const errorCodes = {
   },
   'upgrade.setting': {
     exit: 5,
-    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that it has locked to another value. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting.',
+    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that it has locked to another value. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. As a warning, it also names kubelets that lack values of their patches.',
     action: 'Remove the setting that the message names. Then run the same command again.',
   },
   'upgrade.api': {

@@ -7,6 +7,7 @@ import { deprecated } from './deprecated.ts';
 import { drains } from './drains.ts';
 import { etcdVersion } from './etcd-version.ts';
 import { health } from './health.ts';
+import { kubeletPatches } from './kubelet-patches.ts';
 import { runtime } from './runtime.ts';
 import { settings } from './settings.ts';
 import type { UpgradeCheck, UpgradeInput } from './types.ts';
@@ -18,6 +19,7 @@ const machines: UpgradeCheck = ({ view, facts }) =>
 const checks: readonly UpgradeCheck[] = [
   health,
   settings,
+  kubeletPatches,
   etcdVersion,
   machines,
   runtime,

@@ -81,6 +81,16 @@ export function patchedKubeletFields(patches: readonly PatchFile[]): ReadonlySet
   );
 }
 
+/** Returns the documents of a machine's kubelet patches, in kubeadm's order. Empty if one is a JSON patch, which may undo the others. */
+export function mergedKubeletPatches(patches: readonly PatchFile[]): readonly Fields[] {
+  const own = patches.filter(({ name }) => parsePatchName(name)?.target === 'kubeletconfiguration');
+  const documents = own
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap(({ content }) => parseAllDocuments(content, { logLevel: 'silent' }))
+    .map((document) => document.toJS() as unknown);
+  return documents.some(Array.isArray) ? [] : documents.filter(isMap);
+}
+
 function mergeProblems({ target, type }: PatchName, patch: unknown): string[] {
   if (!isMap(patch)) return [`is not a ${type} patch: its document must be an object`];
   return fieldsOf(patch, type === 'strategic')

@@ -26,16 +26,20 @@ const TIME_MS = 120_000;
 
 /** The duration of one polling round of `let_go` in lib/static-pod.sh. */
 const ROUND_MS = 31;
+/** The time from the end of an API server's shutdown delay until it is killed. */
+const KILL_MS = 1_500;
 
 /** Returns the round of `let_go` in which an API server with this shutdown delay is killed. */
 export function killRound(delayMs: number): string {
-  return String(Math.round((delayMs + 1500) / ROUND_MS));
+  return String(Math.round((delayMs + KILL_MS) / ROUND_MS));
 }
 
 /** A static pod that is stopped while another one is replaced. Its manifest is moved from the path `manifest` to the path `held` for that time. */
 export interface HeldManifest {
   manifest: string;
   held: string;
+  /** The time that the pod gets to stop, if it needs more than 3 s. */
+  delayMs?: number | null;
 }
 
 /**
@@ -61,9 +65,11 @@ export function swapManifest(
     ...(beside === undefined ? [] : [[beside.held, beside.manifest] as const]),
   ]);
   const places = [prepared, manifest, socket, beside?.manifest ?? '', beside?.held ?? '', units];
-  return writeCommand('swap-manifest', script(text, [...places, puts, kubelet]), {
+  const delayMs = beside?.delayMs ?? null;
+  const killed = delayMs === null ? [] : [String(Math.ceil((delayMs + KILL_MS) / 100))];
+  return writeCommand('swap-manifest', script(text, [...places, puts, kubelet, ...killed]), {
     mayBeLong: true,
-    timeoutMs: TIME_MS,
+    timeoutMs: TIME_MS + (delayMs ?? 0),
   });
 }
 

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Replaces etcd's manifest: removes the old one, waits until its pod is gone, and places the new one.
 # Arguments: the new manifest, its target path, containerd's socket, the manifest of the local API server and its temporary path (both may be empty), the folder
-# of systemd's units, the script that puts the manifests back, and the kubelet's unit if it has to restart.
+# of systemd's units, the script that puts the manifests back, and the kubelet's unit if it has to restart. A ninth argument is the time after which the API
+# server is killed, in tenths of a second.
 # The script ignores signals. When its unit is stopped, systemd waits for the script until the unit's timeout.
 trap '' TERM INT HUP
 new=$1
@@ -12,6 +13,7 @@ held=$5
 units=$6
 putting_back=$7
 kubelet=$8
+killed=${9:-30}
 umask 077
 [ -f "$new" ] || exit 66
 unfinished=${KEELSON_UNFINISHED:-/var/lib/keelson/unfinished-command}
@@ -33,10 +35,10 @@ find_pod etcd
 begin_unfinished "$putting_back" || exit 74
 if [ -n "$beside" ] && [ -f "$beside" ]; then
   mv -fT -- "$beside" "$held" && sync -- "${beside%/*}" || exit 1
-  # The API server is killed after 3 s, because it would wait 30 s for its watches to close. It stores no data, and its clients switch to another server.
+  # The API server is killed, because it would wait 30 s for its watches to close. It stores no data, and its clients switch to another server.
   tries=0
-  while is_served && [ $tries -lt 400 ]; do
-    [ $tries -ne 30 ] || kill -KILL "$server" 2>/dev/null
+  while is_served && [ $tries -lt $((killed + 370)) ]; do
+    [ $tries -ne "$killed" ] || kill -KILL "$server" 2>/dev/null
     sleep 0.1
     tries=$((tries + 1))
   done

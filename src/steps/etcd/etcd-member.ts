@@ -27,7 +27,9 @@ import { founds, isStaticPod, memberHealth } from '../../state/member-health.ts'
 import { isUnheard } from '../../state/moved-member.ts';
 import { voters } from '../../state/new-member.ts';
 import { memberLags } from '../../state/rotation.ts';
+import { longShutdownDelayMs } from '../../state/shutdown-delay.ts';
 import { apiServerBack } from '../kubernetes/control-plane/api-server.ts';
+import { balancerNotices } from '../kubernetes/control-plane/balancer-notices.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -174,8 +176,8 @@ export const etcdMemberRun = defineStep({
     await etcdStarts(world, view, on);
     // The API server beside a stacked member has stopped too, and a busy machine needs minutes to start it. If it is still
     // down after the wait, the safety rules refuse the next member.
-    const served = apiServerOf(view) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
-    if (served) await apiServerBack(world, view, undefined, [{ host: on }]);
+    const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
+    if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
   },
 });
 
@@ -249,9 +251,9 @@ function leftover(view: View, on: HostId): boolean {
  * Returns the manifest paths of the API server that has to be stopped while etcd restarts. Only a stacked etcd needs this, because each API server uses only
  * the member on its own machine.
  */
-function apiServerOf({ desired }: View): HeldManifest | undefined {
-  if (desired.config.spec.etcd.topology !== 'stacked') return undefined;
-  return { manifest: paths.apiServerManifest, held: paths.heldApiServer };
+function apiServerOf(view: View, on: HostId): HeldManifest | undefined {
+  if (view.desired.config.spec.etcd.topology !== 'stacked') return undefined;
+  return { manifest: paths.apiServerManifest, held: paths.heldApiServer, delayMs: longShutdownDelayMs(view, on) };
 }
 
 /** Puts the API server's manifest back after an interrupted replacement of etcd. */
@@ -354,7 +356,7 @@ export async function exchangeMember(
   await placeFiles(world, view, on, [kubeadmFile(config), prepared]);
   const socket = socketPath(view.desired.criSocket);
   const kubelet = formerKubelet(view, on) === null ? '' : KUBELET;
-  const beside = apiServerOf(view);
+  const beside = apiServerOf(view, on);
   await must(world, swapManifest(paths.preparedManifest, paths.manifest, socket, beside, undefined, kubelet));
 }
 

@@ -6,7 +6,7 @@ import type { View } from '../../facts/types.ts';
 import { isMap } from '../../model/fields.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
-import { readTexts } from '../../ports/commands/files.ts';
+import { readFiles } from '../../ports/commands/files.ts';
 import type { World } from '../../ports/world.ts';
 import { parsedFields, withFields } from '../../render/fields.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
@@ -45,7 +45,7 @@ export function kubeletConfigChanges(view: View, on: HostId, to: string): readon
 export async function placeKubeletConfig(world: World, view: View, on: HostId, to: string): Promise<void> {
   if (kubeletConfigChanges(view, on, to).length === 0) return;
   // The file is read again, because kubeadm may have added the runtime's socket since the step began.
-  const text = parseTexts((await ask(world.host, readTexts([PATH]), world.signal)).stdout).get(PATH);
+  const text = parseTexts((await ask(world.host, readFiles([PATH]), world.signal)).stdout).get(PATH);
   const file = factOf(view, on, 'files').at.get(PATH);
   if (text === undefined || file?.is !== 'file') return;
   await recordTold(world, view);

@@ -19,7 +19,7 @@ import { waitUntil } from '../lib/wait.ts';
 
 /** The time for the first new pod. Its node has the image already. */
 const STARTS_MS = 180_000;
-/** A rollout that has taken no pod away after this time is waiting: for a node that is down, or for `OnDelete`. */
+/** If all Ready nodes have their pod after this time, the rollout is waiting: for a node that is down, or for `OnDelete`. */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
 
@@ -67,7 +67,7 @@ export async function upgradeProxy(world: World, view: View, call: KubeCall, to:
   const got = await world.kube.get(call, PROXY_DAEMON_SET);
   if (got.is === 'absent') return;
   if (got.is !== 'ok') throw proxyNotChanged(got);
-  const { spec = {}, status } = got.object as KubeObject & DaemonSetShape;
+  const { spec = {} } = got.object as KubeObject & DaemonSetShape;
   const containers = (spec.template?.spec?.containers ?? []).map((container) =>
     container.name === 'kube-proxy' ? { ...container, image: proxyImage(view, to) } : container,
   );
@@ -75,12 +75,13 @@ export async function upgradeProxy(world: World, view: View, call: KubeCall, to:
     spec: { minReadySeconds: Math.max(spec.minReadySeconds ?? 0, STAYS_S), template: { spec: { containers } } },
   });
   if (patched.is !== 'ok') throw proxyNotChanged(patched);
-  await firstPodStays(world, view, call, status?.numberAvailable ?? 0);
+  await firstPodStays(world, view, call);
 }
 
-async function firstPodStays(world: World, view: View, call: KubeCall, before: number): Promise<void> {
+async function firstPodStays(world: World, view: View, call: KubeCall): Promise<void> {
   const begun = world.clock.monotonicMs();
   let looked = begun;
+  const away = [...(clusterOf(view)?.nodes ?? [])].flatMap(([name, { ready }]) => (ready ? [] : [name]));
   world.note('waiting for the first new kube-proxy');
   const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
     const got = await world.kube.get(call, PROXY_DAEMON_SET);
@@ -93,13 +94,13 @@ async function firstPodStays(world: World, view: View, call: KubeCall, before: n
     if (now >= looked + LOOK_MS) {
       looked = now;
       const troubles = await podTroubles(world, view.desired, call.on, 'all');
-      const own = troubles.filter(({ pod }) => pod.startsWith('kube-system/kube-proxy-'));
+      const own = troubles.filter(({ pod, node }) => pod.startsWith('kube-system/kube-proxy-') && !away.includes(node));
       const trouble = own.find(({ lasting }) => lasting);
       if (trouble !== undefined)
         throw down(`the new kube-proxy does not come up on ${trouble.node}: ${trouble.why}`, trouble.action);
-      if (own.length === 0 && up >= before && now >= begun + WAITS_MS) return null;
+      if (own.length === 0 && all - up <= away.length && now >= begun + WAITS_MS) return null;
     }
-    return `${up} of ${all} pods are ready, and ${before} were before`;
+    return `${up} of ${all} pods are ready`;
   });
   if (late !== null) throw down(`the new kube-proxy does not come up: ${late}`, LOOK_AT_PODS);
 }

@@ -10,15 +10,13 @@ import { makeDirectory } from '../../ports/commands/files.ts';
 import { type KubeadmPart, kubeadmUpgrade } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { parsedFields } from '../../render/fields.ts';
+import { KUBELET_PATCH_FILE, kubeletUpgradePatch } from '../../render/kubelet-patch.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
 import { annotateSocket, SOCKET_ANNOTATION } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { must } from '../lib/must.ts';
 import type { Change } from '../lib/types.ts';
 import { folderOf } from './new-manifests.ts';
 import { presentKubeletConfig } from './next-kubelet-config.ts';
-
-/** The name tells kubeadm the patch's target and its type. */
-const KUBELET_PATCH_FILE = 'kubeletconfiguration+json.json';
 
 /** The contents of kubeadm's patches, by file name. */
 export type Patches = Readonly<Record<string, string>>;
@@ -67,8 +65,7 @@ function namesSocket(view: View, on: HostId): boolean {
 /** Returns the patches that give the node its own settings: its present file, or else its patches of cluster.yaml. */
 function kubeletPatches(view: View, on: HostId): Patches {
   const text = presentKubeletConfig(view, on);
-  if (text !== null)
-    return { [KUBELET_PATCH_FILE]: `${JSON.stringify([{ op: 'replace', path: '', value: parsedFields(text) }])}\n` };
+  if (text !== null) return { [KUBELET_PATCH_FILE]: kubeletUpgradePatch(text) };
   const own = (view.desired.files.patches[on] ?? []).filter(({ name }) => name.startsWith('kubeletconfiguration'));
   return Object.fromEntries(own.map(({ name, content }) => [name, content]));
 }

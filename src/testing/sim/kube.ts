@@ -64,6 +64,8 @@ const commandOf = remembered((manifest) => flagsOf(manifestCommand(manifest)));
  * updated lazily: each query first brings it up to the simulated time.
  */
 export class SimKube {
+  /** The time that an API server needs to start. A test sets more for busy machines. */
+  serverStartMs = START_MS;
   readonly #options: SimKubeOptions;
   /** The Kubernetes objects, by etcd cluster id. A newly bootstrapped etcd cluster starts with an empty store. */
   readonly #stores = new Map<string, KubeStore>();
@@ -296,7 +298,8 @@ export class SimKube {
     const { machines, wallMs } = this.#options;
     const running = this.#servers.get(id);
     const machine = machines.get(id);
-    if (machine === undefined || running === undefined || wallMs() < running.since + START_MS) return { is: 'down' };
+    if (machine === undefined || running === undefined || wallMs() < running.since + this.serverStartMs)
+      return { is: 'down' };
     const clusterId = this.#etcdOf(machine);
     if (clusterId === null) return { is: 'without-etcd' };
     const store = this.#stores.get(clusterId) ?? new KubeStore();

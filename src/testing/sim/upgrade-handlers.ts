@@ -124,7 +124,7 @@ function* exchangeKubelet(m: SimMachine, c: Command, world: HandlerWorld): Work 
 }
 
 function* exchangeControlPlane(m: SimMachine, c: Command, world: HandlerWorld): Work {
-  const [folder = '', , , pairs = '', server = '', , gone = ''] = args(c);
+  const [folder = '', , , pairs = '', server = '', rounds = '', gone = ''] = args(c);
   const placed = placedIn(folder, pairs);
   const next = (name: string): string => `${folder}/${name}.yaml`;
   if (placed.some(({ from }) => !m.files.has(from))) return fail(66);
@@ -146,7 +146,7 @@ function* exchangeControlPlane(m: SimMachine, c: Command, world: HandlerWorld): 
   world.kube.replaces(m);
   for (const name of components) m.remove(componentManifests[name]);
   world.etcd.settle();
-  yield 6_500;
+  yield Math.round((Number(rounds) * 31) / 100) * 100;
   if (m.files.has(next('etcd'))) {
     m.remove(ETCD);
     world.etcd.settle();

@@ -82,7 +82,8 @@ export function* swapManifest(m: SimMachine, c: Command, world: HandlerWorld): W
     if (isEtcd) m.founding = null;
     world.etcd.settle();
   }
-  yield 2_000;
+  // `exchange-component` names the round in which it kills an API server with a long shutdown delay.
+  yield isEtcd || args(c)[5] === undefined ? 2_000 : Number(args(c)[5]) * 31;
   if (!isPrepared) return fail(66);
   m.unfinished.delete(target);
   if (isEtcd && kubelet !== '') control(m, 'restart', kubelet, world.wallMs());

@@ -27,6 +27,7 @@ import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { wordsOf } from '../kubeadm/kubeadm.ts';
+import { balancerNotices } from './balancer-notices.ts';
 import { mustAccept } from './must-accept.ts';
 
 /** How long to wait for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
@@ -132,6 +133,7 @@ async function restart(
   const delayMs = component === 'kube-apiserver' ? longShutdownDelayMs(view, on) : null;
   await must(world, exchangeComponent(component, nextManifest(component), path, undefined, delayMs));
   await started(world, view, on, component, argumentsDigest(content));
+  if (component === 'kube-apiserver') await balancerNotices(world, view, on);
 }
 
 function manifestFile(component: Component, content: string) {

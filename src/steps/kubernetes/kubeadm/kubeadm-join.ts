@@ -17,6 +17,7 @@ import { awaitFormerKubelet } from './former-kubelet.ts';
 import { joinRemains, removeJoinRemains } from './join-remains.ts';
 import { runKubeadm } from './kubeadm.ts';
 import { leftByJoin } from './left-by-kubeadm.ts';
+import { completeSocketAnnotation, socketAnnotationChanges } from './socket-annotation.ts';
 
 /** Joins a worker. The join uses its own bootstrap token, which is removed afterwards. */
 export const workerJoin = defineStep({
@@ -29,13 +30,13 @@ export const workerJoin = defineStep({
   title: (_params, on) => `join the worker ${on}`,
   reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
   judge: (_params, view, on): Check => {
-    if (joined(view, on)) return needed(joinRemains(view, on));
+    if (joined(view, on)) return needed([...joinRemains(view, on), ...socketAnnotationChanges(view, on)]);
     const deleted = isNodeGone(view, on) ? ', which was deleted: its kubelet registers it when it starts' : '';
     return { is: 'needed', changes: [{ summary: `kubeadm join, node ${nodeOf(view, on).name}${deleted}` }] };
   },
   apply: async (_params, world, view, on) => {
     await removeJoinRemains(world, view, on);
-    if (joined(view, on)) return;
+    if (joined(view, on)) return completeSocketAnnotation(world, view, on);
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const { config, criSocket, clusterKeys } = view.desired;

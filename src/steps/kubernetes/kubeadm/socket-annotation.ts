@@ -22,6 +22,11 @@ export function socketAnnotationChanges(view: View, on: HostId): readonly Change
   return isOld ? [{ summary: `annotate Node ${name} with ${SOCKET_ANNOTATION}, which kubeadm needs` }] : [];
 }
 
+/** Makes the change of {@link socketAnnotationChanges}, if there is one. */
+export async function completeSocketAnnotation(world: World, view: View, on: HostId): Promise<void> {
+  if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
+}
+
 /** Gives the Node the annotation, unless it has one. */
 export async function annotateSocket(world: World, view: View, on: HostId): Promise<void> {
   const { name } = nodeOf(view, on);

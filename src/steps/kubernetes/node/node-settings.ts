@@ -13,7 +13,7 @@ import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
-import { annotateSocket, socketAnnotationChanges } from '../kubeadm/socket-annotation.ts';
+import { completeSocketAnnotation, socketAnnotationChanges } from '../kubeadm/socket-annotation.ts';
 import { OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
 
 /**
@@ -46,7 +46,8 @@ export const nodeSettings = defineStep({
       ...labelChanges(node, fact),
       ...taintChanges(node, fact),
       ...stayChanges(view, on, fact),
-      ...socketAnnotationChanges(view, on),
+      // A worker gets the annotation from the step that joins it.
+      ...(node.role === 'control-plane' ? socketAnnotationChanges(view, on) : []),
     ];
     return needed(changes.length > 0 ? changes : noteChanges(node, fact));
   },
@@ -58,7 +59,7 @@ export const nodeSettings = defineStep({
     if (fact === undefined) throw nodeVanished(on, node.name);
     const call = { on: cluster.through, signal: world.signal };
     if (roleChanges(view, node).length > 0) await mark(world, cluster.through, node.name);
-    if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
+    await completeSocketAnnotation(world, view, on);
     const gone = formerLabels(node, fact);
     const stays = stayChanges(view, on, fact).length > 0;
     const takesAway = gone.length > 0 || taintChanges(node, fact).length > 0 || stays;

@@ -1,0 +1,41 @@
+import { mergedKubeletPatches } from '../../config/fields/kubeadm-patches.ts';
+import { isLeftOut } from '../../config/fields/kubelet-fields.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import { finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { fieldDifferences } from '../../render/fields.ts';
+import { merge } from '../../render/merge.ts';
+import { list } from '../text.ts';
+import type { UpgradeCheck } from './types.ts';
+
+/**
+ * Warns about nodes whose kubelet lacks values of its patches: the patch has changed since the join, or an upgrade by an
+ * older keelson has dropped it. An upgrade does not apply them, because a kubelet with another `cpuManagerPolicy`, for
+ * example, does not start.
+ */
+export const kubeletPatches: UpgradeCheck = ({ view }) => {
+  const lacking = view.desired.nodes.map(({ host }) => ({ host, fields: lackingOn(view, host).join(', ') }));
+  return [...Map.groupBy(lacking, ({ fields }) => fields)]
+    .filter(([fields]) => fields !== '')
+    .map(([fields, nodes]) =>
+      finding(
+        'upgrade.setting',
+        'warning',
+        `the kubelet on ${list(nodes.map(({ host }) => host))} differs from its patches in ${fields}, and the upgrade keeps its present settings`,
+        {
+          action: `Patches apply only when a node joins. Move these fields to spec.kubelet, or set them in ${paths.nodeKubeletConfig} and run keelson apply.`,
+        },
+      ),
+    );
+};
+
+function lackingOn({ desired, facts }: View, on: HostId): readonly string[] {
+  const files = facts.hosts.get(on)?.files;
+  const text = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
+  const wanted = mergedKubeletPatches(desired.files.patches[on] ?? []).reduce(merge, {});
+  const isRemoved = (path: readonly string[], value: unknown) => value === null || isLeftOut(path, value);
+  return fieldDifferences(text ?? '', wanted, {}, isRemoved)
+    .map(({ path }) => path.join('.'))
+    .filter((field) => !field.includes('$'));
+}
