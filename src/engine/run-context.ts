@@ -1,13 +1,13 @@
-import { list } from '../model/text.ts';
-import type { Turns } from './turns.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type HostId, OPERATOR, type StepId } from '../model/ids.ts';
+import { list } from '../model/text.ts';
 import type { WriteHost } from '../ports/host.ts';
 import type { Machine } from '../ports/machine.ts';
-import type { World } from '../ports/world.ts';
+import type { Turn, World } from '../ports/world.ts';
 import type { EventLog } from './event-log.ts';
 import { fencedPorts } from './fenced-ports.ts';
 import { type HostGate, hostGate } from './host-gate.ts';
+import type { Turns } from './turns.ts';
 import type { EngineDeps } from './types.ts';
 import type { ViewStore } from './view-store.ts';
 
@@ -60,10 +60,9 @@ export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World
   const note = (text: string): void => ctx.log.note(step, text);
   const output = (text: string): void => ctx.log.output(step, text);
   const idle = AbortSignal.any([ctx.hard, ctx.cancel]);
-  const takeTurn: World['takeTurn'] = (turn) => {
-    const shared = turn.shares.length === 0 ? '' : `: it has pods of ${list(turn.shares)}`;
-    return ctx.turns.take(step, turn, () => note(`waiting until another node is done${shared}`), idle);
-  };
+  const waits = ({ shares }: Turn): void =>
+    note(`waiting until another node is done${shares.length === 0 ? '' : `: it has pods of ${list(shares)}`}`);
+  const takeTurn: World['takeTurn'] = (read) => ctx.turns.take(step, read, waits, idle);
   return { host, etcd, kube, pki, vault, clock, random, runLocally, takeTurn, signal: ctx.hard, idle, note, output };
 }
 

@@ -1,7 +1,7 @@
-import { traitsOf } from '../steps/registry.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { type HostId, OPERATOR } from '../model/ids.ts';
+import { traitsOf } from '../steps/registry.ts';
 import { goneOf, isLoss } from './connection.ts';
 import { prepare } from './prepare.ts';
 import { type RunContext, worldFor } from './run-context.ts';

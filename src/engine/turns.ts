@@ -5,7 +5,7 @@ import type { Turn } from '../ports/world.ts';
 /** Lets steps that run side by side wait for each other. A step keeps its turn until it has ended. */
 export interface Turns {
   /** Resolves when the step may begin. Rejects when `signal` is aborted first, or when a step with a turn has failed. */
-  take: (step: StepId, turn: Turn, waits: () => void, signal: AbortSignal) => Promise<void>;
+  take: (step: StepId, read: () => Promise<Turn>, waits: (turn: Turn) => void, signal: AbortSignal) => Promise<void>;
   ended: (step: StepId, isDone: boolean) => void;
 }
 
@@ -25,17 +25,19 @@ export function turns(): Turns {
   }
 
   return {
-    take: async (step, turn, waits, signal) => {
+    take: async (step, read, waits, signal) => {
       // A step that is tried again has begun already, and must not give way to another one.
       if (taken.has(step)) return;
       signal.addEventListener('abort', changed);
       try {
         for (let round = 0; ; round += 1) {
+          const next = change.promise;
+          const turn = await read();
           if (signal.aborted) throw new KeelsonError('interrupted', 'not begun', { cause: signal.reason });
           if (hasFailed) throw new KeelsonError('interrupted', 'not begun, because another node has failed');
           if (isFree(turn)) return void taken.set(step, turn);
-          if (round === 0) waits();
-          await change.promise;
+          if (round === 0) waits(turn);
+          await next;
         }
       } finally {
         signal.removeEventListener('abort', changed);

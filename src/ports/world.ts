@@ -32,8 +32,11 @@ export interface World {
   readonly clock: Clock;
   readonly random: Random;
   readonly runLocally: RunLocally;
-  /** Waits until no other running step stands in the way. The step keeps its turn until it has ended. */
-  readonly takeTurn: (turn: Turn) => Promise<void>;
+  /**
+   * Waits until no other running step stands in the way. The step keeps its turn until it has ended. `read` is called
+   * again whenever another step has ended, because that step may have changed the conditions.
+   */
+  readonly takeTurn: (read: () => Promise<Turn>) => Promise<void>;
   /** Aborted when everything must stop at once. */
   readonly signal: AbortSignal;
   /**

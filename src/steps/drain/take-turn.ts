@@ -21,7 +21,7 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
     const hooks = [...(await servedWebhooks(world.kube, call, pods)).keys()];
     return [...(await tightBudgets(world.kube, call, pods, atOnce)), ...hooks.map(webhookTitle)];
   };
-  await world.takeTurn({ atOnce, shares: atOnce === 1 ? [] : await ask(shares) });
+  await world.takeTurn(async () => ({ atOnce, shares: atOnce === 1 ? [] : await ask(shares) }));
 }
 
 /**
