@@ -47,8 +47,8 @@ export interface PlacedPod extends KubePodFact {
   hasEmptyDir: boolean;
   /** The controller that creates the pod's replacement. */
   owner?: PodOwner;
-  /** Set if the pod has a PersistentVolumeClaim, whose volume may exist on one node only. */
-  hasClaim?: true;
+  /** Set if the pod's replacement may fit on no other node, although these have free resources. */
+  mayBePinned?: true;
   /** Set if the pod does a job and then completes: its `restartPolicy` is not `Always`. */
   completes?: true;
 }

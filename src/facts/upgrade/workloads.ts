@@ -29,6 +29,9 @@ type PodShape = KubeObject & {
     nodeName?: string;
     restartPolicy?: string;
     volumes?: readonly { emptyDir?: unknown; persistentVolumeClaim?: unknown }[];
+    containers?: readonly { ports?: readonly { hostPort?: number }[] }[];
+    affinity?: { podAntiAffinity?: { requiredDuringSchedulingIgnoredDuringExecution?: readonly unknown[] } };
+    topologySpreadConstraints?: readonly { topologyKey: string; whenUnsatisfiable: string }[];
   };
   status?: { phase?: string; conditions?: readonly { type: string; status: string }[] };
 };
@@ -48,9 +51,20 @@ export function placedPod(object: KubeObject): PlacedPod[] {
     const { apiVersion, kind, name, uid } = controller;
     pod.owner = { apiVersion, kind, namespace: fact.namespace, name, uid };
   }
-  if (spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined)) pod.hasClaim = true;
+  if (mayBePinned(spec)) pod.mayBePinned = true;
   if ((spec.restartPolicy ?? 'Always') !== 'Always') pod.completes = true;
   return [pod];
+}
+
+/** A claim's volume may exist on one node only. The other settings limit the pods on each node, and all may be taken. */
+function mayBePinned(spec: NonNullable<PodShape['spec']>): boolean {
+  const { volumes = [], containers = [], affinity, topologySpreadConstraints: spreads = [] } = spec;
+  return (
+    volumes.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined) ||
+    containers.some(({ ports = [] }) => ports.some(({ hostPort }) => hostPort !== undefined)) ||
+    (affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).length > 0 ||
+    spreads.some((one) => one.topologyKey === 'kubernetes.io/hostname' && one.whenUnsatisfiable === 'DoNotSchedule')
+  );
 }
 
 type BudgetShape = KubeObject & {

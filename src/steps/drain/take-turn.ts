@@ -29,7 +29,7 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
  * Two drains would otherwise each win one such budget, and wait for the other one until they fail.
  */
 async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {
-  const pinned = pods.filter(({ controller, hasClaim }) => controller !== 'ReplicaSet' || hasClaim === true);
+  const pinned = pods.filter(({ controller, mayBePinned }) => controller !== 'ReplicaSet' || mayBePinned === true);
   const found: string[] = [];
   for (const [namespace, own] of Map.groupBy(pinned, (pod) => pod.namespace))
     for (const { name, selector, expectedPods, desiredHealthy } of await readBudgets(kube, call, namespace)) {
