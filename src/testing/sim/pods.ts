@@ -4,7 +4,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeEvicted, KubeEviction, KubePodRef, KubeRef, KubeRemoval, KubeRemoved } from '../../ports/kube-api.ts';
 import type { KubeStore } from './kube-store.ts';
-import { crashesOn, runControllers } from './workloads.ts';
+import { type BudgetSpec, crashesOn, desiredHealthyOf, runControllers } from './workloads.ts';
 
 /** The time from when a pod is scheduled until it is ready. */
 const START_MS = 2_000;
@@ -18,15 +18,6 @@ interface PodShape {
 
 interface NodeShape {
   spec?: { unschedulable?: boolean; taints?: readonly { key: string; effect: string }[] };
-}
-
-interface BudgetShape {
-  spec?: {
-    minAvailable?: number;
-    maxUnavailable?: number;
-    unhealthyPodEvictionPolicy?: string;
-    selector?: { matchLabels?: Readonly<Record<string, string>> };
-  };
 }
 
 export interface PodsWorld {
@@ -126,7 +117,7 @@ export function removePod(store: KubeStore, ref: KubeRef, options: KubeRemoval, 
   return { is: 'ok', pending: true };
 }
 
-/** Evicts a pod like the `policy/v1` Eviction API. Disruption budgets are supported only with a numeric `minAvailable` or `maxUnavailable`. */
+/** Evicts a pod like the `policy/v1` Eviction API. test/control-plane compares its answers with a real API server's. */
 export function evictPod(
   store: KubeStore,
   { namespace, name }: KubePodRef,
@@ -156,7 +147,7 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
       reason: 'InternalError',
       message: 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.',
     };
-  const { spec = {} } = budget as BudgetShape;
+  const spec = budget.spec as BudgetSpec;
   if (!isReady(pod) && spec.unhealthyPodEvictionPolicy === 'AlwaysAllow') return null;
   const { namespace } = pod.metadata;
   const covered = store
@@ -165,16 +156,17 @@ function forbidden(store: KubeStore, pod: KubeObject): KubeEvicted | null {
     .filter((p) => covers(budget, p));
   const healthy = covered.filter(isReady).length;
   const expected = Math.max(covered.length, Object(budget.status).expectedPods ?? 0);
-  const minAvailable = spec.minAvailable ?? expected - (spec.maxUnavailable ?? expected);
+  const minAvailable = desiredHealthyOf(spec, expected);
   const spare = healthy - minAvailable;
-  // A pod that is not ready may be evicted as long as the ready pods satisfy the budget.
-  if (spare > 0 || (!isReady(pod) && spare >= 0)) return null;
+  // A pod that is not ready may be evicted as long as the ready pods satisfy a budget that needs some.
+  if (spare > 0 || (!isReady(pod) && spare >= 0 && minAvailable > 0)) return null;
   const message = `Cannot evict pod as it would violate the pod's disruption budget. The disruption budget ${budget.metadata.name} needs ${minAvailable} healthy pods and has ${healthy} currently`;
   return { is: 'blocked', message };
 }
 
 function covers(budget: KubeObject, { metadata }: KubeObject): boolean {
-  return selects((budget as BudgetShape).spec?.selector ?? {}, metadata.labels ?? {});
+  const { selector } = budget.spec as BudgetSpec;
+  return selector !== undefined && selects(selector, metadata.labels ?? {});
 }
 
 function drop(store: KubeStore, { metadata: { name, namespace = 'default' } }: KubeObject): void {

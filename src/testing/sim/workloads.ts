@@ -75,13 +75,25 @@ function isAdmitted(store: KubeStore): boolean {
   });
 }
 
+export interface BudgetSpec {
+  selector?: LabelSelector;
+  minAvailable?: number | string;
+  maxUnavailable?: number | string;
+  unhealthyPodEvictionPolicy?: string;
+}
+
+/** Returns the number of ready pods that a budget needs. A percentage is rounded up. */
+export function desiredHealthyOf({ minAvailable = 0, maxUnavailable }: BudgetSpec, expectedPods: number): number {
+  const pods = (given: number | string): number =>
+    typeof given === 'number' ? given : Math.ceil((expectedPods * Number.parseInt(given, 10)) / 100);
+  return maxUnavailable === undefined ? pods(minAvailable) : Math.max(0, expectedPods - pods(maxUnavailable));
+}
+
 /** Writes the status of a budget that covers the pods of a ReplicaSet or a StatefulSet. */
 function countPods(store: KubeStore, budget: KubeObject): void {
-  const {
-    selector = {},
-    minAvailable,
-    maxUnavailable = 0,
-  } = budget.spec as { selector?: LabelSelector; minAvailable?: number; maxUnavailable?: number };
+  const spec = budget.spec as BudgetSpec;
+  const { selector } = spec;
+  if (selector === undefined) return;
   const sets = [...store.all('ReplicaSet'), ...store.all('StatefulSet')].filter(
     (set) =>
       set.metadata.namespace === budget.metadata.namespace &&
@@ -89,7 +101,7 @@ function countPods(store: KubeStore, budget: KubeObject): void {
   );
   if (sets.length === 0) return;
   const expectedPods = sets.reduce((sum, set) => sum + replicasOf(set), 0);
-  const desiredHealthy = minAvailable ?? expectedPods - maxUnavailable;
+  const desiredHealthy = desiredHealthyOf(spec, expectedPods);
   const healthy = sets.flatMap((set) => podsOf(store, set)).filter(isReady).length;
   const status = { expectedPods, desiredHealthy, disruptionsAllowed: Math.max(0, healthy - desiredHealthy) };
   store.put({ ...budget, status }, 'controller');
