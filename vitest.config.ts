@@ -8,6 +8,10 @@ const endToEnd = '**/*.e2e.test.ts';
 /** Try thousands of cases, and are for `make test`. */
 const long = '**/*.long.test.ts';
 
+/** Need a real control plane, but no machines. */
+const controlPlane = 'test/control-plane/**/*.test.ts';
+const ofRelease = 'test/control-plane/**/*.release.test.ts';
+
 /** Start many real processes, or wait for real time limits. `make check` leaves them out; `make test` runs them at full priority, unlike the long ones. */
 const slow = [
   'src/host/{backup-job,remote-shell,write-host}.test.ts',
@@ -28,6 +32,15 @@ const patient = { poll: { timeout: 30_000 } };
 // The time limits only end tests that hang: a computer in the cloud can be many times slower for a while.
 const fast = { maxWorkers: availableParallelism() + 1, testTimeout: 180_000, hookTimeout: 180_000, expect: patient };
 
+// Each file starts a control plane of its own. Its cases mostly wait for controllers, so many can run at once.
+const onControlPlane = {
+  ...fast,
+  maxWorkers: 2,
+  maxConcurrency: 20,
+  globalSetup: 'test/control-plane/build-programs.ts',
+  expect: { poll: { timeout: 90_000, interval: 200 } },
+};
+
 // `fast*` is what `make check` runs; `long` needs no machine either; `e2e` runs on lab machines, one file at a time, because the machines share
 // this computer's processors.
 export default defineConfig({
@@ -38,7 +51,7 @@ export default defineConfig({
           ...fast,
           name: 'fast',
           include: [tests],
-          exclude: [endToEnd, long, '**/node_modules/**', ...replacing, ...slow],
+          exclude: [endToEnd, long, controlPlane, '**/node_modules/**', ...replacing, ...slow],
           // Loading every module anew for each file would take a tenth of the time. What modules remember (certificates, founded
           // clusters of the simulation) follows from what they were asked.
           isolate: false,
@@ -58,6 +71,8 @@ export default defineConfig({
           hookTimeout: 1_200_000,
         },
       },
+      { test: { ...onControlPlane, name: 'control-plane', include: [controlPlane], exclude: [ofRelease] } },
+      { test: { ...onControlPlane, name: 'control-plane-release', include: [ofRelease] } },
       {
         test: {
           name: 'e2e',

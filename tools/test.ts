@@ -60,6 +60,15 @@ const runFast = (): Promise<Tally> =>
 const runLong = (): Promise<Tally> =>
   runWithoutMachines('long tests without machines', { projects: ['long'], yields: true });
 
+/** Runs the tests on a real control plane without machines. The first run builds its programs, and shows the progress. */
+async function runControlPlane(project: 'control-plane' | 'control-plane-release'): Promise<Tally> {
+  const started = performance.now();
+  const timeoutMs = deadline - started;
+  const { tally } = await runVitest({ root, projects: [project], reporter: 'verbose', timeoutMs });
+  report('tests on a control plane', tally.failed === 0 ? 'ok' : 'FAILED', started, `${tally.passed} passed`);
+  return tally;
+}
+
 /** Stages and tests run side by side, because neither keeps all processors busy. The build comes first, because it changes the program that tests start. */
 async function runChecks(): Promise<Tally[]> {
   const built = values.fast ? [] : [await runStage(build)];
@@ -79,8 +88,13 @@ async function sayWhatCannotRun(): Promise<void> {
 async function main(): Promise<number> {
   if (!values.fast) await sayWhatCannotRun();
   const tallies = release === undefined ? await runChecks() : [];
-  if (release !== undefined) tallies.push(await runEndToEnd({ root, deadline, release }));
-  else if (!values.fast) tallies.push(...(await Promise.all([runLong(), runEndToEnd({ root, deadline })])));
+  if (release !== undefined) {
+    if (release.part === release.parts) tallies.push(await runControlPlane('control-plane-release'));
+    tallies.push(await runEndToEnd({ root, deadline, release }));
+  } else if (!values.fast) {
+    tallies.push(await runControlPlane('control-plane'));
+    tallies.push(...(await Promise.all([runLong(), runEndToEnd({ root, deadline })])));
+  }
   const { passed, failed, skipped, problems } = sum(tallies);
   // Where lab machines can run, everything can be installed, and no case has a reason to be skipped.
   const excused = skipped > 0 && (await missingPrerequisites()).length > 0;

@@ -111,7 +111,7 @@ async function addImage(
 }
 
 /** Makes a hard link, or a copy where a link is impossible. Programs are large and never change, so they can share their content. */
-async function linkOrCopy(from: string, to: string): Promise<void> {
+export async function linkOrCopy(from: string, to: string): Promise<void> {
   await chmod(from, programMode);
   try {
     await link(from, to);

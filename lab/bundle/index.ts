@@ -1,10 +1,13 @@
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { baseDirectory, ensureBase } from '../base-image.ts';
-import { buildBundle } from './build.ts';
-import { pauseSource } from './builds.ts';
+import { buildBundle, linkOrCopy } from './build.ts';
+import { pauseSource, startBuilds } from './builds.ts';
 import { clusterRecipe } from './cluster-recipe.ts';
+import { controlPlaneRecipe } from './control-plane-recipe.ts';
+import { requireGo } from './go-program.ts';
 import { withLock } from './lock.ts';
 import type { Architecture, Bundle } from './manifest.ts';
 import { readFinished } from './manifest.ts';
@@ -71,6 +74,29 @@ export async function ensureBundleWithoutStore(request: BundleRequest = {}): Pro
     (await finished(places)) ??
     (await locked(places, request, async (progress) => (await finished(places)) ?? (await build(places, progress))))
   );
+}
+
+/** Builds or finds the programs of a control plane without machines, and returns their directory. Needs no root. */
+export async function ensureControlPlanePrograms(request: Pick<BundleRequest, 'progress'> = {}): Promise<string> {
+  const places = { ...(await placesFor({})), recipe: controlPlaneRecipe };
+  const { kubernetesVersion, architecture, recipe, programsDir } = places;
+  const dir = join(programsDir, `control-plane-${shortDigest({ format, kubernetesVersion, architecture, recipe })}`);
+  if (existsSync(dir)) return dir;
+  return locked(places, request, async (progress) => {
+    if (existsSync(dir)) return dir;
+    await requireGo();
+    await mkdir(programsDir, { recursive: true });
+    const workDir = await mkdtemp(join(programsDir, unfinished));
+    const builds = startBuilds({ ...places, progress });
+    try {
+      for (const { name } of recipe.goPrograms)
+        await linkOrCopy((await builds.program(name)).path, join(workDir, name));
+    } finally {
+      await builds.stop();
+    }
+    await rename(workDir, dir);
+    return dir;
+  });
 }
 
 /** Returns `KEELSON_CACHE`, or `~/.cache/keelson`. */

@@ -1,0 +1,61 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, mkdtempSync, openSync, readFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+
+/** Servers with a temporary directory. Neither outlives this process, even if it is killed. */
+export interface Processes {
+  readonly dir: string;
+  /** Starts a program in `dir`. Its output goes to `NAME.log` there. */
+  readonly start: (program: string, args: readonly string[]) => void;
+  /** Throws, with the end of its log, if a program has exited. */
+  readonly requireRunning: () => void;
+  readonly stop: () => Promise<void>;
+}
+
+/** Waits until its input closes, and removes the directory. A server that is being killed may still add a file. */
+const CLEANER = 'read _; rm -rf "$1" || { sleep 2; rm -rf "$1"; }';
+
+export function createProcesses(): Processes {
+  const dir = mkdtempSync(join(tmpdir(), 'keelson-control-plane-'));
+  const cleaner = spawn('sh', ['-c', CLEANER, 'sh', dir], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+  const servers = new Map<string, ChildProcess>();
+  const logOf = (name: string): string => join(dir, `${name}.log`);
+  const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
+
+  return {
+    dir,
+    start: (program, args) => {
+      const log = openSync(logOf(basename(program)), 'w');
+      // The environment is replaced, so that no kubeconfig or proxy of the user applies. GOGC trades memory for time.
+      const env = { PATH: process.env.PATH, HOME: dir, GOGC: '300' };
+      const argv = ['--pdeathsig', 'KILL', program, ...args];
+      servers.set(basename(program), spawn('setpriv', argv, { cwd: dir, env, stdio: ['ignore', log, log] }));
+      closeSync(log);
+    },
+    requireRunning: () => {
+      for (const [name, server] of servers) {
+        if (hasExited(server))
+          throw new Error(`${name} has exited:\n${readFileSync(logOf(name), 'utf8').slice(-3000)}`);
+      }
+    },
+    stop: async () => {
+      const running = [...servers.values()].filter((server) => !hasExited(server));
+      for (const server of running) server.kill('SIGKILL');
+      await Promise.all(running.map((server) => once(server, 'exit')));
+      cleaner.stdin.end();
+      if (!hasExited(cleaner)) await once(cleaner, 'exit');
+    },
+  };
+}
+
+/** Returns different ports on loopback that are free now. */
+export async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return ports;
+}

@@ -1,0 +1,118 @@
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { ensureControlPlanePrograms } from '../../lab/bundle/index.ts';
+import { createKubeApi, type OpenKubeApi } from '../../src/kube/api.ts';
+import { hostId } from '../../src/model/ids.ts';
+import { reveal } from '../../src/model/reveal.ts';
+import { systemClock as clock } from '../../src/operations/open/local.ts';
+import { createIssuer, kubernetesClient } from '../../src/pki/issuer.ts';
+import type { CertificatePair, LeafSpec } from '../../src/ports/issuer.ts';
+import type { KubeCall } from '../../src/ports/kube-api.ts';
+import { freePorts, type Processes } from './processes.ts';
+
+/** Further flags for each server. A later flag overrides an earlier one. */
+export type Flags = Partial<Record<'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler', readonly string[]>>;
+
+export interface Servers {
+  /** keelson's own client. */
+  readonly api: OpenKubeApi;
+  readonly call: KubeCall;
+  readonly port: number;
+  readonly ca: CertificatePair;
+  readonly admin: CertificatePair;
+}
+
+const issuer = createIssuer({ clock });
+const forOneDay = { algorithm: 'ecdsa-p256', validitySeconds: 86_400 } as const;
+const START_MS = 150_000;
+
+export function issue(ca: CertificatePair, leaf: Pick<LeafSpec, 'commonName' | 'ekus'> & Partial<LeafSpec>) {
+  return issuer.issue({ dns: [], ips: [], ...forOneDay, ...leaf }, ca);
+}
+
+/** Starts etcd, the API server, the controller manager, the scheduler and KWOK on loopback. */
+export async function startServers(processes: Processes, flags: Flags): Promise<Servers> {
+  const programs = await ensureControlPlanePrograms();
+  const [port = 0, etcdPort, peerPort] = await freePorts(3);
+  const { ca, admin } = await writeCredentials(processes.dir, port);
+  const start = (name: string, ...args: readonly string[]): void =>
+    processes.start(join(programs, name), [...args, ...(flags[name as keyof Flags] ?? [])]);
+
+  const etcd = `http://127.0.0.1:${etcdPort}`;
+  start(
+    'etcd',
+    ...['--data-dir=etcd', '--unsafe-no-fsync', '--log-level=warn', '--quota-backend-bytes=8589934592'],
+    ...[`--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`],
+    `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
+  );
+  start(
+    'kube-apiserver',
+    ...[`--etcd-servers=${etcd}`, '--bind-address=127.0.0.1', `--secure-port=${port}`],
+    ...['--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none'],
+    ...['--tls-cert-file=api.crt', '--tls-private-key-file=api.key', '--client-ca-file=ca.crt'],
+    ...['--service-account-key-file=sa.key', '--service-account-signing-key-file=sa.key'],
+    ...['--service-account-issuer=https://kubernetes', '--authorization-mode=RBAC', '--allow-privileged'],
+    // Services have loopback addresses, so a server in the test can stand behind one without kube-proxy.
+    '--service-cluster-ip-range=127.0.0.0/16',
+    // No container runs that could use a token, and pods need not wait for their namespace's service account.
+    '--disable-admission-plugins=ServiceAccount',
+    '--enable-admission-plugins=PodNodeSelector',
+  );
+  const api = clientOf(port, ca, admin);
+  const call = { on: hostId('cp-0'), signal: new AbortController().signal };
+  for (const end = clock.monotonicMs() + START_MS; ; await clock.sleep(200)) {
+    const answer = await api.readyz(call).catch((error: Error) => ({ is: 'failed' as const, error: error.message }));
+    if (answer.is === 'ok' && answer.ready) break;
+    processes.requireRunning();
+    if (clock.monotonicMs() > end) throw new Error(`the API server is not ready: ${JSON.stringify(answer)}`);
+  }
+
+  const client = ['--kubeconfig=admin.conf', '--secure-port=0', '--leader-elect=false'];
+  const unthrottled = ['--kube-api-qps=2000', '--kube-api-burst=2000'];
+  // Nodes send no heartbeats. A test makes a node NotReady by its status.
+  start('kube-controller-manager', ...client, ...unthrottled, '--node-monitor-grace-period=24h');
+  start('kube-scheduler', ...client, ...unthrottled);
+  const stages = `--config=${join(import.meta.dirname, 'kwok.yaml')}`;
+  start('kwok', '--kubeconfig=admin.conf', '--manage-all-nodes', '--node-lease-duration-seconds=0', stages);
+  return { api, call, port, ca, admin };
+}
+
+function clientOf(port: number, ca: CertificatePair, { certificate, key }: CertificatePair): OpenKubeApi {
+  return createKubeApi({
+    dial: async () => {
+      const socket = connect({ port, host: '127.0.0.1', noDelay: true });
+      await once(socket, 'connect');
+      return socket;
+    },
+    credentials: async () => ({ ca: ca.certificate, cert: certificate, key }),
+    clock,
+    timeoutMs: 60_000,
+    wayMs: 60_000,
+  });
+}
+
+/** Writes the certificates and keys, and `admin.conf`, which also works with kubectl. */
+async function writeCredentials(dir: string, port: number): Promise<Pick<Servers, 'ca' | 'admin'>> {
+  const ca = await issuer.createCa({ commonName: 'kubernetes', ...forOneDay });
+  const admin = await issue(ca, { ...kubernetesClient, ekus: ['clientAuth'] });
+  const api = await issue(ca, { commonName: 'api', ekus: ['serverAuth'], dns: ['kubernetes'], ips: ['127.0.0.1'] });
+  const write = (name: string, text: string): void => writeFileSync(join(dir, name), text, { mode: 0o600 });
+  for (const [name, { certificate, key }] of Object.entries({ ca, admin, api })) {
+    write(`${name}.crt`, certificate);
+    write(`${name}.key`, reveal(key));
+  }
+  write('sa.key', reveal((await issuer.createKeyPair(forOneDay.algorithm)).key));
+  const name = 'test';
+  const kubeconfig = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster: { server: `https://127.0.0.1:${port}`, 'certificate-authority': 'ca.crt' } }],
+    users: [{ name, user: { 'client-certificate': 'admin.crt', 'client-key': 'admin.key' } }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  };
+  write('admin.conf', JSON.stringify(kubeconfig));
+  return { ca, admin };
+}
