@@ -11,11 +11,12 @@ import { runningCluster } from './sim/founded.ts';
 import { lateMutations } from './sim/late-mutations.ts';
 import { mutations as first } from './sim/mutations.ts';
 import type { UnderFire } from './sim/under-fire.ts';
+import { useMutations } from './sim/use-mutations.ts';
 import { shapeOf } from './sim/world.ts';
 
 // A simulation that finds nothing proves nothing. Each of these faults removes one of the things that keep keelson safe, and a short life has to find it.
 // `tools/soak.long.test.ts` shows that random lives find faults, too.
-const mutations = { ...first, ...lateMutations };
+const mutations = { ...first, ...lateMutations, ...useMutations };
 /** The call at which a fault shows differs from version to version, and so does what fails at the end of a life. */
 const MOST_LIVES = 40;
 
@@ -44,6 +45,7 @@ const etcd = { shape: shapeOf('3', 'preinstalled') };
 const bare = { ...etcd, isNew: true };
 const stacked = { shape: shapeOf('stacked-3+1', 'preinstalled') };
 const older = { shape: { ...shapeOf('stacked-3+1', 'bundle'), version: 'v1.35.4' } };
+const inUse = { shape: { ...shapeOf('stacked-1+2', 'bundle'), version: 'v1.35.4', patched: true } } as const;
 const gate = 'a feature gate with which v1.35 does not start';
 
 const planted: readonly Planted[] = [
@@ -233,6 +235,42 @@ const planted: readonly Planted[] = [
       apply({ cuts: [{ at: 30 + 4 * life, form: 'reply-lost' }] }),
       { is: 'age', days: 366 },
     ],
+  },
+  {
+    fault: 'kubeadm writes the kubelet’s configuration without its patches',
+    invariant: 'patches-kept',
+    born: inUse,
+    events: () => [upgrade],
+  },
+  {
+    fault: 'a node is done when it is Ready',
+    invariant: 'workloads-kept',
+    born: inUse,
+    events: () => [{ is: 'deploy', app: 'blog' }, { is: 'deploy', app: 'mesh' }, upgrade],
+  },
+  {
+    fault: 'joins and renewals wait until no worker is behind',
+    invariant: 'upkeep-first',
+    born: inUse,
+    events: () => {
+      const held: LifeEvent = { is: 'apply', cuts: [], events: [], except: ['worker-0'] };
+      return [upgrade, held, { is: 'age', days: 330 }, held];
+    },
+  },
+  {
+    fault: 'a reboot has a drain of its own, which knows no webhooks',
+    invariant: 'workloads-kept',
+    born: inUse,
+    events: () => [
+      { is: 'deploy', app: 'lone-policy' },
+      { is: 'run', intent: { kind: 'reboot', which: 'all', hosts: [] }, cuts: [], events: [] },
+    ],
+  },
+  {
+    fault: 'pods that cannot be listed count as absent',
+    invariant: 'drained-first',
+    born: inUse,
+    events: () => [{ is: 'deploy', app: 'shop' }, upgrade, { is: 'overload', ms: 900_000 }, apply()],
   },
 ];
 

@@ -7,6 +7,7 @@ import { kindOf, shrink, shrinkSet } from '../../test/scenarios/life/shrink.ts';
 import type { Mutation } from '../../test/scenarios/sim/commands.ts';
 import { lateMutations } from '../../test/scenarios/sim/late-mutations.ts';
 import { mutations } from '../../test/scenarios/sim/mutations.ts';
+import { useMutations } from '../../test/scenarios/sim/use-mutations.ts';
 import { shapeText } from '../../test/scenarios/sim/world.ts';
 
 /** A task tells a thread which life to play. */
@@ -40,7 +41,7 @@ interface Told {
 }
 
 /** The faults that are planted through ports and policy, by name. */
-export const portFaults: Readonly<Record<string, Mutation>> = { ...mutations, ...lateMutations };
+export const portFaults: Readonly<Record<string, Mutation>> = { ...mutations, ...lateMutations, ...useMutations };
 
 /** The first violations say what is wrong. The others follow from them. */
 const MOST_VIOLATIONS = 3;
@@ -84,6 +85,7 @@ async function ofMachines(seed: number, mutation: Mutation = {}): Promise<[Told,
       shape.source,
       shape.version ?? [],
       shape.changed ?? [],
+      shape.patched ? 'with a kubelet patch' : [],
       isNew ? 'not made yet' : [],
     ];
     return { ...one, born: parts.flat().join(', '), story: events.map(lineOf) };

@@ -10,6 +10,7 @@ import { backupFiles } from '../sim/restoring.ts';
 import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
+import { drawUse, useFeatures } from './draw-use.ts';
 import { allListed, listed, membersOf, mistakes } from './edits.ts';
 import { fits, type LifeEvent } from './events.ts';
 import type { Born, Life } from './life.ts';
@@ -72,11 +73,10 @@ const features = {
     shape.version === undefined ? null : { is: 'edit', edit: { version: r.pick(['v1.36.3', 'v1.36.3', 'v1.35.4']) } },
   backups: () => ({ is: 'back-up' }),
   renewals: (r, life) => ({ is: 'renew', ...underFire(r, life) }),
-  restore: (r, life) => ({
-    is: 'restore',
-    ...(r.chance(0.6) ? { file: r.pick(backupFiles) } : {}),
-    ...underFire(r, life),
-  }),
+  restore: (r, life) => {
+    const file = r.chance(0.6) ? r.pick(backupFiles) : undefined;
+    return { is: 'restore', ...(file === undefined ? {} : { file, whole: file === 'latest' }), ...underFire(r, life) };
+  },
   undo: (r, life) => ({ is: 'run', intent: { kind: 'put-back' }, ...underFire(r, life) }),
   'discard old data': () => ({ is: 'run', intent: { kind: 'discard-old' }, cuts: [], events: [] }),
   reboots: (r, life) => {
@@ -142,7 +142,11 @@ const features = {
     return { is: 'run', intent, ...(r.chance(0.5) ? underFire(r, life) : { cuts: [], events: [] }) };
   },
 } satisfies Record<string, (r: Rng, life: Life) => LifeEvent | readonly LifeEvent[] | null>;
-type Feature = keyof typeof features;
+const allFeatures = { ...features, ...useFeatures };
+type Feature = keyof typeof allFeatures;
+
+/** The share of the lives whose cluster is in use. */
+const IN_USE = 0.25;
 
 const commands = ['apply', 'apply under fire', 'apply under fire', 'two operators'] as const;
 const rescues = ['others in their place', 'restore', 'from member', 'apply'] as const;
@@ -170,6 +174,10 @@ const sequels: Readonly<Partial<Record<Feature, readonly [Feature, ...Feature[]]
   'machines given away': rescues,
   'kubeadm reset': rescues,
   'full disks': ['restore', 'apply'],
+  'the next version': [...commands, 'overloaded API servers', 'more machines'],
+  'workers stay behind': ['more workers', 'months', 'all machines reboot', 'apply'],
+  'overloaded API servers': ['apply', 'all machines reboot'],
+  'more workers': ['workers stay behind', 'apply'],
   clocks: ['months'],
   months: ['clocks', 'months', 'apply under fire'],
 };
@@ -210,15 +218,19 @@ export function fateOf(seed: number): Fate {
       }
     : shapeOf(text, 'preinstalled');
   // The simulation's bundle does not bring the program age.
-  const shape = r.chance(0.25) && plain.source !== 'bundle' ? { ...plain, changed: timerSettings } : plain;
+  const empty = r.chance(0.25) && plain.source !== 'bundle' ? { ...plain, changed: timerSettings } : plain;
+  const ofUse = rng(Math.imul(seed, 2_246_822_519) ^ 0x510e527f);
+  const use = ofUse.chance(IN_USE) ? drawUse(ofUse) : null;
+  const shape = use?.shape ?? empty;
   const names = Object.keys(features) as Feature[];
   // Swarm testing: what is rare among everything comes up often where most other things are absent.
-  const share = r.pick([0.2, 0.4, 0.6]);
+  const share = r.pick(use === null ? [0.2, 0.4, 0.6] : [0.05, 0.1, 0.3]);
   // Timers matter only where time passes, and can go wrong.
-  const needed: readonly Feature[] = shape.changed === undefined ? [] : ['months', 'clocks', 'drifts'];
+  const needed: readonly Feature[] = shape.changed !== timerSettings ? [] : ['months', 'clocks', 'drifts'];
   const on = names.filter(
     (name) => name.startsWith('apply') || needed.includes(name) || r.chance(name === 'months' ? 0.8 : share),
   );
+  if (use !== null) on.push(...(Object.keys(useFeatures) as Feature[]).filter(() => r.chance(0.8)));
   const weighted = on.flatMap((name) => Array<Feature>(r.pick([1, 1, 2, 4])).fill(name));
   const chains = r.pick([0, 0.4, 0.7]);
   let last: Feature = 'apply';
@@ -229,13 +241,13 @@ export function fateOf(seed: number): Fate {
     return likely !== undefined && r.chance(chains) ? r.pick(likely) : (weighted[r.below(weighted.length)] ?? 'apply');
   };
   /** The events that the last feature has drawn, and that have not happened yet. */
-  const coming: LifeEvent[] = [];
+  const coming: LifeEvent[] = [...(use?.first ?? [])];
   const draw = (life: Life): LifeEvent => {
     let feature = last;
     for (let tries = 0; tries < 20; tries += 1) {
       if (coming.length === 0) {
         feature = next(life);
-        coming.push(...[features[feature](r, life) ?? []].flat());
+        coming.push(...[allFeatures[feature](r, life) ?? []].flat());
       }
       const event = coming.shift();
       if (event === undefined || !fits(life, event)) continue;
@@ -244,8 +256,8 @@ export function fateOf(seed: number): Fate {
     }
     return { is: 'apply', cuts: [], events: [] };
   };
-  const isNew = rng(seed ^ 0x1f83d9ab).chance(0.2);
-  return { seed, shape, isNew, length: 3 + r.below(15), draw, on };
+  const isNew = use === null && rng(seed ^ 0x1f83d9ab).chance(0.2);
+  return { seed, shape, isNew, length: coming.length + 3 + r.below(15), draw, on };
 }
 
 /** A call of a command: the early ones are as probable as all the late ones together. */

@@ -22,6 +22,8 @@ import { always, type Kind, type Kinds, seconds } from './kind.ts';
 import type { Life } from './life.ts';
 import { checkStatus } from './status.ts';
 import { beginTakingAway, goneMachines } from './take-away.ts';
+import { checkUpkeep } from './use-watch.ts';
+import { type UseEvent, useKinds } from './workloads.ts';
 import { type WorldEvent, worldKinds } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
@@ -55,11 +57,13 @@ export type LifeEvent =
   /** `keelson reset` of the whole cluster, with which the life ends. */
   | ({ is: 'reset' } & UnderFire)
   | WorldEvent
+  | UseEvent
   | { is: 'wait'; ms: number }
   | { is: 'age'; days: number };
 
 const kinds: Kinds<LifeEvent> = {
   ...worldKinds,
+  ...useKinds,
   edit: {
     // Nobody in a life installs a pod network of their own, so a cluster must begin with keelson's.
     fits: ({ shape, sim }, { edit }) =>
@@ -83,9 +87,12 @@ const kinds: Kinds<LifeEvent> = {
     fits: always,
     happens: async (life, act) => {
       const { sim, shape, mutation } = life;
-      await sim.clock.drive(applyUnderFire(sim, { shape }, act, mutation), HOURS);
+      const ended = await life.use.during(shape, () =>
+        sim.clock.drive(applyUnderFire(sim, { shape }, act, mutation), HOURS),
+      );
+      if (fire(act) === '' && act.rival === undefined) checkUpkeep(sim, shape, ended);
     },
-    line: (act) => `keelson apply${fire(act)}`,
+    line: (act) => `keelson apply${(act.except ?? []).map((host) => ` --except ${host}`).join('')}${fire(act)}`,
   },
   restore: {
     fits: ({ restores }, { file }) => (file === undefined ? restores.hasBackup : restores.has(file)),
@@ -94,30 +101,33 @@ const kinds: Kinds<LifeEvent> = {
       life.backsUpSince = null;
       return restoreUnderFire(life.sim, life, { act, restores: life.restores, mutation: life.mutation });
     },
-    line: (act) => `keelson restore${act.file === undefined ? '' : ` ${act.file}`}${fire(act)}`,
+    line: (act) =>
+      `keelson restore${act.file === undefined ? '' : ` ${act.file}`}${act.whole === true ? ', with its apply' : ''}${fire(act)}`,
   },
   run: {
     fits: ({ restores }, { intent }) => intent.kind !== 'put-back' || restores.begun,
-    happens: async ({ sim, shape, restores, mutation }, act) => {
+    happens: async ({ sim, shape, restores, mutation, use }, act) => {
       const { intent } = act;
-      const command = underFire(sim, act, mutation, async (process, cancel) => {
-        const policy = mutation.policy === undefined ? {} : { policy: mutation.policy };
-        const ended = await noted(sim, process, intent.kind, apply(process, shape, { ...policy, intent, cancel }));
+      const run = async (process: Process, cancel: AbortSignal) => {
+        const ports = (intent.kind === 'reboot' ? mutation.ofReboots?.(process.ports) : undefined) ?? process.ports;
+        const options = { policy: mutation.policy ?? policy, intent, cancel };
+        const ended = await noted(sim, process, intent.kind, apply({ ...process, ports }, shape, options));
         if (intent.kind === 'put-back' && ended.is === 'done') restores.over();
-      });
-      await sim.clock.drive(command, HOURS);
+        return ended;
+      };
+      await use.during(shape, () => sim.clock.drive(underFire(sim, act, mutation, run), HOURS));
     },
     line: (act) => `keelson ${commandOf(act.intent)}${fire(act)}`,
   },
   renew: {
     fits: ({ sim }) => sim.handedOver,
-    happens: async ({ sim, shape, mutation }, act) => {
+    happens: async ({ sim, shape, mutation, use }, act) => {
       // Simulated certificates begin at midnight, so those of today count as new.
       const issuedBefore = new Date(Math.floor(sim.clock.wallMs() / DAY_MS) * DAY_MS - 3_600_000).toISOString();
       const subject = { ...subjectOf(shape), renewal: { issuedBefore, hosts: [] } };
       const run = (process: Process, cancel: AbortSignal) =>
         runOne(sim, process, shape, { ...mutation, cancel, subject });
-      await sim.clock.drive(underFire(sim, act, mutation, run), HOURS);
+      await use.during(shape, () => sim.clock.drive(underFire(sim, act, mutation, run), HOURS));
     },
     line: (act) => `keelson certificates renew${fire(act)}`,
   },
@@ -180,12 +190,14 @@ const kinds: Kinds<LifeEvent> = {
   age: {
     fits: always,
     happens: async (life, { days }) => {
-      const { sim, watch, timers } = life;
+      const { sim, watch, use, timers } = life;
       watch.end();
+      use.pause();
       const step = timers.areSet ? BETWEEN_TIMERS : days;
       for (let left = days; left > 0; left -= step) await age(sim, Math.min(left, step), () => timers.renew());
       timers.backUp();
       watch.begin();
+      use.resume();
       if (sim.handedOver) await checkStatus(life, false);
     },
     line: ({ days }) => `${days} days pass`,

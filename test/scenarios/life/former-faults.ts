@@ -35,6 +35,11 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
     file: 'plan/workflows/apply/site.ts',
     edits: [['stacked && made ? lostBeside(view, standing) : []', '[]']],
   },
+  'the checks before an upgrade refuse a member that has yet to join': {
+    lives: 'life',
+    file: 'checks/upgrade/health.ts',
+    edits: [['isToJoin(view, host) ? null : memberHealth(view, host)', 'memberHealth(view, host)']],
+  },
   'a pod’s member counts as lost because an earlier container lacked its data': {
     lives: 'etcd-cluster',
     file: 'etcd-cluster/state/set.ts',

@@ -14,10 +14,12 @@ import { allListed, corrected, edited, listed, membersOf } from './edits.ts';
 import { type Life, records } from './life.ts';
 import { checkStatus } from './status.ts';
 import { beginTakingAway } from './take-away.ts';
+import { checkPatches, checkUpkeep } from './use-watch.ts';
+import { removeNamed, repairAgents } from './workloads.ts';
 import { setRight } from './world.ts';
 
 const HOURS = 12 * 3_600_000;
-const MOST_COMMANDS = 16;
+const MOST_COMMANDS = 20;
 /** An operator gives up after the same error has come so often. */
 const MOST_FAILURES = 7;
 
@@ -29,7 +31,7 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
   [/^safety\.(?:vault-old|vault-lost|cluster-id|machine-id|unknown-member|all-data-gone)$/, newestCheckout],
   [/^load-balancer\.unknown-peer$/, withoutDeadPeers],
   [
-    /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
+    /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting|unhealthy)|etcd\.ends|kube\.component-down|leave\.last)/,
     takeBack,
   ],
   [/^change\.kubernetes-version$/, newerVersion],
@@ -67,7 +69,11 @@ export async function heal(life: Life): Promise<void> {
   for (let n = 0; n < MOST_COMMANDS && sim.violations.length === 0; n += 1) {
     const before = { ...sim.vault };
     life.watch.seeCommand();
-    last = await sim.clock.drive(runOne(sim, fresh(sim, sim.desk, life.mutation), life.shape, life.mutation), HOURS);
+    const { shape, mutation } = life;
+    last = await life.use.during(shape, () =>
+      sim.clock.drive(runOne(sim, fresh(sim, sim.desk, mutation), shape, mutation), HOURS),
+    );
+    checkUpkeep(sim, shape, last);
     life.compare(before);
     if (last.is === 'done' || last.is === 'nothing-to-do') {
       life.applies();
@@ -77,6 +83,10 @@ export async function heal(life: Life): Promise<void> {
     seen.set(code, (seen.get(code) ?? 0) + 1);
     if (seen.get(code) === MOST_FAILURES) break;
     await sim.clock.advance(30_000);
+    if (await tendsWorkloads(life, last)) {
+      seen.delete(code);
+      continue;
+    }
     // A command that failed is given again first, as its message says.
     if ((seen.get(code) ?? 0) < 2 && !/^(?:lock|change|safety|dead)/.test(code)) continue;
     const { action = '', host } = last.is === 'failed' ? last.error.toJSON() : {};
@@ -92,8 +102,17 @@ export async function heal(life: Life): Promise<void> {
   if (sim.violations.length > 0) return;
   await sim.clock.advance(60_000);
   await checkConverged(sim, life.shape, last, life.mutation);
+  if (sim.violations.length === 0) checkPatches(sim, life.shape);
   if (sim.violations.length === 0) life.restores.check();
   if (sim.violations.length === 0) await checkStatus(life, true);
+}
+
+/** Repairs or deletes the workloads for which a drain was refused or has stopped. Returns whether there were any. */
+async function tendsWorkloads(life: Life, ended: Applied): Promise<boolean> {
+  if (ended.is !== 'failed' || !/^(?:drain\.|upgrade\.webhook)/.test(ended.error.code)) return false;
+  const { code, message, details } = ended.error;
+  if (code === 'drain.worse-off' && (await repairAgents(life))) return true;
+  return removeNamed(life, [message, ...(details.findings ?? []).map((found) => found.message)].join('\n'));
 }
 
 /** Does what a message says that has advice of its own. Returns whether there was something to do. */

@@ -10,6 +10,8 @@ import { newCluster, type Shape, shapeText, subjectOf } from '../sim/world.ts';
 import { type Checkout, Desks, type Takeover } from './desks.ts';
 import { allListed } from './edits.ts';
 import { Timers } from './timers.ts';
+import { UseWatch } from './use-watch.ts';
+import { overloaded } from './workloads.ts';
 
 /** What nobody can do without in a copy of the vault. */
 export const records = [
@@ -36,6 +38,7 @@ export class Life {
   readonly sim: SimCluster;
   readonly restores: Restores;
   readonly watch: MemberWatch;
+  readonly use: UseWatch;
   readonly timers: Timers;
   readonly mutation: Mutation;
   /** cluster.yaml as it is. */
@@ -48,6 +51,8 @@ export class Life {
   backsUpSince: number | null = null;
   /** The machines that the operator knew who began to take the whole cluster away. null until somebody does. */
   knownAtReset: readonly HostId[] | null = null;
+  /** The simulated time until which the API servers list no pods. */
+  overloadedUntil = 0;
   /** The checkout with which somebody has last changed the cluster. */
   newest: Checkout;
   readonly #desks: Desks;
@@ -56,7 +61,13 @@ export class Life {
     this.sim = sim;
     this.shape = shape;
     this.applied = shape;
-    this.mutation = mutation;
+    const isOverloaded = (): boolean => sim.clock.monotonicMs() < this.overloadedUntil;
+    const { ports: changed = (same) => same } = mutation;
+    this.mutation = {
+      ...mutation,
+      ports: (ports) => changed({ ...ports, kube: overloaded(ports.kube, isOverloaded) }, sim),
+    };
+    this.use = new UseWatch(sim);
     this.restores = new Restores(sim);
     this.watch = new MemberWatch(sim);
     this.timers = new Timers(sim, mutation);

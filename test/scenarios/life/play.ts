@@ -65,6 +65,7 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
   }
   sim.stopClients();
   life.watch.end();
+  life.use.pause();
   const days = (sim.clock.monotonicMs() - began) / 86_400_000;
   return { ...born, events, violations: sim.check(), trace: sim.trace, days };
 }

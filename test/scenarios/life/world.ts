@@ -118,7 +118,9 @@ function giveAway(sim: Life['sim'], host: string): void {
 }
 
 /** Ends what nobody but the machines' owners can end. */
-export function setRight({ sim }: Life): void {
+export function setRight(life: Life): void {
+  const { sim } = life;
+  life.overloadedUntil = 0;
   sim.deskAheadMs = 0;
   for (const machine of sim.machines.values()) {
     machine.freeBytes = ROOM;

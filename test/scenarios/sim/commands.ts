@@ -10,6 +10,8 @@ import { policy, type Shape } from './world.ts';
 export interface Mutation {
   policy?: Policy;
   ports?: (ports: Ports, sim: SimCluster) => Ports;
+  /** Changes the ports of `keelson reboot` alone. */
+  ofReboots?: (ports: Ports) => Ports;
   /** Changes the scripts that the machines' timers run. */
   script?: (text: string) => string;
 }
@@ -31,7 +33,7 @@ export async function runOne(
   sim: SimCluster,
   process: Process,
   shape: Shape,
-  options: Mutation & Pick<ApplyOptions, 'cancel' | 'subject'>,
+  options: Mutation & Pick<ApplyOptions, 'cancel' | 'subject' | 'request'>,
 ): Promise<Applied> {
   const applied = await noted(
     sim,

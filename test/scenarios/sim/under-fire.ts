@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../src/model/errors.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { Cut } from '../../../src/testing/sim/gate.ts';
-import { codeOf } from './apply.ts';
+import { type Applied, codeOf } from './apply.ts';
 import {
   fresh,
   type Mutation,
@@ -35,6 +35,8 @@ export interface ApplyAct extends UnderFire {
    * A second operator at another computer, who begins when the first one makes call number `at`. With `steals` the second one releases the first one's lock.
    */
   rival?: { at: number; steals: boolean };
+  /** `--except`: the nodes that are not upgraded. */
+  except?: readonly string[];
 }
 
 /** `keelson restore`. The apply that follows runs only with `whole`. Without `file` it takes the same backup as the restore before, or the last one that was made since. */
@@ -45,13 +47,13 @@ export interface RestoreAct extends UnderFire {
 }
 
 /** Lets a command run while faults strike. */
-export async function underFire(
+export async function underFire<T>(
   sim: SimCluster,
   { cuts, events, timed = [] }: UnderFire,
   mutation: Mutation,
-  run: (process: Process, cancel: AbortSignal) => Promise<unknown>,
+  run: (process: Process, cancel: AbortSignal) => Promise<T>,
   onCall: (call: number) => void = () => {},
-): Promise<void> {
+): Promise<T> {
   const cancel = new AbortController();
   const process = sim.process({
     cuts,
@@ -70,28 +72,31 @@ export async function underFire(
     void sim.clock.sleep(afterMs).then(() => {
       if (!ended) strike(sim, fault);
     });
-  await run(mutated(process, sim, mutation), cancel.signal);
+  const result = await run(mutated(process, sim, mutation), cancel.signal);
   ended = true;
+  return result;
 }
 
-export async function applyUnderFire(
+/** Returns how the first operator's command has ended. */
+export function applyUnderFire(
   sim: SimCluster,
   { shape }: { shape: Shape },
   act: ApplyAct,
   mutation: Mutation,
-): Promise<void> {
+): Promise<Applied> {
   const meeting = Promise.withResolvers<void>();
-  await underFire(
+  return underFire(
     sim,
     act,
     mutation,
     async (process, cancel) => {
-      const first = runOne(sim, process, shape, { ...mutation, cancel });
+      const first = runOne(sim, process, shape, { ...mutation, cancel, request: { except: act.except ?? [] } });
       const second =
         act.rival === undefined
           ? null
           : Promise.race([meeting.promise, first]).then(() => rival(sim, shape, act.rival?.steals === true, mutation));
-      await Promise.all([first, second]);
+      await second;
+      return first;
     },
     (call) => {
       if (act.rival?.at === call) meeting.resolve();

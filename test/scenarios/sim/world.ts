@@ -1,6 +1,7 @@
 import { configDigest } from '../../../src/config/digest.ts';
 import { ClusterConfig } from '../../../src/config/schema.ts';
 import { desire } from '../../../src/desired/desire.ts';
+import { nodesOf } from '../../../src/desired/nodes.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
 import type { Desired, Software } from '../../../src/desired/types.ts';
 import type { Encryptable } from '../../../src/model/encryptable.ts';
@@ -43,6 +44,8 @@ export interface Shape {
   withoutMembers?: readonly string[];
   /** `spec.encryption.resources`. */
   encryption?: readonly Encryptable[];
+  /** Whether kubeadm gets a patch for the kubelet of each node. */
+  patched?: true;
   /** The changes to the cluster.yaml that such a cluster is made with. */
   changed?: readonly ConfigChange[];
 }
@@ -298,6 +301,15 @@ function softwareOf({ source, nodes, version = 'v1.36.3', etcdTag, containerd, s
   return { source };
 }
 
+/** The line that the patch adds to the kubelet's configuration. */
+export const KUBELET_PATCH = 'podPidsLimit: 4096';
+
+function filesOf({ patched }: Shape, config: ClusterConfig): Subject['files'] {
+  if (patched !== true) return noFiles;
+  const patch = { name: 'kubeletconfiguration.yaml', content: `${KUBELET_PATCH}\n` };
+  return { ...noFiles, patches: Object.fromEntries(nodesOf(config).map(({ host }) => [host, [patch]])) };
+}
+
 const subjects = new Map<string, Subject>();
 
 /** Returns the same object for the same shape, so that everything is rendered from it only once. */
@@ -309,6 +321,7 @@ export function subjectOf(shape: Shape): Subject {
     shape.etcdTag,
     shape.containerd,
     shape.sandbox,
+    shape.patched,
     ...(shape.through ?? []),
     ...(shape.changed ?? []),
     ...(shape.encryption ?? []),
@@ -321,7 +334,7 @@ export function subjectOf(shape: Shape): Subject {
     configDigest: configDigest(config),
     software: softwareOf(shape),
     configuredCa: null,
-    files: noFiles,
+    files: filesOf(shape, config),
   };
   subjects.set(key, made);
   return made;
