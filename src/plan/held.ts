@@ -40,15 +40,13 @@ export function stayingBehind(view: View, intent: Intent): readonly HostId[] {
 export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
   const hosts = stayingBehind(view, intent);
   if (hosts.length === 0) return [];
-  const { config, keyRotation, renewal } = view.desired;
+  const { config, keyRotation } = view.desired;
   const stay = hosts.length === 1 ? 'stays' : 'stay';
   const message = `${list(hosts, 8)} ${stay} behind: this run does not upgrade to ${config.spec.kubernetesVersion} there`;
   const action =
-    keyRotation !== undefined
-      ? `Run ${commandOf(keyRotation)} to its end, and then keelson apply.`
-      : renewal !== undefined
-        ? 'Run keelson apply to continue the upgrade.'
-        : 'Run the same command without --only and --except to continue the upgrade.';
+    keyRotation === undefined
+      ? 'To continue the upgrade, run keelson apply without --only and --except.'
+      : `Run ${commandOf(keyRotation)} to its end, and then keelson apply.`;
   return [finding('status.behind', 'warning', message, { action })];
 }
 

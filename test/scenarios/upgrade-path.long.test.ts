@@ -47,7 +47,7 @@ it('a feature gate that only the last version lacks is found before anything end
   const changed: Shape['changed'] = ['a feature gate that v1.36 no longer has'];
   const sim = await runningCluster({ ...from('stacked-3+1'), changed }, 1);
   expect(await applyOnce(sim, { ...to('stacked-3+1'), changed })).toMatch(
-    /^upgrade\.refused: kube-apiserver v1\.36\.3 /,
+    /^upgrade\.setting: .* WatchFromStorageWithoutResourceVersion, which v1\.36 no longer knows$/,
   );
   expect(sim.kube.versionOn(hostId('cp-0'))).toBe('v1.33.13');
 });

@@ -57,7 +57,7 @@ it('an argument that the new version lacks is found before anything ends', async
   const sim = await runningCluster({ ...at('stacked-3+1', FROM), changed: gate }, 1);
   const before = [...sim.machines.values()].map(({ id }) => sim.kube.versionOn(id));
   expect(await applyOnce(sim, { ...at('stacked-3+1', TO), changed: gate })).toMatch(
-    /^upgrade\.refused: kube-apiserver v1\.36\.3 on cp-\d .*: unrecognized feature gate: WatchFromStorageWithoutResourceVersion$/,
+    /^upgrade\.setting: .* WatchFromStorageWithoutResourceVersion, which v1\.36 no longer knows$/,
   );
   expect([...sim.machines.values()].map(({ id }) => sim.kube.versionOn(id))).toEqual(before);
 });

@@ -1,22 +1,27 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
 import { type HostId, hostId } from '../../src/model/ids.ts';
+import { apply as applyTo } from '../../src/operations/apply.ts';
 import { needsBackup } from '../../src/operations/backup/before-upgrade.ts';
 import { checkCluster } from '../../src/operations/check.ts';
 import { makePlan, planOf } from '../../src/operations/run.ts';
+import { sparingWorkers } from '../../src/operations/sparing-workers.ts';
+import { readStatus } from '../../src/operations/status.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { KUBELET_CONFIG } from '../../src/testing/sim/kubelet.ts';
 import { control, unitOf } from '../../src/testing/sim/systemd.ts';
 import { installPackage } from '../../src/testing/sim/write-handlers.ts';
 import { agent, deploy, lonePod, replicaSet } from './busy/workloads.ts';
 import { age, endedCertificates, oldCertificates } from './sim/ageing.ts';
-import { type ApplyOptions, apply, describeApplied } from './sim/apply.ts';
+import { type ApplyOptions, apply, describeApplied, reported } from './sim/apply.ts';
 import { applyOnce, applyUntil, become } from './sim/changing.ts';
 import { spoil } from './sim/drift.ts';
 import { runningCluster } from './sim/founded.ts';
 import { cordoned, named, reboot } from './sim/reboot.ts';
+import { backUp, backups, restore } from './sim/restore.ts';
 import { rotate } from './sim/rotation.ts';
 import { settingsNotApplied } from './sim/settings.ts';
+import { targetIn } from './sim/target.ts';
 import { otherVersions, present } from './sim/versions.ts';
 import { type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
@@ -131,6 +136,34 @@ describe('while a worker is behind', () => {
     expect(describeApplied(await reboot(sim, to, named('worker-0')))).toBe('done');
     expect([nodesAt(sim, FROM), sim.check()]).toEqual([['worker-0'], []]);
     expect([await applyOnce(sim, to), otherVersions(sim)]).toEqual(['done', []]);
+  });
+
+  it('the apply that follows a restore does not upgrade it', async () => {
+    const to = at(TO, 'stacked-3+1');
+    const sim = await withWorkerBehind('stacked-3+1');
+    await using own = await backups();
+    const file = await backUp(sim, to, own);
+    expect(describeApplied(await restore(sim, sim.process(), to, file, own))).toBe('done');
+    const process = sim.process();
+    const rest = () => applyTo(sparingWorkers(targetIn(process, subjectOf(to))), { confirm: async () => true });
+    expect(describeApplied(await sim.clock.drive(reported(process, rest), HOURS))).toBe('done');
+    const kubelet = machineOf(sim, 'worker-0').program('kubelet')?.version;
+    expect([nodesAt(sim, FROM), kubelet, sim.etcd.serving().length]).toEqual([['worker-0'], FROM, 3]);
+    expect([await applyOnce(sim, to), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
+  });
+
+  it('status names it, and reports other differences as drift', async () => {
+    const sim = await withWorkerBehind('stacked-1+1');
+    const to = at(TO, 'stacked-1+1', { changed: ['an argument of the scheduler'] });
+    const { healthy, findings } = await sim.clock.drive(
+      readStatus({ subject: subjectOf(to), ports: sim.process().ports }, never),
+    );
+    const hostsWith = (wanted: string) =>
+      findings.filter(({ code }) => code === wanted).flatMap(({ host }) => host ?? []);
+    expect([healthy, hostsWith('status.drift')]).toEqual([true, ['cp-0']]);
+    expect(findings.map(({ message }) => message)).toContain(
+      `worker-0 still runs Kubernetes ${FROM}; cluster.yaml names ${TO}`,
+    );
   });
 
   it('the plan names it, makes no backup, and the preflight checks accept its programs', async () => {
