@@ -10,6 +10,7 @@ import { checkRestore, type RestoreTargetRequest } from './restore-request.ts';
 import type { MachinesRestorer, PlannedBackup, PlannedRebuild, PlannedRun, Restorer } from './restorer.ts';
 import { planOf } from './run.ts';
 import { type OneRun, runAndReport } from './run-and-report.ts';
+import { sparingWorkers } from './sparing-workers.ts';
 import type { Target } from './target.ts';
 
 /** A request with its defaults, and the target that it concerns. */
@@ -125,7 +126,7 @@ async function beginRebuild({ plan, seed, former, begin }: PlannedRebuild, job: 
 async function applyRest({ reopen }: MachinesRestorer, job: Job): Promise<RunReport | null> {
   try {
     await using target = await reopen();
-    return await apply(target, { ...job, skipBackup: false, confirm: async () => true });
+    return await apply(sparingWorkers(target), { ...job, skipBackup: false, confirm: async () => true });
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'interrupted') throw error;
     const action = `The data is restored. To continue, run ${job.commandLine('apply')}.`;
