@@ -34,7 +34,7 @@ import { tryKubeadmOnCluster } from './kubeadm-trial.ts';
 import { manifestChanges } from './manifest-changes.ts';
 import { kubeletMustRead } from './must-read.ts';
 import { folderOf, manifestFiles } from './new-manifests.ts';
-import { installedPrograms, placedPrograms } from './new-programs.ts';
+import { installedPrograms, placedPrograms, programChanges } from './new-programs.ts';
 import { keepNewImages } from './next-images.ts';
 import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
@@ -98,6 +98,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
           : [{ summary: `kubelet ${kubeletVersion(view, on) ?? 'unknown'} -> ${to}` }]),
         ...runtimeChanges(view, on, to),
         ...(stacked ? [{ summary: `restart etcd with the image that belongs to ${to}` }] : []),
+        ...programChanges(view, on, to),
         ...manifestChanges(view, on),
         ...kubeletConfigChanges(view, on, to),
       ],

@@ -4,6 +4,7 @@ import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
 import { toldSetting } from '../../render/cluster-configuration.ts';
+import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
@@ -17,6 +18,8 @@ export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop
   const node = view.desired.nodes.find(({ host }) => host === on);
   // A node that is not Ready must not stop the upgrade of the others. Its own step runs the checks before its drain.
   if (node === undefined || nodeFactOf(view, node.name)?.ready !== true || !canTry(view, hop)) return;
+  // The checks would judge a containerd that the upgrade replaces first.
+  if (runsOtherContainerd(view, on)) return;
   world.note('trying kubeadm on the node');
   await runKubeadm(world, view, on, { part: 'node-preflight', version: hop.to });
 }

@@ -1,10 +1,13 @@
 import { type Bundle, programOf } from '../../desired/bundle.ts';
+import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import type { PlacedProgram } from '../../ports/commands/other-version.ts';
 import type { Artefact } from '../../ports/host.ts';
 import { factOf } from '../../state/fact.ts';
+import { kubeletVersion } from '../../state/upgrade.ts';
+import type { Change } from '../lib/types.ts';
 import { KUBERNETES } from '../machine/packages.ts';
 import { folderOf } from './new-manifests.ts';
 
@@ -18,6 +21,17 @@ export function placedPrograms(view: View, on: HostId, version: string): readonl
     return KUBERNETES.map((name) => ({ name, path: tools.get(name)?.path ?? `/usr/bin/${name}` }));
   }
   return artefacts(view, version).map(({ name, install }) => ({ name, path: install }));
+}
+
+/** Returns the files that the exchange of the programs overwrites. */
+export function programChanges(view: View, on: HostId, to: string): readonly Change[] {
+  const placed = placedPrograms(view, on, to).map(({ path }) => path);
+  const before = goneKubeletFlags(kubeletVersion(view, on) ?? to);
+  const gone = goneKubeletFlags(to).filter((flag) => !before.includes(flag));
+  return [
+    ...(placed.length === 0 ? [] : [{ summary: `replace ${placed.join(', ')}` }]),
+    ...gone.map((flag) => ({ summary: `remove --${flag} from /var/lib/kubelet/kubeadm-flags.env` })),
+  ];
 }
 
 /** Returns the bundle's new programs, each with its staging path in the folder of the new version. */

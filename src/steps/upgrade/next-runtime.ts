@@ -22,7 +22,7 @@ import { lookAgain } from '../reboot/leave-machine.ts';
 export function runtimeChanges(view: View, on: HostId, to: string): readonly Change[] {
   return nextConfig(view, on, to).length === 0
     ? []
-    : [{ summary: 'restart containerd with the settings of the new bundle (containers keep running)' }];
+    : [{ summary: `restart containerd with the new bundle’s ${paths.containerdConfig} (containers keep running)` }];
 }
 
 /** Gives containerd the configuration that comes with the version. If this is interrupted, the next plan restarts containerd. */

@@ -16,7 +16,7 @@ import { rebootIfAsked } from '../reboot/machine-rebooted.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { kubeletMustRead } from './must-read.ts';
 import { folderOf } from './new-manifests.ts';
-import { installedPrograms, placedPrograms } from './new-programs.ts';
+import { installedPrograms, placedPrograms, programChanges } from './new-programs.ts';
 import { kubeletConfigChanges, placeKubeletConfig } from './next-kubelet-config.ts';
 import { configureRuntime, runtimeChanges } from './next-runtime.ts';
 import { kubeletFileChanges } from './run-kubeadm.ts';
@@ -62,7 +62,9 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
         ...usersCommandChanges(view),
         { summary: `kubelet ${present ?? 'unknown'} -> ${hop.to}` },
         ...(isSettled(view, on, hop) ? [] : kubeletFileChanges(view, on, hop.to)),
-        ...(present !== null && hasReached(present, hop) ? [] : kubeletConfigChanges(view, on, hop.to)),
+        ...(present !== null && hasReached(present, hop)
+          ? []
+          : [...programChanges(view, on, hop.to), ...kubeletConfigChanges(view, on, hop.to)]),
         ...runtimeChanges(view, on, hop.to),
         ...(mayReboot ? [{ summary: 'reboot it, if it asks for that' }] : []),
       ],
