@@ -81,7 +81,7 @@ export const upgradeCases = {
         'featureGates:\n  UserNamespacesSupport: false',
         'imageGCHighThresholdPercent: 180',
       ]) {
-        const config = `apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n${fields}\n`;
+        const config = `apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailCgroupV1: false\n${fields}\n`;
         const { exitCode, stderr } = await s.run(tryKubelet(s.programs, [], config));
         seen.push([
           exitCode === 0,

@@ -43,10 +43,10 @@ export function annotate(store: KubeStore, name: string, isSet: boolean): void {
   store.put({ ...node, metadata: { ...node.metadata, annotations } }, 'kubeadm');
 }
 
-/** Whether `kubeadm upgrade` finds the node's socket. From v1.36 on it detects the socket if it has to. */
+/** Whether `kubeadm upgrade` finds the node's socket. From v1.35 on it detects the socket if it has to. */
 export function findsSocket(m: SimMachine, kubeadm: string, store: KubeStore, name: string): boolean {
   return (
-    minorOf(kubeadm) >= 36 || isAnnotated(store, name) || (hasLocalSocket(kubeadm) && m.files.has(INSTANCE_CONFIG))
+    minorOf(kubeadm) >= 35 || isAnnotated(store, name) || (hasLocalSocket(kubeadm) && m.files.has(INSTANCE_CONFIG))
   );
 }
 
