@@ -108,7 +108,7 @@ const planted: readonly Planted[] = [
     ],
   },
   {
-    fault: 'no rule looks at the quorum',
+    fault: 'an upgrade goes on after a failed control plane',
     invariant: 'quorum-kept',
     born: older,
     events: (life) => [

@@ -130,11 +130,12 @@ function heedless(step: Step): Step {
     ...step,
     bind: (params, on) => {
       const bound = step.bind(params, on);
+      const turn = JSON.stringify([params, on]);
       return {
         ...bound,
-        judge: (view) => (tried.has(on) ? { is: 'satisfied' } : bound.judge(view)),
+        judge: (view) => (tried.has(turn) ? { is: 'satisfied' } : bound.judge(view)),
         apply: (world, view) => {
-          tried.add(on);
+          tried.add(turn);
           const { desired } = view;
           const members = desired.members.filter(({ host }) => host === on);
           const controlPlanes = new Map([...desired.controlPlanes].filter(([host]) => host === on));
