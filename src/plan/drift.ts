@@ -1,6 +1,7 @@
 import { OPERATOR } from '../model/ids.ts';
 import { etcdMemberReplace } from '../steps/etcd/etcd-member-join.ts';
 import { traitsOf } from '../steps/registry.ts';
+import { isOfUpgrade } from './later.ts';
 import type { PlannedStep, PlanResult } from './types.ts';
 
 /** A group of steps that repair differences from cluster.yaml in one place: on a machine, in the cluster, or in the vault. */
@@ -13,7 +14,7 @@ export interface Drift {
  * Returns the differences between the cluster and its configuration, as groups of steps. This works even if the plan is refused. `kubeAsked` says whether an
  * API server answered. If none did, steps that depend on the API are left out, because their result is unknown.
  */
-export function driftIn(result: PlanResult, kubeAsked: boolean): Drift[] {
+export function driftIn(result: PlanResult, kubeAsked: boolean, withoutUpgrade = false): Drift[] {
   const wanted = result.ok ? result.plan.steps : (result.wanted ?? []);
   const steps = wanted.filter(
     (step) =>
@@ -21,6 +22,7 @@ export function driftIn(result: PlanResult, kubeAsked: boolean): Drift[] {
       step.kind !== etcdMemberReplace.kind &&
       // A step without changes only completes earlier steps, so it is not a difference.
       step.changes.length > 0 &&
+      !(withoutUpgrade && isOfUpgrade(step)) &&
       traitsOf(step).onlyWaits !== true &&
       (kubeAsked || traitsOf(step).seenByApi !== true),
   );

@@ -1,80 +1,40 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
-import { type HostId, hostId } from '../../src/model/ids.ts';
 import { apply as applyTo } from '../../src/operations/apply.ts';
 import { needsBackup } from '../../src/operations/backup/before-upgrade.ts';
 import { checkCluster } from '../../src/operations/check.ts';
 import { makePlan, planOf } from '../../src/operations/run.ts';
 import { sparingWorkers } from '../../src/operations/sparing-workers.ts';
 import { readStatus } from '../../src/operations/status.ts';
-import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { KUBELET_CONFIG } from '../../src/testing/sim/kubelet.ts';
 import { control, unitOf } from '../../src/testing/sim/systemd.ts';
 import { installPackage } from '../../src/testing/sim/write-handlers.ts';
-import { agent, deploy, lonePod, replicaSet } from './busy/workloads.ts';
-import { age, endedCertificates, oldCertificates } from './sim/ageing.ts';
-import { type ApplyOptions, apply, describeApplied, reported } from './sim/apply.ts';
-import { applyOnce, applyUntil, become } from './sim/changing.ts';
-import { spoil } from './sim/drift.ts';
+import {
+  applyWith,
+  at,
+  FROM,
+  HOURS,
+  holding,
+  isBound,
+  machineOf,
+  nodesAt,
+  TO,
+  withWorkerBehind,
+} from './busy/behind.ts';
+import { deploy, lonePod } from './busy/workloads.ts';
+import { age, endedCertificates } from './sim/ageing.ts';
+import { describeApplied, reported } from './sim/apply.ts';
+import { applyOnce } from './sim/changing.ts';
 import { runningCluster } from './sim/founded.ts';
 import { cordoned, named, reboot } from './sim/reboot.ts';
 import { backUp, backups, restore } from './sim/restore.ts';
 import { rotate } from './sim/rotation.ts';
 import { settingsNotApplied } from './sim/settings.ts';
 import { targetIn } from './sim/target.ts';
-import { otherVersions, present } from './sim/versions.ts';
-import { type Shape, shapeOf, subjectOf } from './sim/world.ts';
+import { otherVersions } from './sim/versions.ts';
+import { type Shape, subjectOf } from './sim/world.ts';
 
-const [FROM, TO] = ['v1.35.4', 'v1.36.3'];
-const HOURS = 6 * 3_600_000;
 const never = new AbortController().signal;
-const at = (version: string, text: string, more: Partial<Shape> = {}): Shape => ({
-  ...shapeOf(text, 'bundle'),
-  version,
-  ...more,
-});
-const holding = (...names: readonly string[]) => ({ kind: 'apply', held: names.map(hostId) }) as const;
-
-async function applyWith(sim: SimCluster, shape: Shape, options: ApplyOptions): Promise<string> {
-  become(sim, shape);
-  const applied = await sim.clock.drive(apply(sim.process(), shape, options), HOURS);
-  await sim.clock.advance(20_000);
-  return describeApplied(applied);
-}
-
-/** Returns the nodes whose kubelet has this version. */
-function nodesAt(sim: SimCluster, version: string): readonly string[] {
-  return (present(sim)?.all('Node') ?? [])
-    .filter(({ status }) => Object(status).nodeInfo?.kubeletVersion === version)
-    .map(({ metadata }) => metadata.name)
-    .toSorted();
-}
-
-/** Returns a cluster in which all nodes but worker-0 have the new version. */
-async function withWorkerBehind(text: string, more: Partial<Shape> = {}, before = more): Promise<SimCluster> {
-  const sim = await runningCluster(at(FROM, text, before), 1);
-  expect(await applyWith(sim, at(TO, text, more), { intent: holding('worker-0') })).toBe('done');
-  expect(nodesAt(sim, FROM)).toEqual(['worker-0']);
-  return sim;
-}
-
-/** Returns a cluster in which one of three control planes has the new version, and that control plane. */
-async function withOneControlPlaneAhead(more: Partial<Shape> = {}): Promise<[SimCluster, HostId]> {
-  const sim = await runningCluster(at(FROM, 'stacked-3+1', more), 1);
-  const intent = holding('cp-1', 'cp-2');
-  expect(await applyWith(sim, at(TO, 'stacked-3+1', more), { intent })).toBe('done');
-  expect(nodesAt(sim, TO)).toEqual(['cp-0']);
-  return [sim, hostId('cp-0')];
-}
-
-function machineOf(sim: SimCluster, name: string) {
-  const machine = sim.machines.get(hostId(name));
-  if (machine === undefined) throw new Error(`there is no machine ${name}`);
-  return machine;
-}
-
-const isBound = (sim: SimCluster, user: string): boolean =>
-  JSON.stringify(present(sim)?.all('ClusterRoleBinding')).includes(`"${user}"`);
 
 describe('while a worker is behind', () => {
   it.each(['bundle', 'packages'] as const)('other changes leave its software from %s alone', async (source) => {
@@ -193,99 +153,4 @@ describe('while a worker is behind', () => {
     install('kubelet', 'worker-0');
     expect([await applyOnce(sim, to), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
   });
-});
-
-describe('while control planes are held', () => {
-  it('the settings and the workers wait, and the same command without them goes on', async () => {
-    const [sim] = await withOneControlPlaneAhead();
-    const to = at(TO, 'stacked-3+1');
-    expect(otherVersions(sim)).toContain(`kubeadm’s ConfigMap has ${FROM}`);
-    expect(await applyWith(sim, to, { intent: holding('cp-1', 'cp-2') })).toBe('nothing-to-do');
-    expect([await applyOnce(sim, to), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
-  });
-
-  it('a rollback stays possible', async () => {
-    const [sim] = await withOneControlPlaneAhead();
-    expect([await applyOnce(sim, at(FROM, 'stacked-3+1')), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
-  });
-
-  it('permissions are taken away', async () => {
-    const [sim] = await withOneControlPlaneAhead({ changed: ['people and namespaces'] });
-    const to = at(TO, 'stacked-3+1', { changed: ['fewer people and namespaces'] });
-    expect(await applyWith(sim, to, { intent: holding('cp-1', 'cp-2') })).toBe('done');
-    expect([isBound(sim, 'oncall'), nodesAt(sim, TO)]).toEqual([false, ['cp-0']]);
-  });
-
-  it('expired certificates are renewed', async () => {
-    const [sim] = await withOneControlPlaneAhead();
-    await age(sim, 366);
-    expect(await applyWith(sim, at(TO, 'stacked-3+1'), { intent: holding('cp-1', 'cp-2') })).toBe('done');
-    expect([endedCertificates(sim), nodesAt(sim, TO), sim.check()]).toEqual([[], ['cp-0'], []]);
-  });
-
-  it('a control plane is repaired although a pod forbids the drain of the next one', async () => {
-    const [sim, ahead] = await withOneControlPlaneAhead();
-    await deploy(sim, lonePod('one', 'cp-1', 'Never'), lonePod('two', 'cp-2', 'Never'));
-    spoil(sim, ahead, 'remove kube-apiserver manifest');
-    await sim.clock.advance(60_000);
-    expect(await applyOnce(sim, at(TO, 'stacked-3+1'))).toMatch(/^drain\.alone: /);
-    expect([sim.kube.server(ahead).is, nodesAt(sim, TO), cordoned(sim)]).toEqual(['ready', ['cp-0'], []]);
-  });
-});
-
-it.each([
-  ['a worker', ['worker-0']],
-  ['control planes', ['cp-1', 'cp-2']],
-])('a renewal of certificates leaves %s behind', async (_what, held) => {
-  const to = at(TO, 'stacked-3+1');
-  const sim = await runningCluster(at(FROM, 'stacked-3+1'), 1);
-  expect(await applyWith(sim, to, { intent: holding(...held) })).toBe('done');
-  await age(sim, 340);
-  const behind = nodesAt(sim, FROM);
-  expect(oldCertificates(sim)).not.toEqual([]);
-  const renewal = { hosts: [], issuedBefore: '2020-01-01T00:00:00Z' };
-  expect(await applyWith(sim, to, { subject: { ...subjectOf(to), renewal } })).toBe('done');
-  expect([oldCertificates(sim), nodesAt(sim, FROM), sim.check()]).toEqual([[], behind, []]);
-});
-
-describe('a worker', () => {
-  it('that is added in the same edit joins before any worker is drained', async () => {
-    const sim = await runningCluster(at(FROM, 'stacked-1+1'), 1);
-    const to = at(TO, 'stacked-1+2');
-    expect(await applyUntil(sim, to, () => cordoned(sim).includes('worker-0'))).toBe(true);
-    expect(nodesAt(sim, TO)).toEqual(['cp-0', 'worker-1']);
-    expect([await applyOnce(sim, to), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
-  });
-
-  it.each([
-    ['before the control plane', []],
-    ['after it', ['worker-0', 'worker-1', 'worker-2']],
-  ])('whose kubelet has stopped %s comes after the others', async (_when, held) => {
-    const sim = await runningCluster(at(FROM, 'stacked-1+3'), 1);
-    const to = at(TO, 'stacked-1+3');
-    if (held.length > 0) expect(await applyWith(sim, to, { intent: holding(...held) })).toBe('done');
-    const worker = machineOf(sim, 'worker-0');
-    control(worker, 'stop', 'kubelet.service', 0);
-    await sim.clock.advance(120_000);
-    expect(await applyUntil(sim, to, () => unitOf(worker, 'kubelet.service').state === 'active')).toBe(true);
-    expect(nodesAt(sim, FROM)).toEqual(['worker-0']);
-    expect([await applyOnce(sim, to), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
-  });
-
-  it.each(['stacked-1+1', 'stacked-1+2'])('whose agent crashes after its upgrade stops each run: %s', async (text) => {
-    const sim = await runningCluster(at(FROM, text), 1);
-    const to = at(TO, text);
-    expect(await applyWith(sim, to, { intent: holding(...nodesAt(sim, FROM).slice(1)) })).toBe('done');
-    await deploy(sim, agent('network', TO), replicaSet('web', 2));
-    for (let run = 0; run < 2; run += 1) expect(await applyOnce(sim, to)).toMatch(/^drain\.worse-off: /);
-    expect(nodesAt(sim, TO)).toEqual(['cp-0', 'worker-0']);
-  });
-});
-
-it.each([
-  ['stacked-1+1', 'stacked-3+1'],
-  ['external-1+1+1', 'external-2+1+1-etcd-0'],
-])('members of etcd that are added with the new version join: %s becomes %s', async (from, to) => {
-  const sim = await runningCluster(at(FROM, from), 1);
-  expect([await applyOnce(sim, at(TO, to)), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
 });

@@ -1,7 +1,6 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type Drift, driftIn } from '../../plan/drift.ts';
-import { isOfUpgrade } from '../../plan/later.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
@@ -20,11 +19,8 @@ export const drift: StatusCheck = (input) => {
   // The steps of an upgrade are no drift: `status.behind` tells about them.
   const isTold = plan.ok && behind(input).length > 0;
   if (isTold && versionChangeOf(view) !== null) return [];
-  const rest = isTold
-    ? { ...plan, plan: { ...plan.plan, steps: plan.plan.steps.filter((s) => !isOfUpgrade(s)) } }
-    : plan;
   const unseen = kubernetes?.made !== false && kubernetes?.asked === false;
-  return driftIn(rest, !unseen).map((part) => findingOf(part, plan));
+  return driftIn(plan, !unseen, isTold).map((part) => findingOf(part, plan));
 };
 
 function findingOf({ in: place, steps }: Drift, plan: PlanResult): Finding {
