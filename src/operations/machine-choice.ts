@@ -30,14 +30,19 @@ export function isChosen({ only = [], except = [] }: MachineChoice): boolean {
   return only.length > 0 || except.length > 0;
 }
 
-/** Returns the machines that the choice leaves out. Rejects an entry that matches no machine, which is probably a slip. */
+/**
+ * Returns the machines that the choice leaves out. An upgrade chooses among nodes, and a reboot among all machines.
+ * Rejects an entry that matches none, which is probably a slip.
+ */
 export async function heldBy(
   { only = [], except = [] }: MachineChoice,
+  among: 'node' | 'machine',
   config: ClusterConfig,
   kube: KubeApi,
   signal: AbortSignal,
 ): Promise<readonly HostId[]> {
-  const { hosts } = config.spec;
+  const nodes = new Set<string>(nodesOf(config).map(({ host }) => host));
+  const hosts = config.spec.hosts.filter(({ name }) => among === 'machine' || nodes.has(name));
   const named = (word: string): readonly HostId[] => {
     const own = hosts.filter(({ name }) => name === word);
     return (own.length > 0 ? own : hosts.filter(({ roles }) => roles.some((role) => role === word))).map(({ name }) =>
@@ -53,7 +58,7 @@ export async function heldBy(
     if (selector !== null) labels ??= readLabels(config, kube, signal);
     const found = selector === null ? [] : [...((await labels) ?? [])].filter(([, own]) => selects(selector, own));
     if (found.length > 0) return found.map(([host]) => host);
-    throw new KeelsonError('host.unknown', `${flag} ${unknown.join(',')} matches no machine of this cluster`, {
+    throw new KeelsonError('host.unknown', `${flag} ${unknown.join(',')} matches no ${among} of this cluster`, {
       action: `Give names (${list(hosts.map(({ name }) => name))}), roles (control-plane, worker) or a label selector (pool=gpu). Repeat ${flag} to combine them.`,
     });
   };
@@ -71,10 +76,7 @@ export async function heldBy(
  */
 export function idleChoice({ intent, steps }: Plan, view: View): readonly Finding[] {
   if (intent.kind !== 'apply' || steps.some(isOfUpgrade) || stayingBehind(view, intent).length > 0) return [];
-  const isNode = (on: HostId): boolean => view.desired.nodes.some(({ host }) => host === on);
-  const disturbed = (intent.held ?? []).filter(
-    (on) => isNode(on) && steps.some((step) => step.on === on && step.risk !== 'safe'),
-  );
+  const disturbed = (intent.held ?? []).filter((on) => steps.some((step) => step.on === on && step.risk !== 'safe'));
   if (disturbed.length === 0) return [];
   const message = `--only and --except choose the nodes of an upgrade, but this plan upgrades none, and disturbs ${list(disturbed)}`;
   return [finding('usage', 'error', message, { action: 'Run the command without these flags.' })];

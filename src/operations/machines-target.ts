@@ -80,7 +80,16 @@ async function intentOf(
   if (wanted.kind !== 'apply' && wanted.kind !== 'reboot') return wanted;
   const { choice, ...rest } = wanted;
   const intent = rest.kind === 'reboot' ? toReboot(context, rest) : rest;
-  const held = choice === undefined ? [] : await heldBy(choice, context.subject.config, context.ports.kube, signal);
+  const held =
+    choice === undefined
+      ? []
+      : await heldBy(
+          choice,
+          rest.kind === 'apply' ? 'node' : 'machine',
+          context.subject.config,
+          context.ports.kube,
+          signal,
+        );
   return held.length === 0 ? intent : { ...intent, held };
 }
 

@@ -43,3 +43,19 @@ export function lackOf(before: Awaited, { wanted, pods }: Replicas): string | nu
   const why = pods.find(({ problem }) => problem !== null)?.problem ?? 'no new pod was created';
   return isAgent(before) ? `${title}: ${why}` : `${title} has ${ready.length} of ${needed} ready pods: ${why}`;
 }
+
+/**
+ * Returns a function that tells, look after look, whether a workload's replacements have come up. While other nodes are
+ * drained, a wide workload may never have all its pods ready at once. So it is enough that every pod which was starting
+ * at one look is seen ready later. A pod that disappears before that makes the count begin again.
+ */
+export function startsWatch(before: Awaited): (now: Replicas) => boolean {
+  let starting: readonly string[] | null = null;
+  return ({ wanted, pods }) => {
+    const isReady = new Map(pods.map(({ name, problem }) => [name, problem === null]));
+    if (starting === null || starting.some((name) => !isReady.has(name)))
+      starting = pods.length >= Math.min(before.ready, wanted ?? 0) ? [...isReady.keys()] : null;
+    starting = starting?.filter((name) => isReady.get(name) !== true) ?? null;
+    return starting?.length === 0;
+  };
+}

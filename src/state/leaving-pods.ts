@@ -37,8 +37,13 @@ export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolea
 const LATE_MS = 60_000;
 
 /** Whether a working kubelet would have stopped the pod long ago. */
-export function isOverdue({ endsBy }: KubePodFact, now: Date): boolean {
-  return endsBy !== null && now.getTime() > Date.parse(endsBy) + LATE_MS;
+export function isOverdue(pod: KubePodFact, now: Date): boolean {
+  return pod.endsBy !== null && msUntilOverdue(pod, now) < 0;
+}
+
+/** Returns the time that a deleted pod may still take to stop; 0 for any other pod. */
+export function msUntilOverdue({ endsBy }: KubePodFact, now: Date): number {
+  return endsBy === null ? 0 : Date.parse(endsBy) + LATE_MS - now.getTime();
 }
 
 export function podName({ namespace, name }: KubePodFact): string {

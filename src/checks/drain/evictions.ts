@@ -2,6 +2,8 @@ import type { PodBudget } from '../../facts/upgrade/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { selects } from '../../model/label-selector.ts';
 import { isDnsBudget } from '../../render/dns.ts';
+import { nodeFactOf } from '../../state/cluster-view.ts';
+import { isClosed } from '../../state/cordoned.ts';
 import { isAccepted, isAlone, podName } from '../../state/leaving-pods.ts';
 import { list, plural } from '../text.ts';
 import type { DrainInput, LeavingPod } from './types.ts';
@@ -11,7 +13,7 @@ export function evictions(input: DrainInput): readonly Finding[] {
   const { view, purpose, leaving } = input;
   // The step that drains a leaving node refuses pods without a controller itself.
   const strict = purpose === 'removal' ? [] : leaving.filter((pod) => !isAccepted(view, pod));
-  return [...alone(strict), ...held(input), ...localData(leaving)];
+  return [...alone(strict), ...held(input), ...pinnedToCordoned(input), ...localData(leaving)];
 }
 
 function alone(leaving: readonly LeavingPod[]): Finding[] {
@@ -66,6 +68,24 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     found.push(finding('drain.budget', isForEver && isManaged !== true ? blocking : 'warning', message, details));
   }
   return found;
+}
+
+/** keelson keeps a cordon that somebody else has set, so a pod that can run only on that node does not come back. */
+function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
+  const pinned = leaving.filter(
+    ({ node, host, mayBePinned }) =>
+      purpose !== 'removal' &&
+      mayBePinned === true &&
+      nodeFactOf(view, node)?.unschedulable === true &&
+      !isClosed(view, host),
+  );
+  return [...Map.groupBy(pinned, ({ host }) => host)].map(([host, pods]) => {
+    const message = `${host} was cordoned by somebody else and stays so, but these pods may be unable to run elsewhere: ${list(pods.map(podName))}`;
+    return finding('drain.worse-off', 'warning', message, {
+      host,
+      action: `Uncordon ${host}, or leave it out with --except ${host}.`,
+    });
+  });
 }
 
 function localData(leaving: readonly LeavingPod[]): Finding[] {

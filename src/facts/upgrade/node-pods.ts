@@ -52,24 +52,32 @@ export interface Replica {
 }
 
 export interface Replicas {
-  /** The number of pods that the controller wants; null when it does not say so in a way that keelson knows. */
+  /** The number of pods that the controller wants; null when it is gone, and infinite when it does not say. */
   wanted: number | null;
   pods: readonly Replica[];
 }
 
 interface ControllerShape {
-  spec?: { replicas?: number; selector?: { matchLabels?: Readonly<Record<string, string>> } };
+  /** Operators name their pods in fields of their own: CloudNativePG in `instances`, and Strimzi in `pods`. */
+  spec?: {
+    replicas?: unknown;
+    instances?: unknown;
+    pods?: { length?: unknown };
+    selector?: { matchLabels?: Readonly<Record<string, string>> };
+  };
   status?: { desiredNumberScheduled?: number; currentNumberScheduled?: number };
 }
 
 /** Returns the pods of a controller. For a DaemonSet, only the pod on `node` counts. */
 export async function readReplicas(kube: KubeApi, call: KubeCall, owner: PodOwner, node: string): Promise<Replicas> {
   const { apiVersion, kind, namespace, name, uid } = owner;
-  const got = apiVersion === 'apps/v1' ? await mustGet(kube, call, { apiVersion, kind, namespace, name }) : null;
-  const { spec = {}, status = {} } = (got?.metadata.uid === uid ? got : {}) as ControllerShape;
+  const got = await mustGet(kube, call, { apiVersion, kind, namespace, name });
+  const exists = got?.metadata.uid === uid && got.metadata.deletionTimestamp === undefined;
+  const { spec = {}, status = {} } = (exists ? got : {}) as ControllerShape;
+  const labels = apiVersion === 'apps/v1' ? spec.selector?.matchLabels : undefined;
   const isAgent = kind === 'DaemonSet';
   const chosen = {
-    ...selection(namespace, spec.selector?.matchLabels ?? {}),
+    ...selection(namespace, labels ?? {}),
     ...(isAgent ? { fields: `spec.nodeName=${node}` } : {}),
   };
   const pods = await mustList(kube, call, POD, chosen, (pod) =>
@@ -77,7 +85,9 @@ export async function readReplicas(kube: KubeApi, call: KubeCall, owner: PodOwne
   );
   // A DaemonSet that lacks no pod anywhere wants none on a node that has none.
   const lacksPods = (status.currentNumberScheduled ?? 0) < (status.desiredNumberScheduled ?? 0);
-  return { wanted: isAgent ? (lacksPods ? 1 : null) : (spec.replicas ?? null), pods };
+  if (isAgent || !exists) return { wanted: lacksPods ? 1 : null, pods };
+  const stated = [spec.replicas, spec.instances, spec.pods?.length].find((count) => typeof count === 'number');
+  return { wanted: stated ?? Number.POSITIVE_INFINITY, pods };
 }
 
 interface ReplicaShape {

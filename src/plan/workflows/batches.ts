@@ -27,15 +27,16 @@ export function inBatches(
   const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
   const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];
   const { pause, beforeBatch } = view.desired.config.spec.upgrade ?? {};
+  // No worker begins before those of an earlier run are back.
+  let last = [...after, ...keys.values()];
   if (pause === undefined && beforeBatch === undefined) {
-    for (const on of zones.flat()) keys.set(on, addWorker(on, after));
+    for (const on of zones.flat()) keys.set(on, addWorker(on, last));
     return keys;
   }
   const size = workersAtOnce(view);
   const batches = zones.flatMap((zone) =>
     Array.from({ length: Math.ceil(zone.length / size) }, (_, n) => zone.slice(n * size, (n + 1) * size)),
   );
-  let last = [...after, ...keys.values()];
   for (const [n, batch] of batches.entries()) {
     const params = { nodes: batch.join(','), pause: (n === 0 ? undefined : pause) ?? '0s' };
     const begun = [add(batchBegins, OPERATOR, last, 'spec.upgrade says what comes between batches', params)];

@@ -1,17 +1,18 @@
 import pLimit from 'p-limit';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
-import { mustGet, readNodePods, readReplicas } from '../../facts/upgrade/node-pods.ts';
+import { mustGet, type Replicas, readNodePods, readReplicas } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { World } from '../../ports/world.ts';
-import { AWAITED, type Awaited, awaitedIn, isAgent, lackOf } from '../../state/awaited-pods.ts';
+import { AWAITED, type Awaited, awaitedIn, isAgent, lackOf, startsWatch } from '../../state/awaited-pods.ts';
 import { listed } from '../../state/leaving-pods.ts';
 import { annotate } from '../kubernetes/node/cordon.ts';
 import { whichNode } from '../kubernetes/node/node-params.ts';
-import { waitUntil } from '../lib/wait.ts';
+import { type Wait, waitUntil } from '../lib/wait.ts';
 import type { Drain } from './evict-pods.ts';
 
 const AT_A_TIME = 8;
-const POLL_MS = 1_000;
+/** A look may list all pods of a namespace, so a long wait looks less often. */
+const POLL_MS = { from: 1_000, to: 5_000 };
 /**
  * How long the agents of a node must be ready without a break. A kubelet that has just started reports its Node before
  * its pods, so their status may still be the one from before.
@@ -56,7 +57,8 @@ export async function awaitAgents(
 ): Promise<void> {
   if (agents.length === 0) return;
   let readySince: number | null = null;
-  await awaitOrStop(world, place, within, 'The node gets no new pods until then.', async () => {
+  const advice = `The node stays cordoned. If these pods need one that can run only there, run kubectl uncordon ${place.node}.`;
+  await awaitOrStop(world, place, { within, advice, everyMs: POLL_MS.from }, async () => {
     const lacks = [...(await lacksOf(world, place, agents)).values()];
     readySince = lacks.length > 0 ? null : (readySince ?? world.clock.monotonicMs());
     if (readySince === null) return listed(lacks);
@@ -72,16 +74,33 @@ export async function awaitReplacements(
   within: string,
 ): Promise<void> {
   let left = workloads;
-  await awaitOrStop(world, place, within, '', async () => {
-    const lacks = await lacksOf(world, place, left);
+  const watches = new Map(workloads.map((workload) => [workload, startsWatch(workload)]));
+  await awaitOrStop(world, place, { within, advice: '', everyMs: POLL_MS }, async () => {
+    const lacks = await lacksOf(world, place, left, (workload, now) => watches.get(workload)?.(now) === true);
     left = [...lacks.keys()];
     return left.length === 0 ? null : listed([...lacks.values()]);
   });
 }
 
-async function lacksOf({ kube }: World, { node, ask }: Place, all: readonly Awaited[]): Promise<Map<Awaited, string>> {
+/** Reduces the record to the workloads that lack pods now, so that the run which continues a failed drain awaits them. */
+export async function keepLacking(world: World, place: Place): Promise<void> {
+  const known = await readAwaited(world, place);
+  if (known === null) return;
+  const lacking = [...(await lacksOf(world, place, known)).keys()];
+  await place.ask((call) =>
+    annotate(world, call, place.node, AWAITED, lacking.length === 0 ? null : JSON.stringify(lacking)),
+  );
+}
+
+async function lacksOf(
+  { kube }: World,
+  { node, ask }: Place,
+  all: readonly Awaited[],
+  hasComeUp: (workload: Awaited, now: Replicas) => boolean = () => false,
+): Promise<Map<Awaited, string>> {
   const found = await pLimit(AT_A_TIME).map(all, async (before) => {
-    const lack = lackOf(before, await ask((call) => readReplicas(kube, call, before, node)));
+    const now = await ask((call) => readReplicas(kube, call, before, node));
+    const lack = hasComeUp(before, now) ? null : lackOf(before, now);
     return lack === null ? [] : [[before, lack] as const];
   });
   return new Map(found.flat());
@@ -90,16 +109,15 @@ async function lacksOf({ kube }: World, { node, ask }: Place, all: readonly Awai
 async function awaitOrStop(
   world: World,
   { node }: Place,
-  within: string,
-  meanwhile: string,
+  { within, advice, everyMs }: Pick<Wait, 'everyMs'> & { within: string; advice: string },
   look: () => Promise<string | null>,
 ): Promise<void> {
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: false, tells: true };
+  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs, mayStop: false, tells: true };
   const late = await waitUntil({ ...world, note: (text) => world.note(`waiting: ${text}`) }, wait, look);
   if (late === null) return;
   const action = [
     'Repair these pods, and run the same command again: it waits for them before it takes the next node.',
-    meanwhile,
+    advice,
     `To go on without them, first run kubectl annotate node ${node} ${AWAITED}-`,
   ];
   throw new KeelsonError(

@@ -8,7 +8,7 @@ import { nodeOf } from '../../state/cluster-view.ts';
 import { annotate, cordon, uncordon } from '../kubernetes/node/cordon.ts';
 import type { Change } from '../lib/types.ts';
 import { anyServer, readyServers } from './any-server.ts';
-import { awaitAgents, awaitReplacements, readAwaited, recordWorkloads } from './awaited-workloads.ts';
+import { awaitAgents, awaitReplacements, keepLacking, readAwaited, recordWorkloads } from './awaited-workloads.ts';
 import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
@@ -42,7 +42,7 @@ export async function drainNode(
     if (evicts) await drain.ask((call) => cordon(world, call, node));
     await recordWorkloads(world, drain);
     if (evicts) await evictPods(world, view, drain);
-    await runUsersCommand(world, view);
+    await runUsersCommand(world, usersLine(view, evicts));
     await check?.();
   } catch (error) {
     world.signal.throwIfAborted();
@@ -78,13 +78,17 @@ export async function returnNode(world: World, view: View, on: HostId): Promise<
 }
 
 /** Returns the lines of a plan for the command that runs on each drained node. */
-export function usersCommandChanges({ desired }: View): readonly Change[] {
-  const line = desired.config.spec.upgrade?.onDrainedNode;
+export function usersCommandChanges(view: View, evicts: boolean): readonly Change[] {
+  const line = usersLine(view, evicts);
   return line === undefined ? [] : [{ summary: `run on it: ${oneLine(line)}` }];
 }
 
-async function runUsersCommand(world: World, view: View): Promise<void> {
-  const line = view.desired.config.spec.upgrade?.onDrainedNode;
+/** Returns the command for a node. It never runs beside pods, except on a cluster's only node, which cannot be drained. */
+function usersLine({ desired: { config, nodes, away } }: View, evicts: boolean): string | undefined {
+  return evicts || nodes.length + away.length === 1 ? config.spec.upgrade?.onDrainedNode : undefined;
+}
+
+async function runUsersCommand(world: World, line: string | undefined): Promise<void> {
   if (line === undefined) return;
   world.note('running spec.upgrade.onDrainedNode');
   mustSucceed(
@@ -94,9 +98,9 @@ async function runUsersCommand(world: World, view: View): Promise<void> {
   );
 }
 
-async function reopen(world: World, { node, ask }: Drain): Promise<void> {
-  await ask((call) => uncordon(world, call, node));
-  await ask((call) => annotate(world, call, node, AWAITED, null));
+async function reopen(world: World, drain: Drain): Promise<void> {
+  await drain.ask((call) => uncordon(world, call, drain.node));
+  await keepLacking(world, drain);
 }
 
 function takesPodsAgain(error: unknown, node: string): unknown {

@@ -6,7 +6,16 @@ import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { type DrainPurpose, isAlone, isOverdue, listed, mustLeave, podName, stays } from '../../state/leaving-pods.ts';
+import {
+  type DrainPurpose,
+  isAlone,
+  isOverdue,
+  listed,
+  msUntilOverdue,
+  mustLeave,
+  podName,
+  stays,
+} from '../../state/leaving-pods.ts';
 import { webhookTitle } from '../../state/pod-webhooks.ts';
 import { kubeletReports } from '../kubernetes/kubelet/kubelet-reports.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -49,7 +58,7 @@ export interface Drain {
 /**
  * Evicts the pods of a cordoned node, and waits until they are gone and their volumes are detached. As in kubectl, only
  * the pods of the first list count: a replacement that tolerates the cordon may come back to this node. The drain fails
- * when no pod has gone for `timeouts.drain`.
+ * when no pod has gone for `timeouts.drain`, and none is still within its grace period.
  *
  * A kubelet cannot stop its pods when it reaches no API server, or when its container runtime is broken. The drain then
  * ends without them, because the reset, reboot or upgrade that follows is what repairs this.
@@ -76,7 +85,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
     const text = progressText(round);
     if (text !== said) world.note(text);
     said = text;
-    const leftMs = end - clock.monotonicMs();
+    const leftMs = Math.max(end - clock.monotonicMs(), ...left.map((pod) => msUntilOverdue(pod, clock.now())));
     if (leftMs <= 0) throw late(node, drain, round);
     // The first Ctrl-C ends the drain of a leaving node only. Any other node is finished, so that it is not left cordoned.
     const pause = Math.min(round.held.size > 0 ? HELD_POLL_MS : ENDING_POLL_MS, leftMs);
@@ -87,8 +96,13 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
   }
   // The kubelet must run until the volumes are detached. Otherwise they stay attached to this node for 6 minutes, and
   // the pods that need them on other nodes wait.
-  await waitUntil(world, { withinMs: DETACHED_MS, everyMs: ENDING_POLL_MS, mayStop: false, tells: true }, async () =>
-    (await ask((call) => readAttachments(kube, call, node))) === 0 ? null : 'waiting: the cluster detaches its volumes',
+  await waitUntil(
+    world,
+    { withinMs: DETACHED_MS, everyMs: { from: ENDING_POLL_MS, to: HELD_POLL_MS }, mayStop: false, tells: true },
+    async () =>
+      (await ask((call) => readAttachments(kube, call, node))) === 0
+        ? null
+        : 'waiting: the cluster detaches its volumes',
   );
 }
 

@@ -4,7 +4,8 @@ import type { World } from '../../ports/world.ts';
 
 export interface Wait {
   withinMs: number;
-  everyMs: number;
+  /** The pause between two looks, or the range within which it grows. */
+  everyMs: number | { from: number; to: number };
   /** Whether the first Ctrl-C ends the wait. Set this only if no change is half done, and if the next run can resume the wait. */
   mayStop: boolean;
   /** Whether to log the reason for waiting each time the reason changes. */

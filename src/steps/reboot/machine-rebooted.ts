@@ -104,7 +104,9 @@ function changesOf(view: View, on: HostId): Change[] {
     ...(movingNode(view, on) === undefined
       ? []
       : [{ summary: 'move its pods away, and let new ones come afterwards' }]),
-    ...(view.desired.nodes.some(({ host }) => host === on) ? usersCommandChanges(view) : []),
+    ...(view.desired.nodes.some(({ host }) => host === on)
+      ? usersCommandChanges(view, movingNode(view, on) !== undefined)
+      : []),
     ...(isLeader(view, on) && view.desired.members.length > 1 ? [{ summary: 'let another member of etcd lead' }] : []),
     { summary: `reboot it${reason}` },
   ];

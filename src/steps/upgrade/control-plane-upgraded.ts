@@ -86,7 +86,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
       is: 'needed',
       changes: [
         ...(isDrained(view, on, to) ? [{ summary: `move its pods away, and back afterwards` }] : []),
-        ...usersCommandChanges(view),
+        ...usersCommandChanges(view, isDrained(view, on, to)),
         {
           summary:
             present === to

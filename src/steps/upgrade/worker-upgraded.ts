@@ -59,7 +59,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
       is: 'needed',
       changes: [
         ...(moves ? [{ summary: 'move its pods away, and let new ones come afterwards' }] : []),
-        ...usersCommandChanges(view),
+        ...usersCommandChanges(view, moves),
         { summary: `kubelet ${present ?? 'unknown'} -> ${hop.to}` },
         ...(isSettled(view, on, hop) ? [] : kubeletFileChanges(view, on, hop.to)),
         ...(present !== null && hasReached(present, hop)

@@ -29,6 +29,13 @@ describe('an agent that crashes beside the new kubelet', () => {
     expect([await run(), upgraded().length, cordoned(sim)]).toEqual(['done', 4, []]);
   });
 
+  it('keeps its node cordoned through other changes of that node', async () => {
+    const { sim, run } = await stopped();
+    for (const labels of [{ old: 'yes' }, {}])
+      expect(await run({ host: () => ({ labels }) })).toMatch(/^drain\.worse-off: /);
+    expect(cordoned(sim)).toEqual(['worker-0']);
+  });
+
   it('can be accepted by the command in the advice', async () => {
     const { sim, run, upgraded } = await stopped();
     const accepted = { metadata: { annotations: { [AWAITED]: null } } };
@@ -51,6 +58,39 @@ it('a replacement that does not start stops a reboot at the first worker, and th
     if (Object(spec).nodeName === undefined) present(sim)?.remove(pod(metadata.name));
   await deploy(sim, replicaSet('shop', 4));
   expect([await run({ intent: all }), boots()]).toEqual(['done', EVERY_NODE]);
+});
+
+it('a pod that its operator does not create again stops the run', async () => {
+  const { sim, run } = await oldCluster('stacked-1+2');
+  const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'kafka' };
+  const { uid = '' } =
+    present(sim)?.put({ ...owner, metadata: { name: 'kafka', namespace: 'default' } }, 'a user').metadata ?? {};
+  for (const node of ['worker-0', 'worker-1']) {
+    const broker = lonePod(`kafka-${node}`, node, 'Always');
+    await deploy(sim, {
+      ...broker,
+      metadata: { ...broker.metadata, ownerReferences: [{ ...owner, uid, controller: true }] },
+    });
+  }
+  expect(await run()).toMatch(/^drain\.worse-off: .* worker-0 .* has 1 of 2 ready pods: no new pod was created$/);
+});
+
+it('the run that continues a failed drain awaits the pods that this drain has evicted', async () => {
+  const { sim, run } = await oldCluster('stacked-1+2');
+  await deploy(sim, statefulSet('db', ['worker-0']), budget('db', 0), replicaSet('shop', 2));
+  await deploy(sim, replicaSet('shop', 2, { nodeSelector: { image: 'gone' } }));
+  expect(await run({ upgrade: { accept: ['default/db'] } })).toMatch(/^drain\.budget: .* worker-0 /);
+  await deploy(sim, budget('db', 1));
+  expect(await run({ request: { only: ['worker-0'] } })).toMatch(/^drain\.worse-off: .*default\/shop has 1 of 2/);
+});
+
+it('a pod gets its whole grace period, although that is longer than timeouts.drain', async () => {
+  const { sim, run } = await oldCluster('stacked-1+2');
+  await deploy(sim, statefulSet('db', ['worker-0']));
+  const deletionTimestamp = new Date(sim.clock.wallMs() + 1_200_000).toISOString();
+  present(sim)?.mergePatch(pod('db-0'), { metadata: { deletionTimestamp } });
+  expect(await run({ intent: named('worker-0') })).toBe('done');
+  expect(sim.clock.wallMs()).toBeGreaterThan(Date.parse(deletionTimestamp));
 });
 
 it('a pod that tolerates the cordon is evicted once from each node', async () => {

@@ -30,11 +30,11 @@ describe('--only and --except', () => {
   });
 
   it.each(['worker-7', 'worker-0,worker-7', 'pool=gpus', 'pool=='.repeat(2)])(
-    'refuse %s, which matches no machine',
+    'refuse %s, which matches no node',
     async (entry) => {
       const { run, upgraded } = await oldCluster('stacked-1+2');
       expect([await run({ request: { except: [entry] } }), upgraded()]).toEqual([
-        expect.stringMatching(/^host\.unknown: --except \S+ matches no machine/),
+        expect.stringMatching(/^host\.unknown: --except \S+ matches no node/),
         [],
       ]);
     },
@@ -149,6 +149,19 @@ describe('the commands of cluster.yaml', () => {
       ['cp-0'],
       [],
     ]);
+  });
+
+  it('cost one worker at most if it does not survive its reboot', async () => {
+    const { sim, run, upgraded } = await oldCluster('stacked-1+3');
+    const boots = watchBoots(sim);
+    const upgrade = { onDrainedNode: 'apt-get -y upgrade' };
+    const onCall = (): void => {
+      if (boots().length > 0) sim.powerOff(hostId('worker-0'));
+    };
+    expect(await run({ upgrade, onCall })).toMatch(/^reboot\.not-back: worker-0 /);
+    expect(await run({ upgrade })).toMatch(/^upgrade\.not-ready: worker-0 has become unreachable while it was drained/);
+    expect(upgraded()).toEqual(['cp-0', 'worker-0']);
+    expect([await run({ upgrade, request: { except: ['worker-0'] } }), upgraded().length]).toEqual(['done', 4]);
   });
 
   it('update and reboot a worker in the drain of its upgrade', async () => {

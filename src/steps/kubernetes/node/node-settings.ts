@@ -95,7 +95,7 @@ export const nodeSettings = defineStep({
         labels,
         annotations: { ...notesOf(node), ...(stays ? { [LEAVING]: null, [AWAITED]: null } : {}) },
       },
-      spec: { taints, ...(uncordons(fact) ? { unschedulable: null } : {}) },
+      spec: { taints, ...(stays && uncordons(fact) ? { unschedulable: null } : {}) },
     });
     if (patched.is !== 'ok') throw refused(on, patched.is === 'absent' ? 'it is gone' : patched.message);
   },
