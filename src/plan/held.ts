@@ -5,6 +5,7 @@ import type { HostId } from '../model/ids.ts';
 import { list } from '../model/text.ts';
 import { isAwaited } from '../state/awaited-programs.ts';
 import { nodeFactOf } from '../state/cluster-view.ts';
+import { isClosed } from '../state/cordoned.ts';
 import { isKnown } from '../state/last-applied.ts';
 import { situationOf } from '../state/situation.ts';
 import { isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
@@ -20,13 +21,13 @@ export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> 
   return new Set(upgrades ? intent.held : desired.nodes.map(({ host }) => host));
 }
 
-/** Returns the held control planes that lack the new version. The cluster's settings and the workers wait for them. */
+/** Returns the held control planes that lack the new version, or their pods. The cluster's settings and the workers wait for them. */
 export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
   const { change } = situationOf(view);
   if (change === null) return [];
   return standingControlPlanes(view)
     .map(({ host }) => host)
-    .filter((on) => held.has(on) && !isControlPlaneAt(view, on, change));
+    .filter((on) => held.has(on) && (!isControlPlaneAt(view, on, change) || isClosed(view, on)));
 }
 
 /** Returns the nodes that keep another version than cluster.yaml names, because they or a control plane are held. */

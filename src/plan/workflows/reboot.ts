@@ -7,7 +7,14 @@ import { notAtWork } from '../../state/components-at-work.ts';
 import { isClosed } from '../../state/cordoned.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { careOrder, leaderOf } from '../../state/quorum.ts';
-import { balancerServices, machineFacts, rebootUnderWay, requestAge, unknownReboots } from '../../state/reboot.ts';
+import {
+  balancerServices,
+  hasRebooted,
+  machineFacts,
+  rebootUnderWay,
+  requestAge,
+  unknownReboots,
+} from '../../state/reboot.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded, requestParams } from '../../steps/reboot/reboot-recorded.ts';
@@ -57,6 +64,9 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
     if (machine !== null && (boots[host] === undefined || machine.rebootFor !== undefined))
       boots[host] = machine.bootId;
   }
+  // Another request also waits for a machine that has rebooted, and whose pods are not ready yet.
+  for (const { id } of view.desired.machines)
+    if (hasRebooted(view, id) && isClosed(view, id)) boots[id] ??= before?.boots[id] ?? '';
   // A held machine keeps its entry only if it has rebooted, so that a later command does not reboot it twice.
   for (const host of intent.held ?? [])
     if ((machineFacts(view, host)?.bootId ?? boots[host]) === boots[host]) delete boots[host];

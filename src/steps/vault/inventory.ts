@@ -9,6 +9,7 @@ import { parseCertificate } from '../../model/x509.ts';
 import type { Inventory, InventoryHost, InventorySettings, ToldSettings } from '../../ports/vault.ts';
 import { toldBefore, toldSince } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/leaving-machine.ts';
+import { workersBehind } from '../../state/workers-behind.ts';
 import { needed } from '../lib/compare.ts';
 import { optionalHosts, wordParam } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -69,7 +70,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     await world.vault.saveInventory({ ...wanted, ...settings });
     const joining = joiningBefore(view);
     if (joining.length > 0) await world.vault.saveJoining(stillJoining(joining, wanted, gone));
-    if (!keep && view.desired.away.length === 0 && toldSince(view) !== null) await world.vault.saveTold(null);
+    if (!keep && !skipsWorkers(view) && toldSince(view) !== null) await world.vault.saveTold(null);
     // The host keys are removed last, because keelson needs them to connect to machines that are still leaving.
     const known = gone.flatMap(({ host, address }) => [
       address,
@@ -101,15 +102,20 @@ function isStillUsed({ desired }: View, address: string): boolean {
 }
 
 /**
- * Returns the node settings to record. While a worker is unreachable, the previous kubelet and kube-proxy settings stay in the record. That worker may still
+ * Returns the node settings to record. While a worker is skipped, the previous kubelet and kube-proxy settings stay in the record. That worker may still
  * have settings that were removed from the other nodes, and keelson needs the record to remove them when the worker returns.
  */
 function wantedSettings(view: View, keep: boolean): InventorySettings | null {
   const before = toldBefore(view);
   if (keep) return before;
   const now = settingsOf(view);
-  if (view.desired.away.length === 0) return now;
+  if (!skipsWorkers(view)) return now;
   return { ...now, kubelet: before?.kubelet ?? {}, kubeProxy: before?.kubeProxy ?? {} };
+}
+
+/** Whether some workers do not get the kubelet's settings now, because they are unreachable or behind. */
+function skipsWorkers(view: View): boolean {
+  return view.desired.away.length > 0 || workersBehind(view).size > 0;
 }
 
 /** Returns the machines to record. If `keep` is set, new machines are left out, because other steps assume that a recorded machine belongs to the cluster. */
@@ -196,7 +202,7 @@ function isRecorded(
 ): boolean {
   if (keep) return true;
   const settings = inventory?.settings;
-  const isTold = told === undefined || view.desired.away.length > 0;
+  const isTold = told === undefined || skipsWorkers(view);
   return isTold && settings !== undefined && canonicalJson(settings) === canonicalJson(wantedSettings(view, keep));
 }
 

@@ -36,6 +36,14 @@ describe('an agent that crashes beside the new kubelet', () => {
     expect(cordoned(sim)).toEqual(['worker-0']);
   });
 
+  it('on the last control plane also holds back a canary', async () => {
+    const { sim, run, upgraded } = await oldCluster('stacked-1+2');
+    await deploy(sim, agent('csi', NEW));
+    expect(await run()).toMatch(/^drain\.worse-off: .* cp-0 /);
+    await run({ request: { only: ['worker-0'] } });
+    expect([upgraded(), cordoned(sim)]).toEqual([['cp-0'], ['cp-0']]);
+  });
+
   it('can be accepted by the command in the advice', async () => {
     const { sim, run, upgraded } = await stopped();
     const accepted = { metadata: { annotations: { [AWAITED]: null } } };
@@ -53,11 +61,12 @@ it('a replacement that does not start stops a reboot at the first worker, and th
   expect(await run({ intent: all })).toMatch(
     /^drain\.worse-off: .* worker-0 .*: ReplicaSet default\/shop has 2 of 4 ready pods: shop-\d+ is not scheduled$/,
   );
+  expect(await run({ intent: named('worker-1') })).toMatch(/^drain\.worse-off: .* worker-0 /);
   expect([boots(), cordoned(sim)]).toEqual([['cp-0', 'worker-0'], []]);
   for (const { metadata, spec } of present(sim)?.all('Pod') ?? [])
     if (Object(spec).nodeName === undefined) present(sim)?.remove(pod(metadata.name));
   await deploy(sim, replicaSet('shop', 4));
-  expect([await run({ intent: all }), boots()]).toEqual(['done', EVERY_NODE]);
+  expect([await run({ intent: named('worker-1') }), boots()]).toEqual(['done', EVERY_NODE]);
 });
 
 it('a pod that its operator does not create again stops the run', async () => {

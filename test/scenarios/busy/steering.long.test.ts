@@ -48,6 +48,21 @@ describe('--only and --except', () => {
     );
   });
 
+  it('let a worker lose a removed setting of the kubelet when it catches up', async () => {
+    const { sim, run } = await oldCluster('stacked-1+2');
+    const config = () => sim.machines.get(hostId('worker-1'))?.files.get('/var/lib/kubelet/config.yaml')?.content;
+    expect([await run({ version: OLD, kubelet: { maxPods: 30 } }), config()]).toEqual([
+      'done',
+      expect.stringContaining('maxPods'),
+    ]);
+    expect([await run({ request: { except: ['worker-1'] } }), await run(), await run()]).toEqual([
+      'done',
+      'done',
+      'nothing-to-do',
+    ]);
+    expect(config()).not.toContain('maxPods');
+  });
+
   it('stay with a saved plan', async () => {
     const { run, shown, upgraded } = await oldCluster('stacked-1+2');
     await run({ request: { except: ['worker-1'], confirm: async () => false } });
