@@ -85,7 +85,7 @@ it('a repository that this computer reads is asked before a plan is made', async
 it('control planes pass through each minor version, with the packages of its own repository', async () => {
   const WAY = ['v1.34.9', 'v1.35.6'];
   const to = { ...at('stacked-3+2', TO), through: WAY };
-  const sim = await runningCluster(at('stacked-3+2', 'v1.33.13'), 1);
+  const sim = await runningCluster({ ...at('stacked-3+2', 'v1.33.13'), etcdTag: '3.5.32-0' }, 1);
   const seen = new Set<string>();
   await applyUntil(sim, to, () => {
     for (const { id, files } of sim.machines.values()) {
