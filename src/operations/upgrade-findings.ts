@@ -3,20 +3,19 @@ import type { Ports } from '../engine/types.ts';
 import type { View } from '../facts/types.ts';
 import { gatherUpgrade } from '../facts/upgrade/gather.ts';
 import type { ErrorCode } from '../model/codes.ts';
-import { type Finding, finding } from '../model/finding.ts';
+import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isSameMinor } from '../model/version.ts';
-import { awayWorkers, plannedView, withoutAway } from '../plan/away.ts';
+import { plannedView, withoutAway } from '../plan/away.ts';
 import { heldIn, stayingBehind } from '../plan/held.ts';
 import { isOfUpgrade } from '../plan/later.ts';
 import { plan as planner } from '../plan/planner.ts';
 import { type Policy, standardPolicy } from '../plan/policy.ts';
 import type { Intent, PlanResult } from '../plan/types.ts';
-import { nodeFactOf, nodeOf } from '../state/cluster-view.ts';
 import { isBroken } from '../state/components-at-work.ts';
-import { LEAVING } from '../state/cordoned.ts';
 import { isDrained, type VersionChange, versionChangeOf, versionsOfServers } from '../state/upgrade.ts';
 import { workersChangeOf } from '../state/workers-behind.ts';
+import { lostWhileDrained } from './drain-findings.ts';
 import type { MadePlan } from './run.ts';
 
 type Asked = Pick<Ports, 'machines' | 'kube' | 'clock'>;
@@ -94,29 +93,7 @@ async function runChecks(
     if (host === undefined) return true;
     return code === 'upgrade.unhealthy' ? !refused.includes(host) : !(OF_DRAINS.has(code) && staying.includes(host));
   });
-  return [...lostInUpgrade(all, intent), ...found];
-}
-
-/**
- * Finds unreachable workers that keelson has cordoned, such as one that has not come back from the reboot in its upgrade.
- * The finding names no host, so that it holds all workers: the next one would probably not come back either.
- */
-function lostInUpgrade(all: View, intent: Intent): readonly Finding[] {
-  if (versionChangeOf(all) !== null) return [];
-  const held = heldIn(all, intent);
-  const isCordoned = (on: HostId): boolean => nodeFactOf(all, nodeOf(all, on).name)?.annotations[LEAVING] !== undefined;
-  return awayWorkers(all, intent)
-    .filter((on) => !held.has(on) && isCordoned(on))
-    .map((on) =>
-      finding(
-        'upgrade.not-ready',
-        'error',
-        `${on} has become unreachable while it was drained, so no other worker is upgraded`,
-        {
-          action: `Bring ${on} back, and run the same command again. To go on without it, add --except ${on}.`,
-        },
-      ),
-    );
+  return [...(versionChangeOf(all) === null ? lostWhileDrained(all, intent) : []), ...found];
 }
 
 /** Returns the nodes that these errors keep from their upgrade; null if there is no error, or the errors stop everything. */

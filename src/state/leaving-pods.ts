@@ -33,6 +33,11 @@ export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolea
   return isAccepted(view, pod) ? pod.completes !== true : purpose === 'reboot';
 }
 
+/** Whether a pod's replacement may be able to run on its present node only. StatefulSets and operators often bind their pods. */
+export function mayBeBound({ controller, mayBePinned }: PlacedPod): boolean {
+  return mayBePinned === true || (controller !== 'ReplicaSet' && controller !== 'Job');
+}
+
 /** The longest time that a working kubelet needs to stop a pod after the pod's grace period. */
 const LATE_MS = 60_000;
 

@@ -4,7 +4,7 @@ import { selects } from '../../model/label-selector.ts';
 import { isDnsBudget } from '../../render/dns.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
 import { isClosed } from '../../state/cordoned.ts';
-import { isAccepted, isAlone, podName } from '../../state/leaving-pods.ts';
+import { isAccepted, isAlone, mayBeBound, podName } from '../../state/leaving-pods.ts';
 import { list, plural } from '../text.ts';
 import type { DrainInput, LeavingPod } from './types.ts';
 
@@ -73,11 +73,11 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
 /** keelson keeps a cordon that somebody else has set, so a pod that can run only on that node does not come back. */
 function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
   const pinned = leaving.filter(
-    ({ node, host, mayBePinned }) =>
+    (pod) =>
       purpose !== 'removal' &&
-      mayBePinned === true &&
-      nodeFactOf(view, node)?.unschedulable === true &&
-      !isClosed(view, host),
+      mayBeBound(pod) &&
+      nodeFactOf(view, pod.node)?.unschedulable === true &&
+      !isClosed(view, pod.host),
   );
   return [...Map.groupBy(pinned, ({ host }) => host)].map(([host, pods]) => {
     const message = `${host} was cordoned by somebody else and stays so, but these pods may be unable to run elsewhere: ${list(pods.map(podName))}`;

@@ -39,10 +39,13 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
     view.desired.nodes.some(({ host, role }) => host === on && role === 'worker');
   const bring = (on: HostId, after: readonly string[], why: string): string =>
     add(machineRebooted, on, after, why, { from: request.boots[on] ?? '' });
+  const isDue = (on: HostId): boolean => machineFacts(view, on)?.bootId === request.boots[on];
+  const waiting = hosts.filter((on) => isWorker(on) && !isDue(on) && isClosed(view, on));
+  if (waiting.length > 0) last = waiting.map((on) => bring(on, last, 'no machine reboots before its pods are ready'));
   for (const on of hosts) if (!isWorker(on)) last = [bring(on, last, 'one machine at a time')];
   const workers: WorkerSteps = {
-    hosts: hosts.filter(isWorker),
-    isDue: (on) => machineFacts(view, on)?.bootId === request.boots[on],
+    hosts: hosts.filter((on) => isWorker(on) && !waiting.includes(on)),
+    isDue,
     addWorker: (on, after) => bring(on, after, 'what all others need has rebooted'),
   };
   if (workers.hosts.length > 0) last = [...inBatches(view, workers, last, add).values()];
@@ -66,7 +69,12 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
   }
   // Another request also waits for a machine that has rebooted, and whose pods are not ready yet.
   for (const { id } of view.desired.machines)
-    if (hasRebooted(view, id) && isClosed(view, id)) boots[id] ??= before?.boots[id] ?? '';
+    if (
+      awaitsPods(view, id) &&
+      machineFacts(view, id)?.rebootFor === undefined &&
+      (boots[id] === undefined || intent.which === 'all')
+    )
+      boots[id] = before?.boots[id] ?? '';
   // A held machine keeps its entry only if it has rebooted, so that a later command does not reboot it twice.
   for (const host of intent.held ?? [])
     if ((machineFacts(view, host)?.bootId ?? boots[host]) === boots[host]) delete boots[host];
@@ -90,6 +98,10 @@ export function rebootWarnings(view: View, intent: RebootIntent): readonly Findi
       : 'To reboot a skipped machine again, run keelson reboot HOST afterwards.';
   const message = `this command continues an interrupted reboot${requestAge(view, before)}${skipped}`;
   return [finding('status.reboot-left', 'warning', message, { action }), ...unknown];
+}
+
+function awaitsPods(view: View, on: HostId): boolean {
+  return hasRebooted(view, on) && isClosed(view, on);
 }
 
 function wordsOf({ which, hosts }: RebootIntent): string {

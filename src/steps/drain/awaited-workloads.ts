@@ -82,14 +82,16 @@ export async function awaitReplacements(
   });
 }
 
-/** Reduces the record to the workloads that lack pods now, so that the run which continues a failed drain awaits them. */
-export async function keepLacking(world: World, place: Place): Promise<void> {
+/** Reduces the record to the workloads that lack pods now, and returns their lacks. The next drain of the node awaits them. */
+export async function keepLacking(world: World, place: Place): Promise<readonly string[]> {
   const known = await readAwaited(world, place);
-  if (known === null) return;
-  const lacking = [...(await lacksOf(world, place, known)).keys()];
+  if (known === null) return [];
+  const lacks = await lacksOf(world, place, known);
+  const lacking = [...lacks.keys()];
   await place.ask((call) =>
     annotate(world, call, place.node, AWAITED, lacking.length === 0 ? null : JSON.stringify(lacking)),
   );
+  return [...lacks.values()];
 }
 
 async function lacksOf(

@@ -5,6 +5,7 @@ import { usersCommand } from '../../ports/commands/users-command.ts';
 import type { World } from '../../ports/world.ts';
 import { AWAITED, isAgent } from '../../state/awaited-pods.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
+import { listed } from '../../state/leaving-pods.ts';
 import { annotate, cordon, uncordon } from '../kubernetes/node/cordon.ts';
 import type { Change } from '../lib/types.ts';
 import { anyServer, readyServers } from './any-server.ts';
@@ -48,11 +49,8 @@ export async function drainNode(
     world.signal.throwIfAborted();
     // A machine that has just become unreachable gets no pods. The engine waits for it, and repeats the step.
     if (error instanceof KeelsonError && error.code.startsWith('host.')) throw error;
-    const isOpen = await reopen(world, drain).then(
-      () => true,
-      () => false,
-    );
-    throw isOpen && evicts ? takesPodsAgain(error, node) : error;
+    const lacks = await reopen(world, drain).catch(() => null);
+    throw lacks !== null && evicts ? takesPodsAgain(error, node, lacks) : error;
   }
 }
 
@@ -98,14 +96,15 @@ async function runUsersCommand(world: World, line: string | undefined): Promise<
   );
 }
 
-async function reopen(world: World, drain: Drain): Promise<void> {
+async function reopen(world: World, drain: Drain): Promise<readonly string[]> {
   await drain.ask((call) => uncordon(world, call, drain.node));
-  await keepLacking(world, drain);
+  return keepLacking(world, drain);
 }
 
-function takesPodsAgain(error: unknown, node: string): unknown {
+function takesPodsAgain(error: unknown, node: string, lacks: readonly string[]): unknown {
   if (!(error instanceof KeelsonError)) return error;
-  return new KeelsonError(error.code, `${error.message}; ${node} is uncordoned again`, {
+  const missing = lacks.length === 0 ? '' : `, and evicted pods are not back yet: ${listed(lacks)}`;
+  return new KeelsonError(error.code, `${error.message}; ${node} is uncordoned again${missing}`, {
     ...error.details,
     cause: error,
   });

@@ -34,6 +34,9 @@ const DNS_MS = 60_000;
 /** How long to wait until volumes are detached. The volumes of pods that stay on the node stay attached. */
 const DETACHED_MS = 60_000;
 
+/** How much longer than `timeouts.drain` a drain waits for pods that are within their grace period. */
+const MOST_GRACE_MS = 3_600_000;
+
 /** The errors of a drain that has run out of time, the most telling first. */
 const LATE = ['drain.alone', 'upgrade.webhook', 'drain.budget', 'drain.late'] as const;
 
@@ -58,7 +61,7 @@ export interface Drain {
 /**
  * Evicts the pods of a cordoned node, and waits until they are gone and their volumes are detached. As in kubectl, only
  * the pods of the first list count: a replacement that tolerates the cordon may come back to this node. The drain fails
- * when no pod has gone for `timeouts.drain`, and none is still within its grace period.
+ * when no pod has gone for `timeouts.drain`.
  *
  * A kubelet cannot stop its pods when it reaches no API server, or when its container runtime is broken. The drain then
  * ends without them, because the reset, reboot or upgrade that follows is what repairs this.
@@ -85,7 +88,9 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
     const text = progressText(round);
     if (text !== said) world.note(text);
     said = text;
-    const leftMs = Math.max(end - clock.monotonicMs(), ...left.map((pod) => msUntilOverdue(pod, clock.now())));
+    const graceMs = round.held.size > 0 ? 0 : Math.max(...left.map((pod) => msUntilOverdue(pod, clock.now())));
+    const untilEndMs = end - clock.monotonicMs();
+    const leftMs = Math.max(untilEndMs, Math.min(graceMs, untilEndMs + MOST_GRACE_MS));
     if (leftMs <= 0) throw late(node, drain, round);
     // The first Ctrl-C ends the drain of a leaving node only. Any other node is finished, so that it is not left cordoned.
     const pause = Math.min(round.held.size > 0 ? HELD_POLL_MS : ENDING_POLL_MS, leftMs);

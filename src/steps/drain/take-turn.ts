@@ -4,7 +4,7 @@ import type { PlacedPod } from '../../facts/upgrade/types.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { mustLeave } from '../../state/leaving-pods.ts';
+import { mayBeBound, mustLeave } from '../../state/leaving-pods.ts';
 import { webhookTitle } from '../../state/pod-webhooks.ts';
 import { workersAtOnce } from '../../state/worker-budget.ts';
 import type { Drain } from './evict-pods.ts';
@@ -29,7 +29,7 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
  * Two drains would otherwise each win one such budget, and wait for the other one until they fail.
  */
 async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {
-  const pinned = pods.filter(({ controller, mayBePinned }) => controller !== 'ReplicaSet' || mayBePinned === true);
+  const pinned = pods.filter(mayBeBound);
   const found: string[] = [];
   for (const [namespace, own] of Map.groupBy(pinned, (pod) => pod.namespace))
     for (const { name, selector, expectedPods, desiredHealthy } of await readBudgets(kube, call, namespace)) {

@@ -61,7 +61,7 @@ it('a replacement that does not start stops a reboot at the first worker, and th
   expect(await run({ intent: all })).toMatch(
     /^drain\.worse-off: .* worker-0 .*: ReplicaSet default\/shop has 2 of 4 ready pods: shop-\d+ is not scheduled$/,
   );
-  expect(await run({ intent: named('worker-1') })).toMatch(/^drain\.worse-off: .* worker-0 /);
+  expect(await run({ intent: named('cp-0') })).toMatch(/^drain\.worse-off: .* worker-0 /);
   expect([boots(), cordoned(sim)]).toEqual([['cp-0', 'worker-0'], []]);
   for (const { metadata, spec } of present(sim)?.all('Pod') ?? [])
     if (Object(spec).nodeName === undefined) present(sim)?.remove(pod(metadata.name));
@@ -88,7 +88,9 @@ it('the run that continues a failed drain awaits the pods that this drain has ev
   const { sim, run } = await oldCluster('stacked-1+2');
   await deploy(sim, statefulSet('db', ['worker-0']), budget('db', 0), replicaSet('shop', 2));
   await deploy(sim, replicaSet('shop', 2, { nodeSelector: { image: 'gone' } }));
-  expect(await run({ upgrade: { accept: ['default/db'] } })).toMatch(/^drain\.budget: .* worker-0 /);
+  expect(await run({ upgrade: { accept: ['default/db'] } })).toMatch(
+    /^drain\.budget: .* worker-0 .* not back yet: ReplicaSet default\/shop/,
+  );
   await deploy(sim, budget('db', 1));
   expect(await run({ request: { only: ['worker-0'] } })).toMatch(/^drain\.worse-off: .*default\/shop has 1 of 2/);
 });

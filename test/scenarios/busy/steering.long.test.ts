@@ -7,7 +7,7 @@ import { planOf } from '../../../src/operations/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { all, cordoned, watchBoots } from '../sim/reboot.ts';
 import { present } from '../sim/versions.ts';
-import { OLD, oldCluster } from './play.ts';
+import { NEW, OLD, oldCluster } from './play.ts';
 import { budget, deploy, readyOn, replicaSet } from './workloads.ts';
 
 const text = (report: PlanReport | undefined): string =>
@@ -175,6 +175,7 @@ describe('the commands of cluster.yaml', () => {
     };
     expect(await run({ upgrade, onCall })).toMatch(/^reboot\.not-back: worker-0 /);
     expect(await run({ upgrade })).toMatch(/^upgrade\.not-ready: worker-0 has become unreachable while it was drained/);
+    expect(await run({ intent: all, version: NEW })).toMatch(/^upgrade\.not-ready: worker-0 /);
     expect(upgraded()).toEqual(['cp-0', 'worker-0']);
     expect([await run({ upgrade, request: { except: ['worker-0'] } }), upgraded().length]).toEqual(['done', 4]);
   });
