@@ -9,7 +9,7 @@ import { deployment, node } from './objects.ts';
 import { applyAs } from './requests.ts';
 
 // etcd is compacted every two seconds instead of every five minutes, so that a continue token expires soon.
-const plane = await useControlPlane({ 'kube-apiserver': ['--etcd-compaction-interval=2s'] });
+const plane = await useControlPlane({ flags: { 'kube-apiserver': ['--etcd-compaction-interval=2s'] } });
 const { api, call } = plane;
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
 

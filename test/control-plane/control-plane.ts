@@ -6,9 +6,14 @@ import type { KubeRef, KubeSelection } from '../../src/ports/kube-api.ts';
 import { listAll } from '../../src/ports/kube-list.ts';
 import { BUDGET, type Budget, NODE, node, POD, type Pod, serves } from './objects.ts';
 import { createProcesses } from './processes.ts';
-import { type Flags, type Servers, startServers } from './servers.ts';
+import { type Options, type Servers, startServers } from './servers.ts';
 
 type Patch = Readonly<Record<string, unknown>>;
+
+interface Wait {
+  withinMs: number;
+  everyMs: number;
+}
 
 /** A real control plane. The methods throw when the API server refuses; `api` returns refusals. */
 export interface ControlPlane extends Servers {
@@ -16,7 +21,7 @@ export interface ControlPlane extends Servers {
   readonly list: <T extends KubeObject = KubeObject>(kind: KubeKind, selection?: KubeSelection) => Promise<T[]>;
   readonly patch: (object: KubeObject, patch: Patch, subresource?: 'status') => Promise<void>;
   /** Waits until `condition` holds. Fails early, with its log, when a server has exited. */
-  readonly until: (what: string, condition: () => Promise<boolean>, timeoutMs?: number) => Promise<void>;
+  readonly until: (what: string, condition: () => Promise<boolean>, wait?: Wait) => Promise<void>;
   /** Creates a namespace with nodes of its own, `NAME-0` and so on. Tests in different pools can run at once. */
   readonly pool: (name: string, nodes: number) => Promise<Pool>;
 }
@@ -39,10 +44,10 @@ export interface Pool {
 }
 
 /** Starts a control plane for the tests of one file. Call it at the top level: it stops after the last test. */
-export async function useControlPlane(flags: Flags = {}): Promise<ControlPlane> {
+export async function useControlPlane(options: Options = {}): Promise<ControlPlane> {
   const processes = createProcesses();
   afterAll(processes.stop);
-  const servers = await startServers(processes, flags);
+  const servers = await startServers(processes, options);
   const { api, call } = servers;
   afterAll(api.close);
   const plane: ControlPlane = {
@@ -55,8 +60,8 @@ export async function useControlPlane(flags: Flags = {}): Promise<ControlPlane> 
     patch: async (object, patch, subresource) => {
       ok(await api.mergePatch(call, refOf(object), patch, subresource === undefined ? {} : { subresource }));
     },
-    until: async (what, condition, timeoutMs = 120_000) => {
-      for (const end = performance.now() + timeoutMs; !(await condition()); await setTimeout(200)) {
+    until: async (what, condition, { withinMs, everyMs } = { withinMs: 120_000, everyMs: 400 }) => {
+      for (const end = performance.now() + withinMs; !(await condition()); await setTimeout(everyMs)) {
         processes.requireRunning();
         if (performance.now() > end) throw new Error(`timed out waiting until ${what}`);
       }

@@ -1,39 +1,43 @@
 import pLimit from 'p-limit';
 import { expect, it } from 'vitest';
-import type { KubeObject } from '../../src/model/kube-object.ts';
+import type { KubeKind, KubeObject } from '../../src/model/kube-object.ts';
 import { listFacts } from '../../src/ports/kube-list.ts';
 import { ok, refOf, useControlPlane } from './control-plane.ts';
 import { watchFewestReady } from './fewest-ready.ts';
 import { keelsonFor } from './keelson.ts';
 import * as make from './objects.ts';
+import type { Servers } from './servers.ts';
 import { serveWebhook } from './webhook.ts';
 
-// NODES=16 runs a smaller cluster. The number must be a multiple of 8.
+// NODES=8 runs a smaller cluster. The number must be a multiple of 4.
 const NODES = Number(process.env.NODES ?? 200);
 const PODS = NODES * 125;
 const [REPLICAS, MAY_BE_DOWN] = [20, 2];
-const AT_ONCE = Math.ceil(NODES / 10);
+const AT_ONCE = Math.max(2, Math.floor(NODES / 10));
 const HOUR_MS = 3_600_000;
 
-const controllers = ['replicaset', 'daemonset', 'disruption', 'nodelifecycle'];
-const plane = await useControlPlane({
-  'kube-apiserver': ['--enable-priority-and-fairness=false'],
-  'kube-controller-manager': [`--controllers=${controllers.join(',')}`],
-});
-const { api, call } = plane;
 const nodes = Array.from({ length: NODES }, (_, n) => `worker-${n}`);
 const apps = Array.from({ length: PODS / REPLICAS }, (_, n) => ({ app: `app-${n}`, namespace: `team-${n >> 3}` }));
 
-const createAll = (objects: readonly KubeObject[]) => pLimit(8).map(objects, (object) => plane.create(object));
-const within = (namespace: string, object: KubeObject) => ({ ...object, metadata: { ...object.metadata, namespace } });
-
-/** Waits until the statuses of all objects of a kind add up to `total`. Listing the pods would cost far more. */
-async function untilSum(kind: KubeObject, field: string, total: number): Promise<void> {
-  const sum = async () => {
-    const { objects } = ok(await listFacts(api, call, kind, {}, ({ status }) => [Number(Object(status)[field] ?? 0)]));
-    return objects.reduce((a, b) => a + b, 0);
-  };
-  await expect.poll(sum, { timeout: HOUR_MS, interval: 3_000 }).toBe(total);
+/** Creates the cluster as its controllers would have left it. Each ReplicaSet has a budget, and pods on many nodes. */
+async function seed({ api, call }: Servers): Promise<void> {
+  const create = async (object: KubeObject, metadata: object = {}) =>
+    ok(await api.create(call, { ...object, metadata: { ...object.metadata, ...metadata } })).object;
+  for (const name of nodes) await create(make.node(name));
+  for (const name of new Set(apps.map(({ namespace }) => namespace)))
+    await create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  await create(make.daemonSet('agent'));
+  await pLimit(4).map(apps, async ({ app, namespace }, n) => {
+    await create(make.budget(app, { maxUnavailable: MAY_BE_DOWN }), { namespace });
+    const { apiVersion, kind, metadata } = await create(make.replicaSet(app, REPLICAS), { namespace });
+    const ownerReferences = [{ apiVersion, kind, name: app, uid: metadata.uid, controller: true }];
+    for (let replica = 0; replica < REPLICAS; replica++) {
+      const nodeName = nodes[(n + 7 * replica) % NODES];
+      const pod = await create(make.pod(app, { nodeName }), { name: `${app}-${replica}`, namespace, ownerReferences });
+      const status = { phase: 'Running', ...make.READY };
+      ok(await api.mergePatch(call, refOf(pod), { status }, { subresource: 'status' }));
+    }
+  });
 }
 
 /** Prints the time of `work`, and the time and peak memory of this process, in which keelson's code runs. */
@@ -51,18 +55,26 @@ async function measured<T>(title: string, work: () => Promise<T>): Promise<T> {
   }
 }
 
-await measured(`create ${NODES} nodes and ${PODS} pods`, async () => {
-  await createAll(nodes.map((name) => make.node(name)));
-  const namespaces = [...new Set(apps.map(({ namespace }) => namespace))];
-  await createAll(namespaces.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })));
-  await plane.create(make.daemonSet('agent'));
-  await untilSum(make.daemonSet('any'), 'numberReady', NODES);
-  await createAll(apps.map(({ app, namespace }) => within(namespace, make.replicaSet(app, REPLICAS))));
-  await untilSum(make.replicaSet('any', 0), 'readyReplicas', PODS);
-  const spec = { maxUnavailable: MAY_BE_DOWN };
-  await createAll(apps.map(({ app, namespace }) => within(namespace, make.budget(app, spec))));
-  await untilSum(make.budget('any', {}), 'currentHealthy', PODS);
+const plane = await useControlPlane({
+  flags: {
+    'kube-apiserver': ['--enable-priority-and-fairness=false'],
+    'kube-controller-manager': ['--controllers=replicaset,daemonset,disruption,nodelifecycle'],
+  },
+  seed: (servers) => measured(`create ${NODES} nodes and ${PODS} pods`, () => seed(servers)),
 });
+const { api, call } = plane;
+
+/** Waits until a field in the statuses of all objects of a kind adds up to `total`. */
+async function untilSum(kind: KubeKind, field: string, total: number): Promise<void> {
+  const isReached = async () => {
+    const { objects } = ok(await listFacts(api, call, kind, {}, ({ status }) => [Number(Object(status)[field] ?? 0)]));
+    return objects.reduce((a, b) => a + b, 0) === total;
+  };
+  await plane.until(`${field} is ${total}`, isReached, { withinMs: HOUR_MS, everyMs: 3_000 });
+}
+
+await untilSum({ apiVersion: 'apps/v1', kind: 'DaemonSet' }, 'numberReady', NODES);
+await untilSum(make.BUDGET, 'disruptionsAllowed', apps.length * MAY_BE_DOWN);
 
 it('the checks find the faults on the last page of pods', { timeout: HOUR_MS }, async () => {
   const pool = await plane.pool('z-last', 1);

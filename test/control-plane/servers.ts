@@ -13,7 +13,7 @@ import type { KubeCall } from '../../src/ports/kube-api.ts';
 import { freePorts, type Processes } from './processes.ts';
 
 /** Further flags for each server. A later flag overrides an earlier one. */
-export type Flags = Partial<Record<'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler', readonly string[]>>;
+type Flags = Partial<Record<'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler', readonly string[]>>;
 
 export interface Servers {
   /** keelson's own client. */
@@ -32,8 +32,14 @@ export function issue(ca: CertificatePair, leaf: Pick<LeafSpec, 'commonName' | '
   return issuer.issue({ dns: [], ips: [], ...forOneDay, ...leaf }, ca);
 }
 
+export interface Options {
+  flags?: Flags;
+  /** Runs when only the API server is up. Objects are several times cheaper to create while no controller reacts. */
+  seed?: (servers: Servers) => Promise<void>;
+}
+
 /** Starts etcd, the API server, the controller manager, the scheduler and KWOK on loopback. */
-export async function startServers(processes: Processes, flags: Flags): Promise<Servers> {
+export async function startServers(processes: Processes, { flags = {}, seed }: Options): Promise<Servers> {
   const programs = await ensureControlPlanePrograms();
   const [port = 0, etcdPort, peerPort] = await freePorts(3);
   const { ca, admin } = await writeCredentials(processes.dir, port);
@@ -69,6 +75,9 @@ export async function startServers(processes: Processes, flags: Flags): Promise<
     if (clock.monotonicMs() > end) throw new Error(`the API server is not ready: ${JSON.stringify(answer)}`);
   }
 
+  const servers = { api, call, port, ca, admin };
+  await seed?.(servers);
+
   const client = ['--kubeconfig=admin.conf', '--secure-port=0', '--leader-elect=false'];
   const unthrottled = ['--kube-api-qps=2000', '--kube-api-burst=2000'];
   // Nodes send no heartbeats. A test makes a node NotReady by its status.
@@ -76,7 +85,7 @@ export async function startServers(processes: Processes, flags: Flags): Promise<
   start('kube-scheduler', ...client, ...unthrottled);
   const stages = `--config=${join(import.meta.dirname, 'kwok.yaml')}`;
   start('kwok', '--kubeconfig=admin.conf', '--manage-all-nodes', '--node-lease-duration-seconds=0', stages);
-  return { api, call, port, ca, admin };
+  return servers;
 }
 
 function clientOf(port: number, ca: CertificatePair, { certificate, key }: CertificatePair): OpenKubeApi {
