@@ -8,9 +8,7 @@ import { NEVER_READY, NODE, POD, type Pod, READY, UNREADY } from './objects.ts';
 import { serveWebhook } from './webhook.ts';
 
 const plane = await useControlPlane();
-/** Timeouts for cases that must run into them. */
-const impatient = { timeouts: { drain: '8s', nodeReady: '8s' } };
-const twoAtOnce = { upgrade: { maxUnavailable: 2 }, timeouts: { drain: '60s' } };
+const twoAtOnce = { upgrade: { maxUnavailable: 2 } };
 
 const podsOn = (node: string) => plane.list<Pod>(POD, { fields: `spec.nodeName=${node}` });
 const appsOn = async (node: string) => (await podsOn(node)).map(({ metadata }) => metadata.labels?.app);
@@ -74,7 +72,9 @@ describe.concurrent('pods', () => {
     await pool.create(make.deployment('db', 1), make.budget('db', { minAvailable: 1 }));
     await pool.ready('db', 1);
     await pool.budgetsCounted();
-    await expect((await keelsonFor(plane, pool.nodes, impatient)).drain(pool.nodes)).rejects.toMatchObject({
+    const keelson = await keelsonFor(plane, pool.nodes);
+    keelson.timeOutAt(/needs 1 healthy/);
+    await expect(keelson.drain(pool.nodes)).rejects.toMatchObject({
       code: 'drain.budget',
       message: expect.stringContaining('budget db needs 1 healthy pods and has 1'),
     });
@@ -184,7 +184,8 @@ describe.concurrent('a webhook that must admit its own pods', () => {
     await pool.create(make.deployment('policy', 1));
     const [only] = (await pool.ready('policy', 1)) as [Pod];
     const { requests } = await serveWebhook(plane, pool, 'policy');
-    const keelson = await keelsonFor(plane, pool.nodes, impatient);
+    const keelson = await keelsonFor(plane, pool.nodes);
+    keelson.timeOutAt(/last ready pod/);
     expect(await keelson.check()).toEqual([expect.stringMatching(/^error upgrade\.webhook: .*policy\.example\.com/)]);
     await expect(keelson.drain(pool.nodes)).rejects.toMatchObject({ code: 'upgrade.webhook' });
     expect(await pool.ready('policy', 1)).toMatchObject([{ metadata: { uid: only.metadata.uid } }]);
@@ -204,7 +205,8 @@ describe.concurrent('the run stops at the first node after which', () => {
     const setStatus = async (node: string, status: object) => {
       for (const agent of await podsOn(node)) await plane.patch(agent, { status }, 'status');
     };
-    const keelson = await keelsonFor(plane, pool.nodes, impatient);
+    const keelson = await keelsonFor(plane, pool.nodes);
+    keelson.timeOutAt(/DaemonSet agent\/cni/);
     const crashing = () => keelson.drain(pool.nodes, (node) => setStatus(node, UNREADY));
     const stopped = { code: 'drain.worse-off', message: expect.stringMatching(/agent-0 .* DaemonSet agent\/cni/) };
     await expect(crashing()).rejects.toMatchObject(stopped);
@@ -225,7 +227,9 @@ describe.concurrent('the run stops at the first node after which', () => {
     const pods = await pool.ready('web', 4);
     await plane.patch(pool.within(set), { spec: { template: NEVER_READY } });
     const spared = pods.filter(({ spec }) => spec.nodeName === 'stuck-1').length;
-    await expect((await keelsonFor(plane, pool.nodes, impatient)).drain(pool.nodes)).rejects.toMatchObject({
+    const keelson = await keelsonFor(plane, pool.nodes);
+    keelson.timeOutAt(/of 4 ready pods/);
+    await expect(keelson.drain(pool.nodes)).rejects.toMatchObject({
       code: 'drain.worse-off',
       message: expect.stringContaining(`ReplicaSet stuck/web has ${spared} of 4 ready pods`),
     });

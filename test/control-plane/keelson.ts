@@ -2,10 +2,9 @@ import pLimit from 'p-limit';
 import { drainFindings } from '../../src/checks/drain/index.ts';
 import { turns } from '../../src/engine/turns.ts';
 import { readKube } from '../../src/facts/kube.ts';
-import type { View } from '../../src/facts/types.ts';
 import { readWorkloads } from '../../src/facts/upgrade/workloads.ts';
 import { hostId, type StepId } from '../../src/model/ids.ts';
-import { systemClock as clock } from '../../src/operations/open/local.ts';
+import { systemClock } from '../../src/operations/open/local.ts';
 import { workersAtOnce } from '../../src/state/worker-budget.ts';
 import { drainNode, returnNode } from '../../src/steps/drain/drain-node.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';
@@ -13,11 +12,14 @@ import { known, openVault, scene } from '../../src/testing/views/scene.ts';
 import { worldWith } from '../../src/testing/world.ts';
 import type { Servers } from './servers.ts';
 
+const DAY_MS = 86_400_000;
+
 /** keelson's checks and its drain for a cluster.yaml with these workers. No machine exists. */
 export interface Keelson {
-  readonly view: View;
   /** The lines of the progress display, as `NODE: text`. */
   readonly notes: readonly string[];
+  /** Lets keelson's timeouts pass as soon as it writes such a note, so that no test depends on the computer's speed. */
+  readonly timeOutAt: (note: RegExp) => void;
   /** Returns the findings before an upgrade of all workers, as `severity code: message`. */
   readonly check: () => Promise<string[]>;
   /**
@@ -41,9 +43,14 @@ export async function keelsonFor({ api, call }: Servers, workers: readonly strin
   const view = { ...blind, facts: { ...blind.facts, kube: known(await readKube(blind.desired, api, call.signal)) } };
   const notes: string[] = [];
   const shared = turns();
+  let lastNote: RegExp | null = null;
+  let skippedMs = 0;
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + skippedMs };
   return {
-    view,
     notes,
+    timeOutAt: (pattern) => {
+      lastNote = pattern;
+    },
     check: async () => {
       const nodes = new Map(workers.map((name) => [name, hostId(name)]));
       const found = drainFindings({ view, purpose: 'upgrade', nodes, hasBegun: false }, await readWorkloads(api, call));
@@ -54,7 +61,10 @@ export async function keelsonFor({ api, call }: Servers, workers: readonly strin
       await pLimit(workersAtOnce(view)).map(nodes, async (node) => {
         if (failures.length > 0) return;
         const step = node as StepId;
-        const note = (text: string): void => void notes.push(`${node}: ${text}`);
+        const note = (text: string): void => {
+          notes.push(`${node}: ${text}`);
+          if (lastNote?.test(text) === true) skippedMs += DAY_MS;
+        };
         const world = worldWith({
           kube: api,
           clock,

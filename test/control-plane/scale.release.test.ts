@@ -9,9 +9,9 @@ import * as make from './objects.ts';
 import type { Servers } from './servers.ts';
 import { serveWebhook } from './webhook.ts';
 
-// NODES=8 runs a smaller cluster. The number must be a multiple of 4.
+// A smaller run: NODES=10 PODS=100 npx vitest run --project control-plane-release
 const NODES = Number(process.env.NODES ?? 200);
-const PODS = NODES * 125;
+const PODS = Number(process.env.PODS ?? 25_000);
 const [REPLICAS, MAY_BE_DOWN] = [20, 2];
 const AT_ONCE = Math.max(2, Math.floor(NODES / 10));
 const HOUR_MS = 3_600_000;

@@ -28,6 +28,8 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/contract/etcd-starts.release.e2e.test.ts': 4,
 };
 const OTHERS = 1;
+/** The last part of a release also runs the large cluster of test/control-plane. */
+const LARGE_CLUSTER = 25;
 
 const minutesOf = (file: string): number => MINUTES[file] ?? OTHERS;
 
@@ -46,7 +48,10 @@ export function idlestFirst(files: readonly string[]): string[] {
 
 /** `part` of `parts` that take about as long as one another; from 1. */
 export function partOf(files: readonly string[], part: number, parts: number): string[] {
-  const all = Array.from({ length: parts }, () => ({ minutes: 0, files: [] as string[] }));
+  const all = Array.from({ length: parts }, (_, n) => ({
+    minutes: n === parts - 1 ? LARGE_CLUSTER : 0,
+    files: [] as string[],
+  }));
   for (const file of longestFirst(files)) {
     const least = all.reduce((a, b) => (b.minutes < a.minutes ? b : a));
     least.minutes += minutesOf(file);
