@@ -241,11 +241,14 @@ describe.concurrent('the checks before a drain', () => {
   it('name each pod that the API server would not evict, or that nothing would create again', async ({ expect }) => {
     const pool = await plane.pool('checked', 1);
     await pool.create(
-      ...[make.deployment('fine', 2), make.budget('fine', { maxUnavailable: '50%' })],
-      ...[make.deployment('single', 1), make.budget('single', { minAvailable: '100%' })],
+      make.deployment('fine', 2),
+      make.budget('fine', { maxUnavailable: '50%' }),
+      make.deployment('single', 1),
+      make.budget('single', { minAvailable: '100%' }),
       make.deployment('twice', 1),
       make.deployment('cache', 1, { volumes: [{ name: 'tmp', emptyDir: {} }] }),
-      ...[make.pod('debug'), make.pod('ended')],
+      make.pod('debug'),
+      make.pod('ended'),
     );
     for (const app of ['single', 'twice', 'cache', 'debug']) await pool.ready(app, 1);
     const [[ended]] = await Promise.all([pool.ready('ended', 1), pool.ready('fine', 2)]);

@@ -49,17 +49,29 @@ export async function startServers(processes: Processes, { flags = {}, seed }: O
   const etcd = `http://127.0.0.1:${etcdPort}`;
   start(
     'etcd',
-    ...['--data-dir=etcd', '--unsafe-no-fsync', '--log-level=warn', '--quota-backend-bytes=8589934592'],
-    ...[`--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`],
+    '--data-dir=etcd',
+    '--unsafe-no-fsync',
+    '--log-level=warn',
+    '--quota-backend-bytes=8589934592',
+    `--listen-client-urls=${etcd}`,
+    `--advertise-client-urls=${etcd}`,
     `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
   );
   start(
     'kube-apiserver',
-    ...[`--etcd-servers=${etcd}`, '--bind-address=127.0.0.1', `--secure-port=${port}`],
-    ...['--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none'],
-    ...['--tls-cert-file=api.crt', '--tls-private-key-file=api.key', '--client-ca-file=ca.crt'],
-    ...['--service-account-key-file=sa.key', '--service-account-signing-key-file=sa.key'],
-    ...['--service-account-issuer=https://kubernetes', '--authorization-mode=RBAC', '--allow-privileged'],
+    `--etcd-servers=${etcd}`,
+    '--bind-address=127.0.0.1',
+    `--secure-port=${port}`,
+    '--advertise-address=127.0.0.1',
+    '--endpoint-reconciler-type=none',
+    '--tls-cert-file=api.crt',
+    '--tls-private-key-file=api.key',
+    '--client-ca-file=ca.crt',
+    '--service-account-key-file=sa.key',
+    '--service-account-signing-key-file=sa.key',
+    '--service-account-issuer=https://kubernetes',
+    '--authorization-mode=RBAC',
+    '--allow-privileged',
     // Services have loopback addresses, so a server in the test can stand behind one without kube-proxy.
     '--service-cluster-ip-range=127.0.0.0/16',
     // No container runs that could use a token, and pods need not wait for their namespace's service account.
