@@ -20,6 +20,7 @@ export const useFeatures = {
     return [newVersion, { is: 'apply', ...undisturbed, except }];
   },
   'more workers': () => ({ is: 'edit', edit: { adds: 'worker' } }),
+  'the next version with another control plane': () => [newVersion, { is: 'edit', edit: { adds: 'cp' } }],
   'all machines reboot': () => ({ is: 'run', intent: { kind: 'reboot', which: 'all', hosts: [] }, ...undisturbed }),
 } satisfies Record<string, (r: Rng, life: Life) => LifeEvent | readonly LifeEvent[]>;
 

@@ -31,7 +31,7 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
   [/^safety\.(?:vault-old|vault-lost|cluster-id|machine-id|unknown-member|all-data-gone)$/, newestCheckout],
   [/^load-balancer\.unknown-peer$/, withoutDeadPeers],
   [
-    /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting|unhealthy)|etcd\.ends|kube\.component-down|leave\.last)/,
+    /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
     takeBack,
   ],
   [/^change\.kubernetes-version$/, newerVersion],
@@ -120,6 +120,9 @@ async function followsAdvice(life: Life, action: string, host?: string): Promise
   if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(action))
     return withLeavers(life) || (action.includes('under its name') && sameNames(life));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
+  // A machine that has never been part of the cluster needs no repair, so such advice would be wrong for it.
+  if (action.startsWith('Write spec.kubernetesVersion'))
+    return recordedIn(life.sim.vault).some(({ name }) => name === host) && takeBack(life);
   if (action.includes('kubeadm reset on')) kubeadmReset(life.sim, host);
   else if (action.includes('has missed an earlier restore')) {
     if (!newestCheckout(life)) life.sim.machines.get(hostId(host))?.remove(paths.record);
