@@ -51,11 +51,20 @@ export function hasTwoCas(desired: Rotating): boolean {
  * (https://github.com/kubernetes/kubeadm/issues/1350). It also reads the CAs for pods from a file of its own, so that it can restart before ca.crt changes.
  */
 export function rotationArguments(desired: Rotating): readonly { name: string; value: string }[] {
-  if (!hasTwoCas(desired)) return [];
-  return [
-    { name: 'cluster-signing-cert-file', value: paths.signingCa },
-    { name: 'root-ca-file', value: paths.trustedCas },
-  ];
+  return hasTwoCas(desired) ? TWO_CA_ARGUMENTS : [];
+}
+
+const TWO_CA_ARGUMENTS = [
+  { name: 'cluster-signing-cert-file', value: paths.signingCa },
+  { name: 'root-ca-file', value: paths.trustedCas },
+];
+
+/** Returns the arguments that the pass will change in a controller manager's manifest from before the pass. */
+export function changedByPass(desired: Rotating, manifest: string): readonly string[] {
+  return TWO_CA_ARGUMENTS.flatMap(({ name, value }) => {
+    const [from, to] = hasTwoCas(desired) ? [paths.kubernetesCa, value] : [value, paths.kubernetesCa];
+    return manifest.includes(`--${name}=${from}`) ? [`--${name}=${to}`] : [];
+  });
 }
 
 /** Returns the certificate that API servers send after their own; empty when they send none. */

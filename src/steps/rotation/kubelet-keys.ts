@@ -32,7 +32,7 @@ export const kubeletKeys = defineStep({
     const pods = replaces ? ', which replaces the containers of its pods' : ' (containers go on)';
     const summaries = [
       ...(lacks.caFile ? [`change the CAs in ${paths.kubernetesCa}`] : []),
-      ...(lacks.kubeconfig ? ['change the CAs in /etc/kubernetes/kubelet.conf'] : []),
+      ...(lacks.kubeconfig ? ['make /etc/kubernetes/kubelet.conf again, with the present CAs'] : []),
       ...(lacks.certificate ? ['issue a client certificate for the kubelet'] : []),
       ...(restarts ? [`restart ${KUBELET}${pods}${lacks.tokens ? ': it gets new tokens for its pods' : ''}`] : []),
       ...lacks.left.map((path) => `remove ${path}`),

@@ -1,4 +1,5 @@
 import { type Component, componentManifests, components, nextManifest } from '../../../desired/components.ts';
+import { changedByPass } from '../../../desired/key-rotation.ts';
 import { causeIn, complaintOf } from '../../../diagnosis/component-cause.ts';
 import { errorIn } from '../../../diagnosis/kubeadm-failure.ts';
 import { type NodeWords, nodeWordsText } from '../../../diagnosis/node-words.ts';
@@ -76,6 +77,9 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const restarts = other || lags || (running.length > 0 && (edited || left));
     const reads = hasOtherKeys ? 'to read other keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
+    // kubeadm has generated `text` for the present pass of a rotation, and the plan may begin the next one.
+    for (const argument of changedByPass(view.desired, text))
+      changes.push({ summary: `set ${argument} in ${componentManifests[component]}` });
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });
     else if (restarts) changes.push({ summary: `restart ${component} ${what}`.trim() });
     else if (left) changes.push({ summary: `remove ${nextManifest(component)}, left by an interrupted run` });
