@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { hostId } from '../../src/model/ids.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
-import { applyOnce, applyUntil, become } from './sim/changing.ts';
+import { applyOnce, applyUntil } from './sim/changing.ts';
 import { runningCluster } from './sim/founded.ts';
 import { otherVersions } from './sim/versions.ts';
 import { type Shape, shapeOf } from './sim/world.ts';
@@ -44,10 +44,18 @@ it('thirty workers change five at a time', async () => {
 
 it('no other worker begins when the pods of one may not leave', async () => {
   const sim = await runningCluster(from, 1);
-  await withPods(sim, 30);
-  become(sim, to);
+  await withPods(sim, 25);
+  const [store] = sim.kube.stores();
+  const ref = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', namespace: 'default', name: 'web' };
+  let most = 0;
+  // The budget closes after the checks, which would refuse it.
+  await applyUntil(sim, to, () => {
+    if (sim.kube.versionOn(hostId('cp-0')) === 'v1.36.3') store?.mergePatch(ref, { spec: { minAvailable: 30 } });
+    most = Math.max(most, closed(sim));
+    return false;
+  });
+  expect([most, closed(sim)]).toEqual([5, 0]);
   expect(await applyOnce(sim, to)).toMatch(/^drain\.budget: /);
-  expect(closed(sim)).toBe(5);
   expect(otherVersions(sim).filter((line) => line.startsWith('the Node worker-'))).toHaveLength(30);
 });
 

@@ -38,7 +38,7 @@ export function repairCluster(
   const { goal, api } = situationOf(view);
   const hosts = members.map(({ host }) => host);
   const mended = mendCertificates(view, hosts, claimOf, add);
-  const forgotten = forgetDead(view, [...after, ...mended.values()], add);
+  const forgotten = goal === 'bootstrap' ? [] : forgetDead(view, [...after, ...mended.values()], add);
   const standing = standingControlPlanes(view);
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
   const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];

@@ -163,8 +163,8 @@ describe('the rule that others go on', () => {
   });
 
   it('holds for etcd’s member, which takes the API server beside it away', () => {
-    expect(told({ servers: { 'cp-2': away } }, { kind: 'etcd-member-run' })).toHaveLength(1);
-    expect(told({ servers: { 'cp-2': away } }, { kind: 'node-kubelet-config' })).toEqual([]);
+    expect(told({ servers: { 'cp-2': away } }, { kind: 'etcd-member-run', params: {} })).toHaveLength(1);
+    expect(told({ servers: { 'cp-2': away } }, { kind: 'node-kubelet-config', params: {} })).toEqual([]);
   });
 
   it('looks at the processes of what has no port of its own', () => {
