@@ -55,11 +55,13 @@ export async function heal(life: Life): Promise<void> {
   sim.note('the faults end');
   life.watch.seeForgotten();
   setRight(life);
-  // keelson cannot tell that an empty vault, or one that only lacks a worker, is an old copy. `status` names such a worker, and the colleague goes on.
-  const lacksWorker = listed(life.newest.shape, 'worker').some(
-    (host) => !recordedIn(sim.vault).some(({ name }) => name === host),
+  // keelson cannot tell that an empty vault is an old copy, nor one that only lacks a node without a member of etcd. `status` names such a node, and the
+  // colleague goes on.
+  const { shape: newest } = life.newest;
+  const lacksNode = [...listed(newest, 'worker'), ...listed(newest, 'cp')].some(
+    (host) => !membersOf(newest).includes(host) && !recordedIn(sim.vault).some(({ name }) => name === host),
   );
-  if (sim.vault.identity === null || lacksWorker) newestCheckout(life);
+  if (sim.vault.identity === null || lacksNode) newestCheckout(life);
   life.applied = corrected(life.applied);
   if (corrected(life.shape) !== life.shape) life.write(corrected(life.shape));
   await sim.rest();
