@@ -5,6 +5,7 @@ import { nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isToJoin } from '../../state/new-member.ts';
+import { restoredOn } from '../../state/restored-on.ts';
 import { hasBegun } from '../../state/upgrade.ts';
 import { pressureText } from '../status/nodes.ts';
 import type { UpgradeCheck } from './types.ts';
@@ -14,7 +15,8 @@ import type { UpgradeCheck } from './types.ts';
  * and it resumes with these machines. Machines that have yet to join are left out.
  */
 export const health: UpgradeCheck = ({ view, change }) => {
-  const begun = hasBegun(view, change);
+  // A restore stops all API servers and the other members, and this apply is the one that starts them again.
+  const begun = hasBegun(view, change) || restoredOn(view) !== undefined;
   const severity = begun ? 'warning' : 'error';
   const action = begun
     ? 'Run keelson apply: the interrupted upgrade goes on, and begins with this machine.'
