@@ -73,7 +73,10 @@ const mappings: readonly { path: Path; name: string; value: unknown }[] = [
   { path: ['spec', 'kubeProxy'], name: 'mode', value: 'nftables' },
 ];
 const LABEL: Path = ['spec', 'hosts', 0, 'labels', 'room'];
-const fields = [...stringFields(clusterJsonSchema(), []), LABEL];
+/** These fields hold the user's own shell commands, which may have several lines. */
+const commandFields = ['beforeBatch', 'onDrainedNode'].map((name): Path => ['spec', 'upgrade', name]);
+const isCommand = (path: Path): boolean => commandFields.some((one) => one.join() === path.join());
+const fields = [...stringFields(clusterJsonSchema(), []).filter((path) => !isCommand(path)), LABEL];
 const grammarFields = fields.filter((path) => !dataFields.has(path.join('.')));
 
 const texts = new Map<Path, readonly [before: string, after: string]>();
@@ -282,6 +285,17 @@ describe('hostile strings', () => {
     '%j is refused even where any words are taken',
     (value) => {
       for (const path of fields) expect(isAccepted(withText(path, value))).toBe(false);
+    },
+  );
+
+  it.each(commandFields.map((path) => ({ name: path.join('.'), path })))(
+    '$name takes shell, but no hidden characters',
+    ({ path }) => {
+      const accepted = (values: readonly string[]) => values.filter((value) => isAccepted(withText(path, value)));
+      const commands = [exampleOf(path), 'a | b >"$c"', 'set -e\n\ta\n'];
+      expect(accepted([...commands, '', ' \n', 'a\u0000b', 'a\r\nb', '\u001b[31m', 'a\u2028', 'a\u202e'])).toEqual(
+        commands,
+      );
     },
   );
 
