@@ -32,8 +32,8 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   },
   'the member of a cleared control plane is replaced before kubeadm has joined it': {
     lives: 'life',
-    file: 'plan/workflows/apply/site.ts',
-    edits: [['stacked && made ? lostBeside(view, standing) : []', '[]']],
+    file: 'plan/workflows/apply/repairs.ts',
+    edits: [['lost.filter((on) => !standing.some(({ host }) => host === on))', '[]']],
   },
   'the checks before an upgrade refuse a member that has yet to join': {
     lives: 'life',
