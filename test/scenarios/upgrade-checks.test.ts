@@ -185,3 +185,13 @@ it('API servers that do not give their metrics', () => {
     expect.stringMatching(/^warning check\.unknown -: nobody can say whether clients use APIs/),
   ]);
 });
+
+it('a control plane that cluster.yaml does not list', () => {
+  const { kube } = view.facts;
+  const own = kube.is === 'known' ? kube.value.cluster?.nodes.get(cp) : undefined;
+  if (kube.is !== 'known' || kube.value.cluster === null || own === undefined) throw new Error('its nodes are unknown');
+  const cluster = { ...kube.value.cluster, nodes: new Map(kube.value.cluster.nodes).set('cp-9', own) };
+  expect(found({ view: { ...view, facts: { ...view.facts, kube: known({ ...kube.value, cluster }) } } })).toEqual([
+    expect.stringMatching(/^error upgrade\.unhealthy -: the control plane cp-9 is not in cluster\.yaml/),
+  ]);
+});

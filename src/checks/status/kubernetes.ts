@@ -19,7 +19,7 @@ const NEVER_JOINED = 'it has not joined';
 const NODE_DELETED = 'somebody has deleted its Node';
 /** The possible reasons why the cluster does not have a configured node. */
 export const MISSING: readonly (string | null)[] = [NEVER_JOINED, NODE_DELETED];
-const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
+export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
 
 /**
  * Returns the state of Kubernetes; null for an etcd without Kubernetes. Each API server reports its own state, and one of them reports the state of the

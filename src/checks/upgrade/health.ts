@@ -1,12 +1,13 @@
 import { components } from '../../desired/components.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { nodeFactOf } from '../../state/cluster-view.ts';
+import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { restoredOn } from '../../state/restored-on.ts';
 import { hasBegun } from '../../state/upgrade.ts';
+import { CONTROL_PLANE_LABEL } from '../status/kubernetes.ts';
 import { pressureText } from '../status/nodes.ts';
 import type { UpgradeCheck } from './types.ts';
 
@@ -39,8 +40,30 @@ export const health: UpgradeCheck = ({ view, change }) => {
     const own = begun && role === 'control-plane' ? { action } : {};
     return [finding('upgrade.unhealthy', 'warning', `the node ${name} is not Ready: ${node.why}`, { host, ...own })];
   });
-  return [...members, ...servers, ...nodes, ...underPressure(view)];
+  return [...members, ...servers, ...nodes, ...underPressure(view), ...unlisted(view, severity)];
 };
+
+/** Finds working control planes that keelson does not know. They would keep their version, and kubelets would pass them. */
+function unlisted(view: View, severity: Finding['severity']): readonly Finding[] {
+  const { nodes, leaving, away } = view.desired;
+  const known = new Set<string>([
+    ...nodes.map(({ name }) => name),
+    ...leaving.map(({ host }) => host),
+    ...away.map(({ id }) => id),
+  ]);
+  return [...(clusterOf(view)?.nodes ?? [])]
+    .filter(([name, { ready, labels }]) => ready && labels[CONTROL_PLANE_LABEL] !== undefined && !known.has(name))
+    .map(([name]) =>
+      finding(
+        'upgrade.unhealthy',
+        severity,
+        `the control plane ${name} is not in cluster.yaml, and would keep its version`,
+        {
+          action: `Use the newest cluster.yaml and vault, or add ${name} to cluster.yaml before the upgrade.`,
+        },
+      ),
+    );
+}
 
 /** Finds nodes that take no new pods, and may lose their new images. The finding is an error for a control plane, also in an upgrade that has begun. */
 function underPressure(view: View): readonly Finding[] {
