@@ -19,7 +19,7 @@ export const restore: Handler = async (session, [named], options) => {
     import('../../operations/restore.ts'),
   ]);
   const which: WhichRestore = {
-    ...(named === undefined ? {} : { file: String(named) }),
+    ...(typeof named === 'string' ? { file: named } : {}),
     undo: options.undo === true,
     fromMember: options.fromMember === true,
     discardOld: options.discardOld === true,

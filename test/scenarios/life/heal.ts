@@ -79,7 +79,7 @@ export async function heal(life: Life): Promise<void> {
     life.compare(before);
     if (last.is === 'done' || last.is === 'nothing-to-do') {
       life.applies();
-      if (life.dead.length === 0 && !removeReturnedNodes(life)) break;
+      if (life.dead.length === 0 && !removeReturnedNodes(life) && !removeOverlooked(life)) break;
     }
     const code = codeOf(last) ?? 'dead';
     seen.set(code, (seen.get(code) ?? 0) + 1);
@@ -247,4 +247,14 @@ function removeReturnedNodes({ sim, shape, hasRestored, watch }: Life): boolean 
   const returned = names.filter((name) => !allListed(shape).includes(name) && mayReturn(name));
   for (const name of returned) deleteNode(sim, name);
   return returned.length > 0;
+}
+
+/** `status` names the nodes that no checkout knows any more. People switch their machines off for good, and delete the Nodes. Returns whether there were any. */
+function removeOverlooked({ sim, overlooked }: Life): boolean {
+  const strangers = [...overlooked].filter((host) => !sim.knows(host) && !sim.destroyed.has(host));
+  for (const host of strangers) {
+    sim.destroy(host);
+    deleteNode(sim, host);
+  }
+  return strangers.length > 0;
 }

@@ -1,6 +1,6 @@
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import type { VaultStore } from '../../../src/testing/sim/vault.ts';
+import { recordedIn, type VaultStore } from '../../../src/testing/sim/vault.ts';
 import { become } from '../sim/changing.ts';
 import type { Mutation } from '../sim/commands.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -55,6 +55,8 @@ export class Life {
   overloadedUntil = 0;
   /** The checkout with which somebody has last changed the cluster. */
   newest: Checkout;
+  /** The machines that were unknown to an old checkout with which somebody has changed the cluster. */
+  readonly overlooked = new Set<HostId>();
   readonly #desks: Desks;
 
   private constructor(sim: SimCluster, shape: Shape, mutation: Mutation) {
@@ -115,7 +117,10 @@ export class Life {
     const wasOld = records.some((name) => before[name] !== this.newest.vault[name]);
     // `hosts trust --replace` asks no machine, so it does not make an old vault the right one.
     const isMarkOnly = changed.join() === 'inventory' && vault.inventory?.appliedAt === before.inventory?.appliedAt;
-    if (!this.isOver && changed.length > 0 && !(wasOld && isMarkOnly)) this.newest = this.checkout;
+    if (this.isOver || changed.length === 0 || (wasOld && isMarkOnly)) return;
+    for (const { name } of recordedIn(this.newest.vault))
+      if (!recordedIn(before).some((host) => host.name === name)) this.overlooked.add(name);
+    this.newest = this.checkout;
   }
 
   /** Lets the operator at another computer go on. */

@@ -32,7 +32,7 @@ export function contextOf(process: SimProcess, subject: Subject, more: Partial<C
     machines: portWith('machines', { asked: () => [], get: () => portWith('machine', { dial }) }),
     operator: async () => process,
     text: '',
-    [Symbol.asyncDispose]: async () => void process.exit(),
+    [Symbol.asyncDispose]: async () => process.exit(),
     ...more,
   });
 }
