@@ -99,7 +99,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         ...runtimeChanges(view, on, to),
         ...(stacked ? [{ summary: `restart etcd with the image that belongs to ${to}` }] : []),
         ...programChanges(view, on, to),
-        ...manifestChanges(view, on),
+        ...manifestChanges(view, on, to),
         ...kubeletConfigChanges(view, on, to),
       ],
       effect: alone

@@ -2,6 +2,7 @@ import { componentManifests, components } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { minorOf } from '../../model/version.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { factOf } from '../../state/fact.ts';
 import { memberConfigChanges } from '../etcd/etcd-member.ts';
@@ -14,7 +15,7 @@ import { withPresentEtcd } from './new-manifests.ts';
  * edits by hand that will be lost. The machine's present kubeadm has generated the texts, because a plan installs no
  * other. So they lack what only the new kubeadm writes.
  */
-export function manifestChanges(view: View, on: HostId): readonly Change[] {
+export function manifestChanges(view: View, on: HostId, to: string): readonly Change[] {
   const { components: made, manifests } = view.facts.hosts.get(on) ?? {};
   const texts = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts : undefined;
   const member = manifests?.is === 'known' ? manifests.value.running : undefined;
@@ -24,10 +25,20 @@ export function manifestChanges(view: View, on: HostId): readonly Change[] {
       const next = texts === undefined ? undefined : withPresentEtcd(view, on, texts[name]);
       return replaced(view, on, componentManifests[name], next);
     }),
+    ...lostFlexVolume(view, on, to),
     ...(isStacked ? [replaced(view, on, paths.manifest, member?.is === 'made' ? member.text : undefined)] : []),
     ...memberConfigChanges(view, on).map(({ summary }) => ({ summary })),
     { summary: 'point /etc/kubernetes/kubelet.conf at the machine’s own API server' },
   ];
+}
+
+/** kubeadm 1.36 no longer mounts the directory of FlexVolume drivers into the controller manager. */
+function lostFlexVolume(view: View, on: HostId, to: string): readonly Change[] {
+  const [name, path] = ['flexvolume-dir', componentManifests['kube-controller-manager']];
+  const isKept = view.desired.config.spec.controlPlane?.controllerManager.extraVolumes.some((one) => one.name === name);
+  const isMounted = factOf(view, on, 'files').text.get(path)?.includes(`name: ${name}\n`) === true;
+  if (minorOf(to) < 36 || !isMounted || isKept === true) return [];
+  return [{ summary: `remove the volume ${name} from ${path}: FlexVolume drivers now need it in extraVolumes` }];
 }
 
 function replaced(view: View, on: HostId, path: string, next: string | undefined): Change {
