@@ -12,6 +12,8 @@ import { serveWebhook } from './webhook.ts';
 // A smaller run: NODES=10 PODS=100 npx vitest run --project control-plane-release
 const NODES = Number(process.env.NODES ?? 200);
 const PODS = Number(process.env.PODS ?? 25_000);
+/** The number of nodes that are drained. A few batches in the whole cluster take a fraction of the time. */
+const DRAINED = Number(process.env.DRAINED ?? NODES);
 const [REPLICAS, MAY_BE_DOWN] = [20, 2];
 const AT_ONCE = Math.max(2, Math.floor(NODES / 10));
 const HOUR_MS = 3_600_000;
@@ -93,7 +95,7 @@ it('the checks find the faults on the last page of pods', { timeout: HOUR_MS }, 
   ok(await api.remove(call, refOf(make.node('z-last-0'))));
 });
 
-it('all nodes are drained in batches, and no budget is broken at any moment', { timeout: 3 * HOUR_MS }, async () => {
+it('the nodes are drained in batches, and no budget is broken at any moment', { timeout: 3 * HOUR_MS }, async () => {
   const keelson = await keelsonFor(plane, nodes, {
     upgrade: { maxUnavailable: AT_ONCE },
     concurrency: { hosts: AT_ONCE },
@@ -101,8 +103,8 @@ it('all nodes are drained in batches, and no budget is broken at any moment', { 
   });
   const fewest = await watchFewestReady(plane);
   let [drained, mostCordoned] = [0, 0];
-  await measured(`drain ${NODES} nodes, ${AT_ONCE} at a time`, () =>
-    keelson.drain(nodes, async (node) => {
+  await measured(`drain ${DRAINED} nodes, ${AT_ONCE} at a time`, () =>
+    keelson.drain(nodes.slice(0, DRAINED), async (node) => {
       const left = await plane.list(make.POD, { fields: `spec.nodeName=${node}` });
       expect(left.map(({ metadata }) => metadata.labels?.app)).toEqual(['agent']);
       const cordoned = await plane.list(make.NODE, { fields: 'spec.unschedulable=true' });
@@ -113,7 +115,7 @@ it('all nodes are drained in batches, and no budget is broken at any moment', { 
   const lowest = fewest();
   // The equality shows that the drains have also reached the budgets' limit.
   expect(Math.min(...apps.map(({ app }) => lowest[app] ?? 0))).toBe(REPLICAS - MAY_BE_DOWN);
-  expect({ drained, mostCordoned }).toEqual({ drained: NODES, mostCordoned: AT_ONCE });
+  expect({ drained, mostCordoned }).toEqual({ drained: DRAINED, mostCordoned: AT_ONCE });
   expect(await plane.list(make.NODE, { fields: 'spec.unschedulable=true' })).toEqual([]);
   const ready = await listFacts(api, call, make.POD, {}, (pod) =>
     pod.metadata.namespace?.startsWith('team-') === true && make.serves(pod as make.Pod) ? [1] : [],
