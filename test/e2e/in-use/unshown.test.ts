@@ -34,6 +34,7 @@ describe('a kubelet that loses a setting', () => {
   it.each([
     ['only the file', step('any', `change ${CONFIG}`)],
     ['the line as unchanged', step('any', `change ${CONFIG}`, [' maxPods: 250', '+port: 1'])],
+    ['that the setting stays', step('any', `change ${CONFIG}; maxPods and port stay`)],
     ['another machine', step('any', `change ${CONFIG}`, ['-maxPods: 250'], 'cp-1')],
     ['another file', step('any', `change ${CONFIG}.old`, ['-maxPods: 250'])],
   ])('is found when the plan shows %s', (_name, shown) => {
@@ -50,7 +51,8 @@ describe('a kubelet that loses a setting', () => {
 it('finds a kube-proxy that comes back, or loses its placement, but accepts its new image', () => {
   const proxy = (version: string, more: object = {}): Item =>
     object('DaemonSet kube-proxy', { spec: { containers: [{ name: 'proxy', image: `proxy:${version}` }], ...more } });
-  expect(unshownChanges([], [proxy('v1.36.3')], upgrade)).toEqual(['DaemonSet kube-proxy: created']);
+  const changed = step('any', 'change DaemonSet kube-system/kube-proxy');
+  expect(unshownChanges([], [proxy('v1.36.3')], [...upgrade, changed])).toEqual(['DaemonSet kube-proxy: created']);
   expect(unshownChanges([proxy('v1.35.4', { nodeSelector: { proxy: 'yes' } })], [proxy('v1.36.3')], upgrade)).toEqual([
     'DaemonSet kube-proxy: spec > nodeSelector > proxy: yes -> (absent)',
   ]);

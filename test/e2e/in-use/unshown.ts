@@ -27,7 +27,9 @@ export function unshownChanges(before: readonly Item[], after: readonly Item[], 
     .filter((one) => !BY_ITSELF.some((expected) => matches(expected, one)))
     .filter((one) => !steps.some((step) => shows(step, one)))
     .map(({ on, name, field, before: old, after: now }) => {
-      const values = isWhole(field) ? '' : `: ${old ?? '(absent)'} -> ${now ?? '(absent)'}`;
+      const values = ['created', 'removed', CONTENT].includes(field)
+        ? ''
+        : `: ${old ?? '(absent)'} -> ${now ?? '(absent)'}`;
       return `${on === undefined ? '' : `${on} `}${name}: ${field}${values}`;
     })
     .sort();
@@ -45,10 +47,6 @@ function differences(before: readonly Item[], after: readonly Item[]): readonly 
   });
 }
 
-function isWhole(field: string): boolean {
-  return ['created', 'removed', CONTENT].includes(field);
-}
-
 function matches(expected: Expected, { name, field }: Difference): boolean {
   return expected.name.test(name) && (expected.field?.test(field) ?? true);
 }
@@ -56,9 +54,7 @@ function matches(expected: Expected, { name, field }: Difference): boolean {
 function shows({ kind, on, changes }: ShownStep, difference: Difference): boolean {
   if (difference.on !== undefined && difference.on !== on) return false;
   if (IMPLIED.some((expected) => expected.by.includes(kind) && matches(expected, difference))) return true;
-  return changes.some(
-    (change) => names(change, difference) && (isWhole(difference.field) || details(change, difference)),
-  );
+  return changes.some((change) => names(change, difference) && details(change, difference));
 }
 
 function names({ summary }: ShownChange, { on, name }: Difference): boolean {
@@ -67,12 +63,19 @@ function names({ summary }: ShownChange, { on, name }: Difference): boolean {
   return [name, name.replace(/\.key$/, '.crt')].some((path) => hasWord(summary, path));
 }
 
-/** Whether the summary names the field, or the diff has a line with its new value, or with the value that is lost. */
+/**
+ * Whether a change that names the item also says what happens to it. For a field, the summary must name it, or the diff
+ * must have a line with its new value, or with the value that is lost.
+ */
 function details({ summary, diff = [] }: ShownChange, { field, before, after }: Difference): boolean {
+  if (field === 'created') return /^(create|place|issue|apply|write)\b/.test(summary);
+  if (field === 'removed') return /\b(remove|delete)\b/.test(summary);
+  if (field === CONTENT) return true;
   const key = field.split(' > ').at(-1) ?? field;
   const [sign, value = ''] = after === undefined ? ['-', before] : ['+', after];
   const isIn = (line: string): boolean => hasWord(line, key) && line.includes(value);
-  return hasWord(summary, key) || diff.some((line) => line.startsWith(sign) && isIn(line.slice(1)));
+  const changing = summary.replace(/;[^;]* stays?$/, '');
+  return hasWord(changing, key) || diff.some((line) => line.startsWith(sign) && isIn(line.slice(1)));
 }
 
 function hasWord(text: string, word: string): boolean {
