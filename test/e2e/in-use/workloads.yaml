@@ -6,7 +6,7 @@ metadata: { name: in-use }
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: { name: default, namespace: in-use }
+metadata: { name: operator, namespace: in-use }
 ---
 # The Deployment `shop` has a Service and a budget.
 apiVersion: v1
@@ -139,7 +139,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: operator, namespace: in-use }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
-subjects: [{ kind: ServiceAccount, name: default, namespace: in-use }]
+subjects: [{ kind: ServiceAccount, name: operator, namespace: in-use }]
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -151,6 +151,7 @@ spec:
     spec:
       tolerations: [{ operator: Exists }]
       nodeSelector: { example.com/rack: a }
+      serviceAccountName: operator
       containers:
         - name: operator
           image: keelson.dev/lab/busybox:1.35.0
@@ -174,6 +175,8 @@ metadata: { name: debug, namespace: in-use }
 spec:
   tolerations: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
   nodeSelector: { example.com/rack: b }
+  # The account `default` may not exist yet, and no controller would try again.
+  serviceAccountName: operator
   containers:
     - { name: debug, image: "keelson.dev/lab/busybox:1.35.0", command: [sh, -c, "trap exit TERM; sleep 1d & wait"] }
 ---
