@@ -27,7 +27,9 @@ export function testHighAvailability(ha: () => HaCluster): void {
     expect(ha().access.server).toBe(`https://${ha().virtualIp}:8443`);
     expect(stdout.trim().split('\n')).toEqual([
       ...CONTROL_PLANES.map((name) => `${name}|True|${taint}`),
-      'worker-0|True|',
+      ...ha()
+        .cluster.machines()
+        .flatMap(({ name }) => (name.startsWith('worker-') ? [`${name}|True|`] : [])),
     ]);
     // Whatever has joined last may still be busy with its start.
     let report = await ha().status();
@@ -68,8 +70,8 @@ export function testHighAvailability(ha: () => HaCluster): void {
     expect(new Set(nodes).size).toBe(2);
   });
 
-  it('carry a workload: pods on different machines, a Service with four endpoints, DNS', () =>
-    expectWorkload(machine('cp-0'), 4));
+  it('carry a workload: pods on different machines, a Service with an endpoint on each, DNS', () =>
+    expectWorkload(machine('cp-0'), ha().cluster.machines().length));
 
   it('go on when the holder of the virtual IP loses power, and when it is back', async () => {
     const was = await ha().holder();

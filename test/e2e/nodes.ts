@@ -56,3 +56,8 @@ export async function holderOf(cluster: TestCluster, address: string): Promise<s
   );
   return running.filter((_, n) => held[n] === true).map(({ name }) => name);
 }
+
+/** Returns the present boot id of each machine. */
+export function bootIdsOf(cluster: TestCluster): Promise<string[]> {
+  return Promise.all(cluster.machines().map((machine) => machine.readFile('/proc/sys/kernel/random/boot_id')));
+}

@@ -1,24 +1,26 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { TestCluster } from './harness.ts';
-import { createNodes, kubectl } from './nodes.ts';
+import type { ClusterYaml, TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
+import { bootIdsOf, createNodes, kubectl } from './nodes.ts';
 
-const BOOT_ID = '/proc/sys/kernel/random/boot_id';
-
-describe('a control plane and a worker', () => {
+describe('a control plane and a worker, in use', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await createNodes({ name: 'reboot', machines: ['cp-0', 'worker-0'].map((name) => ({ name })) });
+    cluster = await createNodes({
+      name: 'reboot',
+      machines: ['cp-0', 'worker-0'].map((name) => ({ name })),
+      config: configureForUse,
+    });
     await cluster.install();
+    await putToUse(cluster);
   }, 900_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-  const bootIds = (): Promise<string[]> =>
-    Promise.all(['cp-0', 'worker-0'].map(async (name) => (await cluster.machine(name).exec(['cat', BOOT_ID])).stdout));
   const cordoned = (): Promise<string> =>
     kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', 'jsonpath={.items[*].spec.unschedulable}');
 
   it('only the machine reboots that asks for it, and status says which', async () => {
-    const before = await bootIds();
+    const before = await bootIdsOf(cluster);
     await cluster.machine('worker-0').writeFile('/run/reboot-required', '*** System restart required ***\n');
     await cluster.machine('worker-0').writeFile('/run/reboot-required.pkgs', 'linux-image-amd64\nlibc6\nlibc6\n');
     const { findings } = await cluster.document(0, ['status']);
@@ -29,20 +31,32 @@ describe('a control plane and a worker', () => {
         message: 'worker-0 asks for a reboot for libc6 and linux-image-amd64',
       }),
     );
-    await cluster.keelsonEnds(0, ['reboot', '--yes'], { timeoutMs: 600_000 });
-    const after = await bootIds();
+    await survives(cluster, () => cluster.keelsonEnds(0, ['reboot', '--yes'], { timeoutMs: 600_000 }));
+    const after = await bootIdsOf(cluster);
     expect([after[0] === before[0], after[1] === before[1], await cordoned()]).toEqual([true, false, '']);
     expect((await cluster.keelsonEnds(0, ['reboot', '--yes'])).stdout).toMatch(/nothing/i);
   });
 
+  it('a new kernel is noticed without unattended-upgrades', async () => {
+    const asking = async (): Promise<string[]> =>
+      (await cluster.document(0, ['status'])).findings
+        .filter(({ code }: ClusterYaml) => code.startsWith('status.reboot-'))
+        .map(({ message }: ClusterYaml) => message);
+    expect(await asking()).toEqual([]);
+    await cluster.machine('worker-0').writeFile('/boot/vmlinuz-99.1.0-1-amd64', '');
+    expect(await asking()).toEqual(['worker-0 asks for a reboot for linux-image-99.1.0-1-amd64']);
+  });
+
   it('all machines reboot one after the other, and the cluster is as before', async () => {
-    const before = await bootIds();
-    const { stderr } = await cluster.keelsonEnds(0, ['reboot', '--all', '--yes'], { timeoutMs: 900_000 });
+    const before = await bootIdsOf(cluster);
+    const { stderr } = await survives(cluster, () =>
+      cluster.keelsonEnds(0, ['reboot', '--all', '--yes'], { timeoutMs: 900_000 }),
+    );
     process.stderr.write(stderr);
-    const after = await bootIds();
+    const after = await bootIdsOf(cluster);
     expect(after.filter((id, n) => id === before[n])).toEqual([]);
     expect(await cordoned()).toBe('');
-    await cluster.keelsonEnds(0, ['status']);
+    expect((await cluster.keelsonEnds(0, ['status'])).stdout).not.toContain('asks for a reboot');
     // With two nodes, the pods of CoreDNS may have met on one of them. The next apply parts them.
     const { steps }: { steps: readonly { kind: string }[] } = await cluster.document(0, ['plan']);
     expect(steps.filter(({ kind }) => kind !== 'dns-spread')).toEqual([]);

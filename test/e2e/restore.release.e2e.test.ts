@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
 
 const CONTROL_PLANES = ['cp-0', 'cp-1', 'cp-2'];
@@ -44,7 +45,7 @@ stringData: { password: there }
 `;
 
 // The cases follow one another on one cluster.
-describe('a stacked cluster with a backup', () => {
+describe('a stacked cluster in use, with a backup', () => {
   let cluster: TestCluster;
   let backup: string;
   beforeAll(async () => {
@@ -53,9 +54,11 @@ describe('a stacked cluster with a backup', () => {
       machines: [...CONTROL_PLANES, 'worker-0'].map((name) => ({ name })),
       config: (file, lab) => {
         withVirtualIp(file, lab);
+        configureForUse(file);
       },
     });
     await cluster.install();
+    await putToUse(cluster);
     backup = join(cluster.folder, 'lab.backup');
     const first = cluster.machine('cp-0');
     await first.writeFile('/root/objects.yaml', objects);
@@ -86,10 +89,12 @@ describe('a stacked cluster with a backup', () => {
     await kubectl(first, 'rollout', 'status', 'deployment/since', '--timeout=180s');
   }
 
-  async function expectRestored(): Promise<void> {
-    const begun = performance.now();
-    await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
-    process.stdout.write(`restored in ${((performance.now() - begun) / 1000).toFixed(1)} s\n`);
+  async function expectRestored(damage?: () => Promise<void>): Promise<void> {
+    const { ms } = await survives(cluster, async () => {
+      await damage?.();
+      return cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
+    });
+    process.stdout.write(`restored in ${(ms / 1000).toFixed(1)} s\n`);
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
     const first = cluster.machine('cp-0');
     const names = async (...what: readonly string[]): Promise<string[]> =>
@@ -119,8 +124,10 @@ describe('a stacked cluster with a backup', () => {
   it('gets back what was there before the restore, if that was a mistake', { timeout: 600_000 }, async () => {
     const first = () => cluster.machine('cp-0');
     await changeMuch();
-    await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
-    await cluster.keelsonEnds(0, ['restore', '--undo', '--yes', '--confirm', 'lab']);
+    await survives(cluster, async () => {
+      await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
+      await cluster.keelsonEnds(0, ['restore', '--undo', '--yes', '--confirm', 'lab']);
+    });
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
     const left = (await kubectl(first(), 'get', 'deployments', '-o', 'name')).trim();
     expect(left).toBe('deployment.apps/since');
@@ -132,8 +139,9 @@ describe('a stacked cluster with a backup', () => {
 
   it('lives on after the loss of all disks of etcd', { timeout: 600_000 }, async () => {
     await changeMuch();
-    for (const name of CONTROL_PLANES) await cluster.machine(name).exec(['rm', '-rf', '/var/lib/etcd/member']);
-    await expectRestored();
+    await expectRestored(async () => {
+      for (const name of CONTROL_PLANES) await cluster.machine(name).exec(['rm', '-rf', '/var/lib/etcd/member']);
+    });
   });
 
   it('goes on when an old member is switched on again', { timeout: 600_000 }, async () => {

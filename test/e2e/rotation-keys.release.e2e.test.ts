@@ -2,9 +2,10 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { apiClient, operatorAccess } from './api-client.ts';
 import { startApiLoad } from './api-load.ts';
 import { createHaCluster, type HaCluster, seconds, tell } from './ha-cluster.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { kubectl } from './nodes.ts';
 import { answerTo, expectRotationOver, halvesIn, KEYS } from './rotation-cases.ts';
-import { applyObjects, startShop } from './upgrade-cases.ts';
+import { applyObjects } from './upgrade-cases.ts';
 
 const LONGEST_GAP_MS = 5_000;
 const TOKEN_SECRET = `
@@ -14,17 +15,18 @@ type: kubernetes.io/service-account-token
 metadata: { name: ci, annotations: { kubernetes.io/service-account.name: default } }
 `;
 
-describe('three control planes with their etcd, and a worker', () => {
+describe('three control planes with their etcd, and a worker, in use', () => {
   let ha: HaCluster;
   let former: readonly string[];
   let formerToken: string;
-  const inPod = (...argv: string[]) => kubectl(ha.machine('cp-0'), 'exec', 'deployment/shop', '--', ...argv);
+  const inPod = (...argv: string[]) =>
+    kubectl(ha.machine('cp-0'), '-n', 'in-use', 'exec', 'deployment/shop', '--', ...argv);
   const inSecret = async () =>
     atob(await kubectl(ha.machine('cp-0'), 'get', 'secret', 'ci', '-o', 'jsonpath={.data.token}'));
 
   beforeAll(async () => {
-    ha = await createHaCluster('rotation-keys');
-    await startShop(ha.machine('cp-0'));
+    ha = await createHaCluster('rotation-keys', { config: configureForUse });
+    await putToUse(ha.cluster);
     await applyObjects(ha.machine('cp-0'), TOKEN_SECRET);
     await vi.waitUntil(inSecret, { timeout: 60_000, interval: 500 });
     [former, formerToken] = [halvesIn(ha.cluster), await inSecret()];
@@ -38,10 +40,12 @@ describe('three control planes with their etcd, and a worker', () => {
 
   it('get four new authorities up to the last pass, and a client with an old kubeconfig goes on', async () => {
     ha.load.begin();
-    const { stdout, stderr } = await ha.cluster.keelsonEnds(0, ['rotate', 'all', '--yes'], { timeoutMs: 1_200_000 });
+    const { stdout, stderr } = await survives(ha.cluster, () =>
+      ha.cluster.keelsonEnds(0, ['rotate', 'all', '--yes'], { timeoutMs: 1_200_000 }),
+    );
     tell(stdout);
     expectShortGaps('etcd’s CA, and two passes', ha.load.longest());
-    expect(stderr).toMatch(/waits before its last pass.*2 pods \(default\/shop-.*1 Secret: default\/ci/s);
+    expect(stderr).toMatch(/waits before its last pass.*12 pods \(in-use\/.*1 Secret: default\/ci/s);
     const { keyRotation } = await ha.cluster.document(0, ['rotate', '--status']);
     expect(keyRotation).toMatchObject({ names: KEYS, pass: 'issue', missing: [] });
     expect((await ha.cluster.document(0, ['plan'])).steps).toEqual([]);
@@ -52,7 +56,9 @@ describe('three control planes with their etcd, and a worker', () => {
   it('refuse the former kubeconfig and token after the last pass, while a new kubeconfig and pods go on', async () => {
     const access = await operatorAccess(ha.cluster);
     const load = await startApiLoad(access, { name: 'last-pass' });
-    const { stdout } = await ha.cluster.keelsonEnds(0, ['rotate', 'all', '--yes'], { timeoutMs: 900_000 });
+    const { stdout } = await survives(ha.cluster, () =>
+      ha.cluster.keelsonEnds(0, ['rotate', 'all', '--yes'], { timeoutMs: 900_000 }),
+    );
     tell(stdout);
     expectShortGaps('the last pass', load.longest());
     await load.stop();

@@ -12,7 +12,7 @@ export const NEWEST = 'v1.36.3';
 export function createOlderCluster(
   name: string,
   kubernetesVersion: string,
-  options: Pick<TestClusterOptions, 'machines'> = {},
+  options: Pick<TestClusterOptions, 'machines' | 'config'> = {},
 ): Promise<HaCluster> {
   return createHaCluster(name, { source: 'bundle', kubernetesVersion, ...options });
 }

@@ -6,6 +6,7 @@ import { startApiLoad } from './api-load.ts';
 import type { EtcdGateway } from './etcd-gateway.ts';
 import { seconds, tell } from './ha-cluster.ts';
 import { createTestCluster, type TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { KILLED } from './keelson-process.ts';
 import { applyKilledAt } from './killed-apply.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
@@ -49,9 +50,11 @@ describe('three etcd machines, two control planes and a worker of an older versi
       machines: [...MEMBERS, 'cp-0', 'cp-1', 'worker-0'].map((name) => ({ name })),
       config: (file, lab) => {
         withVirtualIp(file, lab);
+        configureForUse(file);
       },
     });
     await cluster.install();
+    await putToUse(cluster);
   }, 1_200_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
@@ -63,7 +66,7 @@ describe('three etcd machines, two control planes and a worker of an older versi
     const watch = watchQuorum(members);
     await wantNewest(cluster);
     load.begin();
-    const ran = await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 });
+    const ran = await survives(cluster, () => cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 }));
     const { reads, writes } = load.longest();
     const quorum = await watch.stop();
     tell(ran.stderr);

@@ -2,18 +2,26 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
 import type { Gaps } from './api-load.ts';
 import { testHighAvailability } from './ha-cases.ts';
-import { type HaCluster, seconds, tell } from './ha-cluster.ts';
+import { CONTROL_PLANES, type HaCluster, seconds, tell } from './ha-cluster.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
+import { bootIdsOf } from './nodes.ts';
 import { longestSilences, silenceText, startWatchers, stopWatchers } from './pod-watch.ts';
-import { createOlderCluster, expectNewest, shopIsWhole, startShop, wantNewest } from './upgrade-cases.ts';
+import { createOlderCluster, expectNewest, wantNewest } from './upgrade-cases.ts';
 
 /** A fault that lasts for the whole upgrade of a machine. How short the gaps are, bench/ measures: a busy computer makes them longer. */
 const OUTAGE_S = 60;
 
-describe('three control planes and a worker of an older version', () => {
+describe('three control planes and two workers of an older version, in use', () => {
   let ha: HaCluster;
   beforeAll(async () => {
-    ha = await createOlderCluster('upgrade', olderKubernetesVersion);
-    await Promise.all([startWatchers(ha.machine('cp-0')), startShop(ha.machine('cp-0'))]);
+    ha = await createOlderCluster('upgrade', olderKubernetesVersion, {
+      machines: [...CONTROL_PLANES, 'worker-0', 'worker-1'].map((name) => ({ name })),
+      config: configureForUse,
+    });
+    // The upgrade's plan has to show that this flag, which somebody has added by hand, is lost.
+    const addFlag = 'umask 077; sed "/- kube-scheduler$/a\\    - --v=1" "$0" >/root/edited && mv /root/edited "$0"';
+    await ha.machine('cp-1').exec(['sh', '-c', addFlag, '/etc/kubernetes/manifests/kube-scheduler.yaml']);
+    await Promise.all([startWatchers(ha.machine('cp-0')), putToUse(ha.cluster)]);
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
 
@@ -27,7 +35,9 @@ describe('three control planes and a worker of an older version', () => {
       imported = ha.load.longest();
       ha.load.begin();
     };
-    const { stdout, stderr } = await ha.cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000, onLine });
+    const { stdout, stderr } = await survives(ha.cluster, () =>
+      ha.cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 1_200_000, onLine }),
+    );
     expect(stderr).toMatch(/is saved in \S+-before-v1\.36\.3-\d{14}\.backup/);
     expect(stdout).toMatch(/meanwhile DNS answered \d+ questions/);
     // containerd got the new sandbox image while its node was upgraded, and is not disturbed a second time.
@@ -50,8 +60,16 @@ describe('three control planes and a worker of an older version', () => {
     expect(Math.max(dns.seconds, service.seconds)).toBeLessThan(OUTAGE_S);
     await stopWatchers(ha.machine('cp-0'));
     await expectNewest(ha.cluster);
-    await shopIsWhole(ha.machine('cp-0'));
   }, 1_800_000);
+
+  it('reboot one after the other, and clients and pods go on', async () => {
+    const before = await bootIdsOf(ha.cluster);
+    const { stdout } = await survives(ha.cluster, () =>
+      ha.cluster.keelsonEnds(0, ['reboot', '--all', '--yes'], { timeoutMs: 900_000 }),
+    );
+    tell(stdout);
+    expect((await bootIdsOf(ha.cluster)).filter((id) => before.includes(id))).toEqual([]);
+  }, 1_200_000);
 
   // Whatever a cluster bears, it has to bear after an upgrade too. A cluster of its own for these cases would take minutes.
   testHighAvailability(() => ha);

@@ -8,19 +8,34 @@ export interface Expected {
 export const BY_ITSELF: readonly Expected[] = [
   // Controllers count the revisions of a template. The template itself is compared.
   { name: /^(Deployment|DaemonSet) /, field: /^metadata > annotations > \S+(\/revision|\.template\.generation)$/ },
+  // Each controller creates its own service account, and a new version has new controllers.
+  { name: /^ServiceAccount .*-controller$/, field: /^created$/ },
+  // Kubernetes publishes the CAs from the control planes' files, which are compared.
+  { name: /^ConfigMap (kube-root-ca\.crt|extension-apiserver-authentication)$/, field: /ca(\.crt|-file)$/ },
+  // A kubelet renews its own client certificate.
+  { name: /^\/var\/lib\/kubelet\/pki\/kubelet-client-/ },
+  // flannel's pod copies its CNI plug-in to the machine at each start.
+  { name: /^\/opt\/cni\/bin\/flannel$/, field: /^content$/ },
   // flannel publishes the address of its interface, which a boot creates again.
   { name: /^Node /, field: /^metadata > annotations > flannel\.alpha\.coreos\.com\/backend-data$/ },
+  // keelson records what it has done on a machine. No other program reads these files.
+  { name: /^\/etc\/keelson\/(host|kubelet-keys|key-rotation)\.json$/ },
 ];
 
-const UPGRADED = ['control-plane-upgraded', 'worker-upgraded'];
-
 /**
- * These changes are shown in other words: a step of one of the kinds in `by` says "kubelet v1.35.4 -> v1.36.3", and need
- * not name the file. An entry must never cover a setting that a user may have chosen.
+ * These changes are shown in other words by a step of one of the kinds in `by`: "v1.35.4 -> v1.36.3" need not name
+ * each image. An entry must never hide the loss of a user's setting.
  */
 export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[] = [
-  { by: UPGRADED, name: /\/bin\/kube(adm|let|ctl)$/, field: /^content$/ },
+  // An upgrade shows its versions.
+  { by: ['control-plane-upgraded', 'worker-upgraded'], name: /^\/etc\/containerd\//, field: /^sandbox = .*\/pause:/ },
+  { by: ['control-plane-upgraded'], name: /\/kubeadmcfg\.yaml$/, field: / > kubernetesVersion$/ },
   { by: ['control-plane-upgraded'], name: /^\/etc\/kubernetes\/manifests\//, field: / > image$/ },
   { by: ['cluster-settings-upgraded'], name: /^(DaemonSet kube-proxy|Deployment coredns)$/, field: / > image$/ },
   { by: ['cluster-settings-upgraded'], name: /^ConfigMap kubeadm-config$/, field: / > kubernetesVersion$/ },
+  // A rotation says that it makes these kubeconfigs again. It has no diff for them, because they hold keys.
+  { by: ['control-plane-kubeconfigs'], name: /^\/etc\/kubernetes\/[\w-]+\.conf$/, field: /-data$/ },
+  { by: ['kubelet-keys'], name: /^\/etc\/kubernetes\/kubelet\.conf$/ },
+  // A rotation says that it restarts these pods, and does so by an annotation.
+  { by: ['trust-published'], name: /^(DaemonSet|Deployment) /, field: / > keelson\.dev\/rotation$/ },
 ];

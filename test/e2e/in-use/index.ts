@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import type { Machine } from '../../../lab/index.ts';
 import { tell } from '../ha-cluster.ts';
 import type { ClusterYaml, TestCluster } from '../harness.ts';
@@ -69,8 +69,9 @@ async function servedLogs(cluster: TestCluster): Promise<readonly { node: string
   const since = uptime();
   const served = async (node: Machine) => {
     const read = (): Promise<string> => node.readFile('/var/log/in-use/requests');
-    const options = { timeout: 120_000, interval: 1_000, message: `the agent on ${node.name} reaches the Deployment` };
-    await expect.poll(async () => isServedSince(await read(), since), options).toBe(true);
+    const isServed = async (): Promise<void> =>
+      expect(isServedSince(await read(), since), `the agent on ${node.name} reaches the Deployment`).toBe(true);
+    await vi.waitFor(isServed, { timeout: 120_000, interval: 1_000 });
     return { node: node.name, log: await read() };
   };
   return Promise.all((await nodesOf(cluster)).map(served));

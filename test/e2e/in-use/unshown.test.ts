@@ -71,6 +71,14 @@ it('finds flags that a manifest gains or loses, but accepts its new image and an
   expect(unshownChanges(before, after, [...upgrade, shown])).toEqual([]);
 });
 
+it('accepts the removal of a volume for all its fields, but not for another volume', () => {
+  const before = [file(MANIFEST, 'volumes:\n- { name: flex, path: /a }\n- { name: audit }\n')];
+  const shown = step('any', `remove the volume flex from ${MANIFEST}`);
+  expect(unshownChanges(before, [file(MANIFEST, 'volumes: []\n')], [shown])).toEqual([
+    `cp-0 ${MANIFEST}: volumes > audit > name: audit -> (absent)`,
+  ]);
+});
+
 it('looks into the documents and texts of a ConfigMap', () => {
   const map = (Corefile: string, config: string): Item => object('ConfigMap dns', { data: { Corefile, config } });
   const before = map('.:53 {\n  errors\n  log\n}\n', 'mode: nftables\nport: 1\n');

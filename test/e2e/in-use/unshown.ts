@@ -71,7 +71,10 @@ function details({ summary, diff = [] }: ShownChange, { field, before, after }: 
   if (field === 'created') return /^(create|place|issue|apply|write)\b/.test(summary);
   if (field === 'removed') return /\b(remove|delete)\b/.test(summary);
   if (field === CONTENT) return true;
-  const key = field.split(' > ').at(-1) ?? field;
+  const parts = field.split(' > ');
+  // The removal of a volume, for example, stands for all its fields.
+  if (after === undefined && summary.startsWith('remove ') && parts.some((part) => hasWord(summary, part))) return true;
+  const key = parts.at(-1) ?? field;
   const [sign, value = ''] = after === undefined ? ['-', before] : ['+', after];
   const isIn = (line: string): boolean => hasWord(line, key) && line.includes(value);
   const changing = summary.replace(/;[^;]* stays?$/, '');

@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { ensureBundle } from '../../../lab/bundle/index.ts';
+import { importImage } from '../../../lab/extra-images.ts';
 import type { Machine } from '../../../lab/index.ts';
 import { kubectl } from '../nodes.ts';
 
@@ -23,7 +25,10 @@ const inUse = (machine: Machine, ...args: readonly string[]): Promise<string> =>
 
 /** Starts the workloads on the two nodes `racks`, and changes the Corefile. `machine` is a control plane. */
 export async function startWorkloads(machine: Machine, racks: readonly Machine[]): Promise<void> {
+  const { dir } = await ensureBundle({ content: 'cluster' });
   for (const [n, node] of racks.entries()) {
+    // The webhook needs haproxy's image, which keelson imports from a bundle only for a load balancer.
+    await importImage(node, join(dir, 'images/haproxy.tar'));
     await node.exec(['mkdir', '-p', '/srv/db']);
     await kubectl(machine, 'label', 'node', node.name, `example.com/rack=${'ab'[n]}`);
   }

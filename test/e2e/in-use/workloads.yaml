@@ -42,7 +42,7 @@ spec:
           resources: { requests: { cpu: 100m } }
           readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 }
           # The pod keeps serving until every kube-proxy has dropped its endpoint.
-          lifecycle: { preStop: { sleep: { seconds: 2 } } }
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }
 ---
 # The DaemonSet `agent` requests the shop four times a second, and appends to a log on its machine. The log has the lines
 # `start TIME`, `failed TIME DURATION` and `ok TIME DURATION`. Of a series of good answers only every eighth is logged.
