@@ -22,7 +22,7 @@ function split(value: unknown, path: readonly string[]): readonly Field[] {
   if (value === null || value === undefined) return [];
   if (Array.isArray(value)) return value.flatMap((item, n) => splitItem(item, n, path));
   if (typeof value === 'object') return Object.entries(value).flatMap(([key, inner]) => split(inner, [...path, key]));
-  const text = String(value);
+  const text = typeof value === 'string' ? value : JSON.stringify(value);
   // Keys must not appear in the output of a test. `LS0tLS1CRUdJT` is the beginning of PEM in base64.
   if (/^(-----BEGIN |LS0tLS1CRUdJT)/.test(text)) return [[path, digest(text)]];
   return text.includes('\n') ? splitText(text, path) : [[path, text]];
