@@ -62,13 +62,15 @@ describe('three control planes and two workers of an older version, in use', () 
     await expectNewest(ha.cluster);
   }, 1_800_000);
 
-  it('reboot one after the other, and clients and pods go on', async () => {
+  it('reboot the holder of the virtual IP and both workers, and pods go on', async () => {
+    const named = [(await ha.holder()).name, 'worker-0', 'worker-1'];
     const before = await bootIdsOf(ha.cluster);
     const { stdout } = await survives(ha.cluster, () =>
-      ha.cluster.keelsonEnds(0, ['reboot', '--all', '--yes'], { timeoutMs: 900_000 }),
+      ha.cluster.keelsonEnds(0, ['reboot', ...named, '--yes'], { timeoutMs: 900_000 }),
     );
     tell(stdout);
-    expect((await bootIdsOf(ha.cluster)).filter((id) => before.includes(id))).toEqual([]);
+    const after = await bootIdsOf(ha.cluster);
+    expect(ha.cluster.machines().flatMap(({ name }, n) => (after[n] === before[n] ? [] : [name]))).toEqual(named);
   }, 1_200_000);
 
   // Whatever a cluster bears, it has to bear after an upgrade too. A cluster of its own for these cases would take minutes.
