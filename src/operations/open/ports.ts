@@ -1,8 +1,8 @@
-import { localShell } from '../../host/local-shell.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
 import { createEtcdAdmin } from '../../etcd/admin.ts';
+import { localShell } from '../../host/local-shell.ts';
 import type { Machines } from '../../host/machines.ts';
 import { createKubeApi } from '../../kube/api.ts';
 import { askOver } from '../../kube/dns.ts';
