@@ -22,7 +22,7 @@ import { refusedByKubeadm } from './versions.ts';
 const ADMIN = '/etc/kubernetes/admin.conf';
 const KUBEADM_CONFIG = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' };
 
-/** One run of `kubeadm upgrade`, after it has read the cluster's configuration. */
+/** The state of a run of `kubeadm upgrade`, after it has read the cluster's configuration. */
 interface Upgrade {
   m: SimMachine;
   world: HandlerWorld;

@@ -31,7 +31,7 @@ export type App = keyof typeof workloads;
 export const apps = Object.keys(workloads) as [App, ...App[]];
 export const webhookApps: readonly App[] = ['policy', 'lone-policy'];
 
-/** What the users of a cluster do. */
+/** The events that the users of a cluster cause. */
 export type UseEvent =
   | { is: 'deploy'; app: App }
   /** The agents get a version that works beside every kubelet. */

@@ -44,7 +44,7 @@ export function repairCluster(
   const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];
   // These machines have no kubelet that could run a member, after a manual `kubeadm reset` or an interrupted removal.
   const cleared = goal === 'bootstrap' ? [] : lost.filter((on) => !standing.some(({ host }) => host === on));
-  // Without a quorum, this plan starts the stopped members, and the next plan replaces the lost ones.
+  // If etcd has no quorum, this plan starts the stopped members, and the next plan replaces the lost ones.
   const canReplace = goal === 'bootstrap' || currentLists(view).length > 0;
   const replaceLost: Repairs['replaceLost'] = (begin, ready) => {
     let last = begin;
