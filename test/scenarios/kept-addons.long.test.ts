@@ -5,6 +5,7 @@ import { hostId } from '../../src/model/ids.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { runningCluster } from './sim/founded.ts';
+import { cordoned } from './sim/reboot.ts';
 import { applyFile, clusterFile, NEW, OLD, planFile, storeOf } from './sim/tuned.ts';
 import { otherVersions, present } from './sim/versions.ts';
 
@@ -66,6 +67,19 @@ describe('kube-proxy', () => {
     expect(storeOf(sim).find(PROXY_DAEMON_SET)?.spec).toMatchObject({ minReadySeconds: 5 });
     expect(await applyFile(sim, clusterFile(NEW), crashing)).toMatch(/^kube\.component-down: the new kube-proxy/);
     expect(await applyFile(sim, clusterFile(NEW), controller(sim, ready, ready))).toBe('done');
+  });
+
+  it('has rolled out on all nodes before a worker is drained', async () => {
+    const sim = await running();
+    let [since, isEarly] = [0, false];
+    const onCall = (): void => {
+      if (textOf(present(sim)?.find(PROXY_DAEMON_SET)).includes(NEW)) since ||= sim.clock.monotonicMs();
+      const isDone = since > 0 && sim.clock.monotonicMs() > since + 60_000;
+      const rolling = { updatedNumberScheduled: 2, numberAvailable: isDone ? 2 : 1 };
+      controller(sim, { updatedNumberScheduled: 2, numberAvailable: 2 }, rolling)();
+      isEarly ||= !isDone && cordoned(sim).includes('worker-0');
+    };
+    expect([await applyFile(sim, clusterFile(NEW), onCall), isEarly]).toEqual(['done', false]);
   });
 
   it('does not stop the upgrade when its rollout waits for a node that is down', async () => {

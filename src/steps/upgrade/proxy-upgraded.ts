@@ -9,6 +9,7 @@ import type { World } from '../../ports/world.ts';
 import { toldSetting } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { isDrained } from '../../state/upgrade.ts';
 import { proxyNotChanged, STAYS_S } from '../kubernetes/node/kube-proxy-config.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import type { Change } from '../lib/types.ts';
@@ -17,7 +18,7 @@ import { waitUntil } from '../lib/wait.ts';
 // kubeadm's phase for kube-proxy is not used. It takes no patches, replaces the whole DaemonSet and ConfigMap, and creates
 // them again where they were deleted. From v1.33 to v1.36 its DaemonSet differs only in the image.
 
-/** The time for the first new pod. Its node has the image already. */
+/** The time for each new pod. Its node has the image already. */
 const STARTS_MS = 180_000;
 /** If all Ready nodes have their pod after this time, the rollout is waiting: for a node that is down, or for `OnDelete`. */
 const WAITS_MS = 15_000;
@@ -60,7 +61,8 @@ function mustDisable(view: View): boolean {
 }
 
 /**
- * Gives kube-proxy the new image, and waits until one new pod has stayed up. The other nodes follow on their own:
+ * Gives kube-proxy the new image. If nodes are yet to be drained, waits for the whole rollout: a node whose kube-proxy is
+ * being replaced keeps sending requests to evicted pods. Otherwise waits until one new pod has stayed up, because
  * `minReadySeconds` stops the rollout at the first pod that crashes.
  */
 export async function upgradeProxy(world: World, view: View, call: KubeCall, to: string): Promise<void> {
@@ -75,21 +77,30 @@ export async function upgradeProxy(world: World, view: View, call: KubeCall, to:
     spec: { minReadySeconds: Math.max(spec.minReadySeconds ?? 0, STAYS_S), template: { spec: { containers } } },
   });
   if (patched.is !== 'ok') throw proxyNotChanged(patched);
-  await firstPodStays(world, view, call);
+  const isWhole = view.desired.nodes.some(({ host }) => isDrained(view, host, to));
+  world.note(isWhole ? 'waiting for the new kube-proxy on all nodes' : 'waiting for the first new kube-proxy');
+  let running = await morePodsStay(world, view, call, 0);
+  while (isWhole && running !== null) running = await morePodsStay(world, view, call, running);
 }
 
-async function firstPodStays(world: World, view: View, call: KubeCall): Promise<void> {
+/** Waits until more than `before` new pods have stayed up, and returns their number; null if the rollout goes no further. */
+async function morePodsStay(world: World, view: View, call: KubeCall, before: number): Promise<number | null> {
+  let running: number | null = null;
   const begun = world.clock.monotonicMs();
   let looked = begun;
   const away = [...(clusterOf(view)?.nodes ?? [])].flatMap(([name, { ready }]) => (ready ? [] : [name]));
-  world.note('waiting for the first new kube-proxy');
   const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: true }, async () => {
     const got = await world.kube.get(call, PROXY_DAEMON_SET);
     if (got.is !== 'ok') return 'the API server does not return its DaemonSet';
     const { metadata, status = {} } = got.object as KubeObject & DaemonSetShape;
     const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
     if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return 'its rollout has not begun';
-    if (all === 0 || updated > all - up) return null;
+    const stayed = updated - (all - up);
+    if (stayed >= all) return null;
+    if (stayed > before) {
+      running = stayed;
+      return null;
+    }
     const now = world.clock.monotonicMs();
     if (now >= looked + LOOK_MS) {
       looked = now;
@@ -103,6 +114,7 @@ async function firstPodStays(world: World, view: View, call: KubeCall): Promise<
     return `${up} of ${all} pods are ready`;
   });
   if (late !== null) throw down(`the new kube-proxy does not come up: ${late}`, LOOK_AT_PODS);
+  return running;
 }
 
 const LOOK_AT_PODS =
