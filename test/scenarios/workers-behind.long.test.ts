@@ -103,7 +103,10 @@ describe('while a worker is behind', () => {
     const sim = await withWorkerBehind('stacked-3+1');
     await using own = await backups();
     const file = await backUp(sim, to, own);
+    // A restore stops all members on purpose, so their quorum is not watched meanwhile.
+    sim.ending = true;
     expect(describeApplied(await restore(sim, sim.process(), to, file, own))).toBe('done');
+    sim.ending = false;
     const process = sim.process();
     const rest = () => applyTo(sparingWorkers(targetIn(process, subjectOf(to))), { confirm: async () => true });
     expect(describeApplied(await sim.clock.drive(reported(process, rest), HOURS))).toBe('done');
