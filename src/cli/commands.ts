@@ -77,7 +77,7 @@ function choice(verb: string): readonly OptionSpec[] {
   return [
     {
       flags: '--only <NODES>',
-      description: `${verb} only these: names or roles (worker-1,worker-2; control-plane), or a label selector (pool=gpu); repeatable`,
+      description: `${verb} only these: names or roles (worker-1,worker-2; control-plane), or a label selector (pool=gpu); repeat it to add more`,
       values: 'hosts',
       parse: collect,
     },
@@ -909,7 +909,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'reboot',
     summary: 'Reboot machines one by one, after their pods have moved away',
     details:
-      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command goes on, and no machine reboots twice.',
+      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command goes on, and a machine reboots twice only if it needs another reboot.',
     arguments: [{ name: '[HOST...]', description: 'machines (default: those that ask for a reboot)', values: 'hosts' }],
     options: [
       { flags: '--all', description: 'every machine of the cluster' },
