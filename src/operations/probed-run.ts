@@ -33,9 +33,7 @@ export async function probedRun(
     throw isOurs() ? tooLong() : error;
   }
   const writes = await probe.end();
-  return ended.outcome === 'cancelled' && !signals.cancel.aborted
-    ? { ...ended, error: tooLong(), writes }
-    : { ...ended, writes };
+  return ended.outcome === 'cancelled' && isOurs() ? { ...ended, error: tooLong(), writes } : { ...ended, writes };
 }
 
 function endOf(ran: Ran | 'nothing-to-do'): Ended {

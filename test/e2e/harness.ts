@@ -51,7 +51,11 @@ export interface TestCluster extends AsyncDisposable {
   readonly start: (args: readonly string[], options?: RunOptions) => Running;
   readonly keelson: (args: readonly string[], options?: RunOptions) => Promise<Ran>;
   /** Runs keelson at a terminal, and types the answers there in order. */
-  readonly atTerminal: (args: readonly string[], answers: Parameters<typeof startAtTerminal>[1]) => Promise<Ran>;
+  readonly atTerminal: (
+    args: readonly string[],
+    answers: Parameters<typeof startAtTerminal>[1],
+    timeoutMs?: number,
+  ) => Promise<Ran>;
   /** Runs keelson, and fails unless it ends with this exit code. */
   readonly keelsonEnds: (exitCode: number, args: readonly string[], options?: RunOptions) => Promise<Ran>;
   /** Runs keelson with `-o json` and returns its document. */
@@ -154,7 +158,8 @@ function clusterAt(folder: string, lab: Lab, config: ClusterYaml): TestCluster {
     start,
     keelson,
     keelsonEnds,
-    atTerminal: (args, answers) => startAtTerminal(args, answers, { cwd: folder, env: environment }).done,
+    atTerminal: (args, answers, timeoutMs = 300_000) =>
+      startAtTerminal(args, answers, { cwd: folder, env: environment, timeoutMs }).done,
     document: async (exitCode, args) => {
       const ran = await keelsonEnds(exitCode, [...args, '-o', 'json']);
       return JSON.parse(ran.stdout) as ClusterYaml;

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createTestCluster, type TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survivesTotalLoss } from './in-use/index.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
 
 describe('an etcd whose machines are all gone', () => {
@@ -28,7 +29,7 @@ describe('an etcd whose machines are all gone', () => {
   });
 });
 
-describe('a Kubernetes cluster whose machines are all gone', () => {
+describe('a Kubernetes cluster in use whose machines are all gone', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await createNodes({
@@ -36,6 +37,7 @@ describe('a Kubernetes cluster whose machines are all gone', () => {
       machines: ['cp-0', 'cp-1', 'cp-2', 'worker-0'].map((name) => ({ name })),
       config: (file, lab) => {
         withVirtualIp(file, lab);
+        configureForUse(file);
         file.spec.controlPlane.apiServer = {
           extraArgs: [{ name: 'encryption-provider-config', value: '/etc/kubernetes/secrets/keys.yaml' }],
           extraVolumes: [
@@ -61,18 +63,19 @@ describe('a Kubernetes cluster whose machines are all gone', () => {
   }, async () => {
     await cluster.install();
     const first = () => cluster.machine('cp-0');
-    const image = '--image=keelson.dev/lab/busybox:1.35.0';
-    await kubectl(first(), 'create', 'deployment', 'sleeper', image, '--replicas=2', '--', 'sleep', '1d');
+    await putToUse(cluster);
     await kubectl(first(), 'create', 'secret', 'generic', 'password', '--from-literal=password=there');
-    await kubectl(first(), 'rollout', 'status', 'deployment/sleeper', '--timeout=180s');
+
     const backup = join(cluster.folder, 'lab.backup');
     await cluster.keelsonEnds(0, ['backup', 'create', '--out', backup]);
     for (const { name } of cluster.machines()) await cluster.lab.exchange(name);
     await cluster.keelsonEnds(0, ['hosts', 'trust', '--replace-all', '--yes']);
-    await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab'], { timeoutMs: 900_000 });
+    await survivesTotalLoss(cluster, () =>
+      cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab'], { timeoutMs: 900_000 }),
+    );
     const password = await kubectl(first(), 'get', 'secret/password', '-o', 'jsonpath={.data.password}');
     expect(Buffer.from(password, 'base64').toString()).toBe('there');
-    await kubectl(first(), 'rollout', 'status', 'deployment/sleeper', '--timeout=300s');
+
     await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, { timeout: 120_000 }).toBe(0);
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
   });

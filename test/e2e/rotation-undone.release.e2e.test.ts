@@ -1,31 +1,32 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ClusterYaml, TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
 import { answerTo, expectRotationOver, halvesIn, KEYS } from './rotation-cases.ts';
-import { startShop } from './upgrade-cases.ts';
 
-const ADDED = ['cp-1', 'worker-0'];
+const ADDED = ['cp-1', 'worker-1'];
 
-describe('a control plane with an etcd of its own', () => {
+describe('a control plane with an etcd of its own, and a worker, in use', () => {
   let cluster: TestCluster;
   let hosts: ClusterYaml[];
   beforeAll(async () => {
     cluster = await createNodes({
       name: 'rotation-undone',
-      machines: ['etcd-0', 'cp-0', ...ADDED].map((name) => ({ name })),
+      machines: ['etcd-0', 'cp-0', 'worker-0', ...ADDED].map((name) => ({ name })),
       config: (file, lab) => {
         withVirtualIp(file, lab);
+        configureForUse(file);
         hosts = file.spec.hosts;
         file.spec.hosts = hosts.filter(({ name }) => !ADDED.includes(name));
       },
     });
     await cluster.install();
-    await startShop(cluster.machine('cp-0'));
+    await putToUse(cluster);
   }, 600_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   const rotate = (...more: string[]) =>
-    cluster.keelsonEnds(0, ['rotate', ...KEYS, '--yes', ...more], { timeoutMs: 900_000 });
+    survives(cluster, () => cluster.keelsonEnds(0, ['rotate', ...KEYS, '--yes', ...more], { timeoutMs: 900_000 }));
   const progress = async () => (await cluster.document(0, ['rotate', '--status'])).keyRotation;
   const nodes = () => cluster.machines().filter(({ name }) => name !== 'etcd-0');
 

@@ -58,13 +58,25 @@ describe('three etcd machines, two control planes and a worker of an older versi
   }, 1_200_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-  it('get the new one by a single apply, members of etcd last, and no write is lost', async () => {
+  it('stop before the last control plane if the user declines at the terminal', async () => {
+    await wantNewest(cluster);
+    const answers = [
+      { when: /Apply this plan/, type: 'y\r' },
+      { when: /Upgrade the last control plane/, type: 'n\r' },
+    ];
+    const { exitCode, stdout } = await cluster.atTerminal(['apply'], answers, 900_000);
+    expect(stdout).toContain('stopped before the last control plane');
+    expect(exitCode).toBe(130);
+    const kubelets = await Promise.all(['cp-0', 'cp-1', 'worker-0'].map(cluster.machine).map(runningKubelet));
+    expect(kubelets.sort()).toEqual([FROM, FROM, TO]);
+  }, 1_000_000);
+
+  it('get the new one by the next apply, members of etcd last, and no write is lost', async () => {
     const members = await cluster.gateways(MEMBERS);
     expect(await etcdOf(cluster, members)).toEqual(MEMBERS.map(() => OLD_ETCD));
     const access = await operatorAccess(cluster);
     const load = await startApiLoad(access, { name: 'upgrade' });
     const watch = watchQuorum(members);
-    await wantNewest(cluster);
     load.begin();
     const ran = await survives(cluster, () => cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 }));
     const { reads, writes } = load.longest();

@@ -2,18 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
 import { apiClient } from './api-client.ts';
 import { CONTROL_PLANES, type HaCluster, tell } from './ha-cluster.ts';
+import { configureForUse, putToUse } from './in-use/index.ts';
+import { expectWorkloads } from './in-use/workloads.ts';
 import { KILLED } from './keelson-process.ts';
 import { applyInterrupted, applyKilledAt } from './killed-apply.ts';
 import { kubectl } from './nodes.ts';
-import {
-  applyObjects,
-  createOlderCluster,
-  expectNewest,
-  NEWEST,
-  shopIsWhole,
-  startShop,
-  wantNewest,
-} from './upgrade-cases.ts';
+import { applyObjects, createOlderCluster, expectNewest, NEWEST, wantNewest } from './upgrade-cases.ts';
 
 const SERVER = `registry.k8s.io/kube-apiserver:${NEWEST}`;
 
@@ -36,7 +30,7 @@ webhooks:
 `;
 
 // The cases are one upgrade, which meets one fault after the other.
-describe('an upgrade in trouble', () => {
+describe('an upgrade of a cluster in use, in trouble', () => {
   let ha: HaCluster;
   const first = () => ha.machine('cp-0');
   beforeAll(async () => {
@@ -45,7 +39,9 @@ describe('an upgrade in trouble', () => {
         ...CONTROL_PLANES.map((name) => ({ name })),
         { name: 'worker-0', disk: { sizeMiB: 8192, holds: 'root' } },
       ],
+      config: configureForUse,
     });
+    await putToUse(ha.cluster);
     await wantNewest(ha.cluster);
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
@@ -60,6 +56,8 @@ describe('an upgrade in trouble', () => {
     through.close();
     return stderr.replace(/\s+/g, ' ');
   };
+  const keepShops = (minAvailable: number) =>
+    kubectl(first(), '-n', 'in-use', 'patch', 'pdb', 'shop', '-p', JSON.stringify({ spec: { minAvailable } }));
   const upgraded = async (): Promise<readonly string[]> => {
     const manifests = CONTROL_PLANES.map((name) =>
       ha.machine(name).readFile('/etc/kubernetes/manifests/kube-apiserver.yaml'),
@@ -69,14 +67,14 @@ describe('an upgrade in trouble', () => {
   };
 
   it('is refused for a budget that never allows an eviction, and for a webhook that blocks all pods, in one list', async () => {
-    await startShop(first(), 2);
+    await keepShops(2);
     await applyObjects(first(), deadWebhook);
     const message = await failure();
-    expect(message).toMatch(/drain\.budget.*default\/shop/);
+    expect(message).toMatch(/drain\.budget.*in-use\/shop/);
     expect(message).toMatch(/guard\.example\.com.*\[upgrade\.webhook\]/);
     expect(await upgraded()).toEqual([]);
     await kubectl(first(), 'delete', 'validatingwebhookconfiguration', 'guard');
-    await startShop(first(), 1);
+    await keepShops(1);
   });
 
   it('is refused for a full disk', async () => {
@@ -123,7 +121,7 @@ describe('an upgrade in trouble', () => {
     tell(`killed ${kills} times, after:\n${[...after].join('\n')}`);
     expect({ exitCode: last.exitCode, missed }, last.stdout.slice(-3000)).toEqual({ exitCode: 0, missed: [] });
     await expectNewest(ha.cluster);
-    await shopIsWhole(first());
+    await expectWorkloads(first());
     await ha.expectNothingLost();
-  }, 1_500_000);
+  }, 2_400_000);
 });

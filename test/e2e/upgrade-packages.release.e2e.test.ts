@@ -6,13 +6,14 @@ import type { Machine } from '../../lab/index.ts';
 import { readBundle } from '../../lab/software-layer.ts';
 import { shellOn } from './certificate-reader.ts';
 import type { TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl } from './nodes.ts';
 
 const FROM = olderKubernetesVersion;
 const TO = 'v1.36.3';
 const VERSIONS = "dpkg-query -W -f '${Package} ${Version} ${db:Status-Abbrev}\\n' kubeadm kubectl kubelet";
 
-describe('a control plane and a worker with packages, and Debian’s containerd', () => {
+describe('a control plane and a worker in use, with packages and Debian’s containerd', () => {
   let cluster: TestCluster;
   const on = (name: string) => shellOn(cluster.machine(name));
   beforeAll(async () => {
@@ -22,9 +23,11 @@ describe('a control plane and a worker with packages, and Debian’s containerd'
       kubernetesVersion: FROM,
       machines: [{ name: 'cp-0' }, { name: 'worker-0' }],
       containerd: 'debian',
+      config: configureForUse,
     });
     await cluster.install();
     await on('cp-0')('apt-get -q -y install kubectl');
+    await putToUse(cluster);
   }, 900_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
@@ -44,7 +47,7 @@ describe('a control plane and a worker with packages, and Debian’s containerd'
     cluster.editConfig(({ spec }) => {
       spec.software.repository.url = url;
     });
-    const ran = await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 });
+    const ran = await survives(cluster, () => cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 }));
     process.stderr.write(ran.stderr);
     const path = 'jsonpath={.items[*].status.nodeInfo.kubeletVersion}';
     expect(await kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', path)).toBe(`${TO} ${TO}`);

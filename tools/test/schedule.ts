@@ -1,6 +1,6 @@
 /** Rough minutes on two quiet processors. For the order of files and the parts of a release alone: the figures need not be exact. */
 const MINUTES: Readonly<Record<string, number>> = {
-  'test/e2e/upgrade-faults.release.e2e.test.ts': 15,
+  'test/e2e/upgrade-faults.release.e2e.test.ts': 25,
   'test/e2e/upgrade-path.release.e2e.test.ts': 15,
   'test/e2e/released-version.release.e2e.test.ts': 20,
   'test/e2e/etcd-set-changes.release.e2e.test.ts': 7,
@@ -11,7 +11,9 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade.e2e.test.ts': 9,
   'test/e2e/cluster.e2e.test.ts': 7,
   'test/e2e/etcd-set.e2e.test.ts': 5,
-  'test/e2e/rotation.e2e.test.ts': 4,
+  'test/e2e/rotation-etcd.release.e2e.test.ts': 5,
+  'test/e2e/upgrade-steered.release.e2e.test.ts': 8,
+  'test/e2e/upgrade-external.release.e2e.test.ts': 12,
   'test/e2e/drift.release.e2e.test.ts': 6,
   'test/e2e/etcd-upkeep.release.e2e.test.ts': 3,
   'test/e2e/data-loss.release.e2e.test.ts': 3,

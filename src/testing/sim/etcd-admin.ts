@@ -217,7 +217,7 @@ export function simEtcdAdmin(own: InProcess): EtcdAdmin {
       quorate(key === HOLDS_TIMERS ? 'release timers' : 'remove', e, (data) => {
         const wasThere = data.log.findLast((entry) => entry.key === key)?.value ?? '';
         if (wasThere !== '') etcd.clientPut(e.host, key, '');
-        kube.forget(data.clusterId, key);
+
         return okay(wasThere !== '');
       }),
     hashKv: (e) =>

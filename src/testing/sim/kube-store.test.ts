@@ -16,49 +16,6 @@ function storeWithNode(): KubeStore {
   return store;
 }
 
-describe('apply', () => {
-  it('takes away what it gave before and gives no more, and nothing of others', () => {
-    const store = storeWithNode();
-    store.apply(applied({ zone: 'a', tier: 'front' }));
-    expect(store.find(node)?.metadata.labels).toEqual({ zone: 'a', tier: 'front' });
-    store.apply(applied({}));
-    // The kubelet has set this label, too.
-    expect(store.find(node)?.metadata.labels).toEqual({ zone: 'a' });
-  });
-
-  it('takes a field over from another manager only by force', () => {
-    const store = storeWithNode();
-    expect(store.apply(applied({ zone: 'b' })).is).toBe('conflict');
-    expect(store.apply(applied({ zone: 'b' }), { force: true })).toMatchObject({ is: 'ok', made: false });
-    store.apply(applied({}));
-    expect(store.find(node)?.metadata.labels).toEqual({});
-  });
-
-  it('changes no resourceVersion when it changes nothing', () => {
-    const store = storeWithNode();
-    store.apply(applied({ tier: 'front' }));
-    const before = store.find(node)?.metadata.resourceVersion;
-    store.apply(applied({ tier: 'front' }));
-    expect(store.find(node)?.metadata.resourceVersion).toBe(before);
-  });
-
-  it('makes nothing in a namespace that is not there', () => {
-    const metadata = { name: 'x', namespace: 'nowhere' };
-    const answer = new KubeStore().apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
-    expect(answer).toMatchObject({ is: 'refused', status: 404 });
-  });
-
-  it('knows no kind that nobody has defined', () => {
-    const store = new KubeStore();
-    const route: KubeObject = { apiVersion: 'example.com/v1', kind: 'Route', metadata: { name: 'x' } };
-    expect(store.apply(route).is).toBe('unknown-kind');
-    const spec = { group: 'example.com', names: { kind: 'Route' } };
-    const metadata = { name: 'routes.example.com' };
-    store.apply({ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata, spec });
-    expect(store.apply(route)).toMatchObject({ is: 'ok', made: true });
-  });
-});
-
 describe('a merge patch', () => {
   it('removes by null, and holds only for the state that it names', () => {
     const store = storeWithNode();

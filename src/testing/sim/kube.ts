@@ -125,12 +125,6 @@ export class SimKube {
     if (store !== undefined) this.#kept.set(snapshot, store.copy());
   }
 
-  /** Deletes the Node that is stored under this etcd key. Other keys are ignored. */
-  forget(etcdClusterId: string, key: string): void {
-    const name = /^\/registry\/minions\/(.+)$/.exec(key)?.[1];
-    if (name !== undefined) this.#stores.get(etcdClusterId)?.remove({ apiVersion: 'v1', kind: 'Node', name });
-  }
-
   /** Returns how the objects under an etcd prefix such as `/registry/secrets/` are stored, in the order of their keys. */
   envelopes(etcdClusterId: string, prefix: string): readonly EtcdEnvelope[] {
     const kind = KINDS[/^\/registry\/(.+)\/$/.exec(prefix)?.[1] ?? ''] ?? '';

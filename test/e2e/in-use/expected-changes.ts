@@ -10,6 +10,8 @@ export const BY_ITSELF: readonly Expected[] = [
   { name: /^(Deployment|DaemonSet) /, field: /^metadata > annotations > \S+(\/revision|\.template\.generation)$/ },
   // Each controller creates its own service account, and a new version has new controllers.
   { name: /^ServiceAccount .*-controller$/, field: /^created$/ },
+  // kubeadm's preflight check runs this Job, which Kubernetes deletes a few seconds later.
+  { name: /^Job upgrade-health-check-/ },
   // The token cleaner deletes the token of kubeadm init when it has expired.
   { name: /^Secret bootstrap-token-/, field: /^removed$/ },
   // Kubernetes publishes the CAs from the control planes' files, which are compared.

@@ -9,7 +9,7 @@ import { kubectl } from '../nodes.ts';
 import { failuresIn, isServedSince } from './requests.ts';
 import { snapshot } from './snapshot.ts';
 import { type ShownStep, unshownChanges } from './unshown.ts';
-import { expectWorkloads, startWorkloads } from './workloads.ts';
+import { expectWorkloads, refillRacks, startWorkloads } from './workloads.ts';
 
 // The fixture "a cluster in use". A test passes `configureForUse` as its `config`, installs the cluster, calls
 // `putToUse`, and runs each operation inside `survives`. workloads.yaml describes what runs in the cluster.
@@ -55,6 +55,16 @@ export async function survives<T>(cluster: TestCluster, operation: () => Promise
 
   const after = await snapshot(cluster.machines(), first);
   expect.soft(unshownChanges(before, after, stepsSince(cluster, beganAt)), 'changes that no plan showed').toEqual([]);
+  return result;
+}
+
+/** Runs a restore on new machines, and returns its result. Expects that all workloads work afterwards, on the same nodes as before. */
+export async function survivesTotalLoss<T>(cluster: TestCluster, restore: () => Promise<T>): Promise<T> {
+  const result = await restore();
+  const first = cluster.machine('cp-0');
+  await refillRacks(first, (await nodesOf(cluster)).slice(-2));
+  await expectWorkloads(first);
+  await servedLogs(cluster);
   return result;
 }
 

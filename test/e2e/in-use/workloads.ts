@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { ensureBundle } from '../../../lab/bundle/index.ts';
 import { importImage } from '../../../lab/extra-images.ts';
 import type { Machine } from '../../../lab/index.ts';
@@ -25,18 +25,32 @@ const inUse = (machine: Machine, ...args: readonly string[]): Promise<string> =>
 
 /** Starts the workloads on the two nodes `racks`, and changes the Corefile. `machine` is a control plane. */
 export async function startWorkloads(machine: Machine, racks: readonly Machine[]): Promise<void> {
-  const { dir } = await ensureBundle({ content: 'cluster' });
-  for (const [n, node] of racks.entries()) {
-    // The webhook needs haproxy's image, which keelson imports from a bundle only for a load balancer.
-    await importImage(node, join(dir, 'images/haproxy.tar'));
-    await node.exec(['mkdir', '-p', '/srv/db']);
+  await Promise.all(racks.map(prepareRack));
+  for (const [n, node] of racks.entries())
     await kubectl(machine, 'label', 'node', node.name, `example.com/rack=${'ab'[n]}`);
-  }
   await changeCorefile(machine);
   await machine.writeFile('/root/in-use.yaml', readFileSync(join(import.meta.dirname, 'workloads.yaml')));
   await kubectl(machine, 'apply', '-f', '/root/in-use.yaml');
   await startWebhook(machine);
-  // The data is written once, so a pod that got another volume, or an empty one, does not have it.
+  await writeData(machine);
+}
+
+/** Gives new machines what the workloads had on the disks of the lost `racks`. The objects must come from the backup. */
+export async function refillRacks(machine: Machine, racks: readonly Machine[]): Promise<void> {
+  await Promise.all(racks.map(prepareRack));
+  // Pods look ready at first, because the backup has their status.
+  await vi.waitFor(() => writeData(machine), PATIENT);
+}
+
+async function prepareRack(node: Machine): Promise<void> {
+  const { dir } = await ensureBundle({ content: 'cluster' });
+  // The webhook needs haproxy's image, which keelson imports from a bundle only for a load balancer.
+  await importImage(node, join(dir, 'images/haproxy.tar'));
+  await node.exec(['mkdir', '-p', '/srv/db']);
+}
+
+/** The data is written once, so a pod that got another volume, or an empty one, does not have it. */
+async function writeData(machine: Machine): Promise<void> {
   for (const pod of ['db-0', 'db-1']) await inUse(machine, 'exec', pod, '--', 'sh', '-c', 'hostname >/data/owner');
 }
 

@@ -16,7 +16,8 @@ const POLL_MS = 1_000;
 
 /**
  * Waits until the cluster notices that the old kubelet of a wiped machine has stopped. Until then the Node is Ready, and kubeadm refuses to join a machine
- * under the name of a Ready Node. If the old kubelet still runs although its files are gone, this function stops it.
+ * under the name of a Ready Node. If the old kubelet still runs although its files are gone, this function stops it. The Node object is kept,
+ * also in a restore on new machines, because pods and volumes depend on its labels.
  */
 export async function awaitFormerKubelet(world: World, view: View, on: HostId): Promise<void> {
   const { name } = nodeOf(view, on);

@@ -88,7 +88,7 @@ export const kubeadmInit = defineStep({
     const { spec } = config;
     // This token is never used. Without it kubeadm would create a token that is valid for a day.
     const token = `${world.random.hex(3)}.${world.random.hex(8)}`;
-    if (!begun) await forgetNodes(world, view);
+
     if (founds(factOf(view, on, 'etcdProcess'))) await endFounding(world, view, on);
     await recordTold(world, view);
     world.note('kubeadm init');
@@ -126,26 +126,6 @@ export const kubeadmInit = defineStep({
 async function needsInit(world: World): Promise<boolean> {
   const words = await wordsOf(world, (text) => text);
   return words !== null && (words.kubelet === 'inactive' || endsAgainAndAgain(words, 'kube-apiserver'));
-}
-
-/**
- * Removes the Node objects that a restored backup contains. New machines now use their names, and kubeadm refuses a machine whose name belongs to a Ready Node.
- * No API server runs yet, so the objects are deleted directly in etcd. The kubelets register their nodes again.
- */
-async function forgetNodes(world: World, { desired }: View): Promise<void> {
-  const [member] = desired.members;
-  if (desired.cluster.seed === null || member === undefined) return;
-  const endpoint = clientEndpoint(desired, member);
-  for (const { name } of desired.nodes) {
-    const late = await waitUntil(world, { withinMs: FOUNDING_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-      const removed = await world.etcd.remove(endpoint, `/registry/minions/${name}`, world.signal);
-      return removed.is === 'ok' ? null : removed.message;
-    });
-    if (late !== null)
-      throw new KeelsonError('etcd.not-healthy', `etcd does not forget the node ${name}: ${late}`, {
-        host: member.host,
-      });
-  }
 }
 
 /**

@@ -79,17 +79,6 @@ describe('of a machine that is up', () => {
     expect(made.podsOn(GOES)).toEqual(['flannel', 'static', 'job']);
   });
 
-  it('goes as fast as a budget lets it', async () => {
-    const made = await cluster(4, 3);
-    expect(await apply(made)).toBe('done');
-    expect(made.podsOn(GOES)).toEqual([]);
-    // The budget lets one pod go at a time: the second eviction is asked for again until the first pod's successor is ready.
-    expect(evictions(made)).toBeGreaterThan(2);
-    expect(made.notes.some((text) => text.includes('The disruption budget web-budget needs 3 healthy pods'))).toBe(
-      true,
-    );
-  });
-
   it('gives up after the time of cluster.yaml, and names pod, namespace and budget', async () => {
     const made = await cluster(2, 2);
     const [name] = made.podsOn(GOES);

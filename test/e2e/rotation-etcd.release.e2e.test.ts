@@ -6,6 +6,7 @@ import { startApiLoad } from './api-load.ts';
 import { clientCredentials, etcdGateway } from './etcd-gateway.ts';
 import { seconds, tell } from './ha-cluster.ts';
 import type { TestCluster } from './harness.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import type { LoadReport } from './load.ts';
 import { createNodes, withVirtualIp } from './nodes.ts';
 import { expectNothingLost, watchCluster } from './watched-cluster.ts';
@@ -21,17 +22,21 @@ beforeAll(async () => {
     machines: [...MEMBERS, ...CONTROL_PLANES].map((name) => ({ name })),
     config: (file, lab) => {
       withVirtualIp(file, lab);
+      configureForUse(file);
     },
   });
   await cluster.install();
+  await putToUse(cluster);
 }, 600_000);
 afterAll(() => cluster?.[Symbol.asyncDispose]());
 
 /** Writes all the time while keelson works, with the certificates that the machines have when it begins. */
 async function underLoad(name: string, work: () => Promise<unknown>): Promise<LoadReport> {
-  const watched = watchCluster(await cluster.gateways(MEMBERS), name);
-  await work();
-  const { load } = await watched.stop();
+  const { load } = await survives(cluster, async () => {
+    const watched = watchCluster(await cluster.gateways(MEMBERS), name);
+    await work();
+    return watched.stop();
+  });
   tell(`${name}: longest gap of writes ${seconds(load.longestSilenceMs)}`);
   expect(load.longestSilenceMs).toBeLessThanOrEqual(LONGEST_GAP_MS);
   return load;
