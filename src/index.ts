@@ -52,6 +52,7 @@ export {
   giveAccess,
   listBackups,
 } from './operations/backup/targets.ts';
+export { type Unpacked, unpackBackup } from './operations/backup/unpack.ts';
 export { type BackupContents, verifyBackup } from './operations/backup/verify.ts';
 export { type BundleReport, type BundleRequest, createBundle } from './operations/bundle/create.ts';
 export { type CertificatesReport, type ListedCertificate, readCertificates } from './operations/certificates.ts';

@@ -629,7 +629,7 @@ export const commands: readonly CommandSpec[] = [
       },
       {
         name: 'open',
-        summary: 'Take cluster.yaml out of a backup, with the files that it names',
+        summary: 'Take cluster.yaml, the files that it names and the vault out of a backup',
         details: 'Asks no machine. Needs an identity that opens the vault. Replaces no file.',
         arguments: [{ name: '<FILE>', description: 'the backup', values: 'files' }],
         options: [

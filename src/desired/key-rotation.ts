@@ -1,4 +1,5 @@
 import { publicHalvesIn } from '../model/trusted.ts';
+import { tryParseCertificate } from '../model/x509.ts';
 import type { KeyRotation } from '../ports/key-rotation.ts';
 import { formerSigns } from '../ports/rotation.ts';
 import type { ClusterKeyName } from '../ports/vault.ts';
@@ -70,4 +71,13 @@ export function changedByPass(desired: Rotating, manifest: string): readonly str
 /** Returns the certificate that API servers send after their own; empty when they send none. */
 export function chainOf({ keyRotation }: Rotating): string {
   return keyRotation?.pass === 'issue' && !formerSigns(keyRotation) ? (keyRotation.cross ?? '') : '';
+}
+
+/** Returns when a rotation made this CA, in ISO 8601; empty for any other CA, and during a rotation of it. The CA's name says so. */
+export function replacedAt(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string {
+  const commonName = rotates(desired, name)
+    ? ''
+    : (tryParseCertificate(signerOf(desired, name))?.subject.commonName ?? '');
+  const stamp = /^.*-(\d{4})(\d\d)(\d\d)t(\d\d)(\d\d)(\d\d)z$/;
+  return stamp.test(commonName) ? commonName.replace(stamp, '$1-$2-$3T$4:$5:$6.000Z') : '';
 }

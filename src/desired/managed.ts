@@ -55,7 +55,7 @@ const common: ManagedPaths = {
     paths.upgradeSettled,
     ...ownTimers.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath]),
   ],
-  plain: [],
+  plain: [paths.history],
   keys: [etcdCa.keyPath, ...certificateFiles.map((c) => c.keyPath)],
   folders: [
     paths.pkiDirectory,
@@ -121,7 +121,14 @@ function backupPaths({ config }: { config: BackupConfig }): readonly ManagedPath
     paths.backupDone,
     paths.backupFailed,
   ];
-  return [{ text, plain: [paths.backupJob, paths.backupSettings], keys: [], folders: accessPaths }];
+  return [
+    {
+      text,
+      plain: [paths.backupJob, paths.backupSettings, paths.backupKeys],
+      keys: [],
+      folders: [...accessPaths, paths.backupVault],
+    },
+  ];
 }
 
 /** Additional paths on machines with scheduled maintenance or renewal. */

@@ -48,6 +48,8 @@ export const paths = {
   keyRotation: '/etc/keelson/key-rotation.json',
   /** A node's record of the keys with which a rotation has restarted its kubelet. */
   kubeletKeys: '/etc/keelson/kubelet-keys.json',
+  /** The copy of the vault's history of rotations and thefts. */
+  history: '/etc/keelson/history.json',
   etcdPkiDirectory: '/etc/kubernetes/pki/etcd',
   kubeadmDropIn: '/etc/systemd/system/kubelet.service.d/10-kubeadm.conf',
   /** A drop-in that removes the machine's proxy variables from the kubelet's environment. */
@@ -74,6 +76,9 @@ export const paths = {
   backupConfiguration: '/etc/keelson/backup/cluster.yaml',
   /** The content of the files that cluster.yaml names, which each backup includes. */
   backupFiles: '/etc/keelson/backup/files.json',
+  /** The sealed copy of the vault that each backup includes, and the keys that it has. */
+  backupVault: '/etc/keelson/backup/vault.age',
+  backupKeys: '/etc/keelson/backup/keys.json',
   /** The folder with the keys and credentials for the backup targets. */
   backupAccess: '/etc/keelson/backup/access',
   /** The previous SSH key. It is kept because some targets may not accept the new key yet. */

@@ -59,6 +59,8 @@ const vaultCalls: Calls<Vault> = {
   seal: 'reads',
   unseal: 'reads',
   storeBackupAccess: 'writes',
+  recordTheft: 'writes',
+  sealedCopy: 'reads',
   restartFounding: 'writes',
   storeEtcdCa: 'writes',
   etcdCa: 'reads',

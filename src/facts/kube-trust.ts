@@ -3,10 +3,10 @@ import type { Desired } from '../desired/types.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { signerOfToken, tokenKeyId } from '../model/token-key.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
-import { listAll } from '../ports/kube-list.ts';
+import { listAll, listFacts } from '../ports/kube-list.ts';
 import { refOf } from './kube-refs.ts';
 
-/** The copies of Kubernetes' CAs and tokens that the cluster's objects hold. They are read only during a rotation. */
+/** The copies of Kubernetes' CAs and tokens that the cluster's objects hold. */
 export interface KubeTrustFact {
   /** The different texts that pods get as their ca.crt, in all namespaces. */
   ofPods: readonly string[];
@@ -90,4 +90,50 @@ export async function readTrust(
       .map((one) => ({ ref: refOf(one), restartedFor: one.metadata.annotations?.[RESTARTED_FOR] ?? '' })),
     oldTokens,
   };
+}
+
+interface PodShape {
+  spec?: {
+    volumes?: readonly {
+      projected?: { sources?: readonly { configMap?: { name?: string }; serviceAccountToken?: object }[] };
+    }[];
+  };
+  status?: { containerStatuses?: readonly { state?: { running?: { startedAt?: string } } }[] };
+}
+
+export interface RunningPod {
+  /** `namespace/name`. */
+  name: string;
+  /** When its oldest container started, in milliseconds. Containers tell their start in whole seconds. */
+  startedAt: number;
+  hasCa: boolean;
+  /** Whether it mounts a token, and may read it only once. kube-proxy and CoreDNS read theirs again. */
+  hasToken: boolean;
+}
+
+/** Returns the pods that run; null when the API server does not list them. */
+export async function runningPods(kube: KubeApi, call: KubeCall): Promise<readonly RunningPod[] | null> {
+  const listed = await listFacts(
+    kube,
+    call,
+    { apiVersion: 'v1', kind: 'Pod' },
+    { fields: 'status.phase=Running' },
+    (pod) => {
+      const { metadata, spec, status } = pod as KubeObject & PodShape;
+      const sources = (spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
+      const starts = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? []);
+      const isOfKubeadm =
+        metadata.namespace === 'kube-system' && /^kube-(?:proxy|dns)$/.test(metadata.labels?.['k8s-app'] ?? '');
+      if (metadata.deletionTimestamp !== undefined) return [];
+      return [
+        {
+          name: `${metadata.namespace}/${metadata.name}`,
+          startedAt: Math.min(...starts.map(Date.parse)),
+          hasCa: sources.some(({ configMap }) => configMap?.name === 'kube-root-ca.crt'),
+          hasToken: !isOfKubeadm && sources.some(({ serviceAccountToken }) => serviceAccountToken !== undefined),
+        },
+      ];
+    },
+  );
+  return listed.is === 'ok' ? listed.objects : null;
 }

@@ -1,4 +1,5 @@
 import pLimit from 'p-limit';
+import { replacedAt } from '../desired/key-rotation.ts';
 import type { Desired } from '../desired/types.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
@@ -125,10 +126,11 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     ];
     const own = [...there, ...network.map(({ found }) => found)];
     const clients = [...own, ...(addons?.clients ?? [])];
-    const trust = desired.keyRotation === undefined ? undefined : await readTrust(desired, kube, call, clients);
-    if (trust === null) return null;
     const info = madeBy('ConfigMap', 'cluster-info');
     const [joining, lastRotation] = [joinAuthorities(info), info?.metadata.annotations?.[LAST_ROTATION]];
+    const isSettled = desired.keyRotation === undefined && (lastRotation ?? '') >= replacedAt(desired, 'kubernetes-ca');
+    const trust = isSettled ? undefined : await readTrust(desired, kube, call, clients);
+    if (trust === null) return null;
     return {
       through: call.on,
       ...(joining === null ? {} : { joinAuthorities: joining }),

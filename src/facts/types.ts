@@ -416,7 +416,7 @@ export interface KubeClusterFact {
   joinAuthorities?: string;
   /** When the last rotation of Kubernetes' keys began that the cluster's objects have been through; absent if there was none. */
   lastRotation?: string;
-  /** Present only during a rotation of Kubernetes' keys. */
+  /** Present only during a rotation of Kubernetes' keys, and when the objects are from before the last one. */
   trust?: KubeTrustFact;
   /** kubeadm's ClusterConfiguration, from its ConfigMap in the cluster. */
   kubeadmConfig: string | null;

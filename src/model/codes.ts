@@ -1375,6 +1375,11 @@ export const errorCodes = {
     when: 'A rotation of a CA or of a key, or a change of spec.encryption, was started, and is not finished yet. A rotation has three stages, which keelson calls passes.',
     action: 'Run keelson rotate etcd-ca to continue with the next pass. keelson rotate --status shows the progress.',
   },
+  'status.keys-stolen': {
+    exit: 1,
+    when: 'The vault records a theft, and the cluster still trusts some of the stolen keys. keelson rotate --stolen has not finished, or a backup from before it was restored.',
+    action: 'Run keelson rotate all --stolen.',
+  },
   'status.reboot-left': {
     exit: 0,
     when: 'A keelson reboot command was interrupted, and has not been resumed.',
@@ -1553,7 +1558,7 @@ export const errorCodes = {
   'leave.last-control-plane': {
     exit: 5,
     when: 'keelson refuses to remove the last control plane of the cluster, or the last one whose API server is ready.',
-    action: 'Keep this control plane in cluster.yaml. To remove the whole cluster, run keelson reset.',
+    action: 'Keep this control plane in cluster.yaml.',
   },
   'leave.last-holder': {
     exit: 5,
@@ -1779,6 +1784,11 @@ export const errorCodes = {
     when: 'Some Secrets hold a service account token that never expires, and that the former key has signed. The last pass of the rotation writes a new token into each Secret, and the old tokens stop working.',
     action: 'Find out who has a copy of these tokens. Give them the new ones right after the last pass.',
   },
+  'rotate.old-clients': {
+    exit: 0,
+    when: 'The last pass of a rotation may lock out something that keelson does not manage: a node that cluster.yaml does not list, an extension API server, or a pod that has read its token only once.',
+    action: 'Do what the message says, and then go on with the rotation.',
+  },
   'rotate.not-proved': {
     exit: 1,
     when: 'A rotation has three stages, called passes, and keelson verifies each one. This verification has failed: for example, an etcd member does not trust the new CA yet, or still presents an old certificate. The next pass has not started.',
@@ -1859,6 +1869,11 @@ export const errorCodes = {
     action:
       'If an etcd member answers, keelson first saves the current data in the working directory. To return to this data later, run keelson restore --undo.',
   },
+  'restore.stolen': {
+    exit: 0,
+    when: 'This is a warning before a restore: the backup is from a time when the cluster trusted keys that the vault records as stolen.',
+    action: 'Take a later backup if there is one. Otherwise run keelson rotate all --stolen right after the restore.',
+  },
   'restore.unfounded': {
     exit: 5,
     when: 'keelson restore needs the vault of an existing cluster. According to the vault that it found, the first keelson apply of this cluster never finished.',
@@ -1902,9 +1917,9 @@ export const errorCodes = {
   },
   'recover.not-founded': {
     exit: 5,
-    when: 'keelson vault recover cannot rebuild the vault, because the first keelson apply of this cluster stopped before etcd was running.',
+    when: 'keelson vault recover cannot rebuild the vault, because no machine that answers knows the etcd cluster. The first keelson apply may have stopped before etcd was running.',
     action:
-      'The cluster has no data yet. Restore the vault folder from its backup. Or wipe the machines, and run keelson apply again.',
+      'Restore the vault folder from its copy. If you have a backup of the cluster, run keelson restore FILE: it has the vault of its time. Leave the machines as they are, because they may have the last copy of the keys.',
   },
   'recover.keys-differ': {
     exit: 5,

@@ -206,7 +206,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     '    findmnt --target /var/lib/etcd\n    ls /var/lib/etcd/member',
     'A new, empty etcd would start without an error, but all objects of Kubernetes would be lost, and the kubelets would stop all pods. So keelson never does this. Restore a backup:',
     '    keelson restore FILE',
-    'If you do not need the old cluster any more, run keelson reset and then keelson apply: this creates a new one.',
+    'Keep the vault and the control planes as they are until the restore has ended: they may have the last copy of the keys.',
   ],
   'safety.machine-id': [
     'The machine at this address is not the one that keelson knows by this name: its /etc/machine-id is different. Either somebody has changed an address, or the machine was installed again.',

@@ -1,9 +1,9 @@
 import { plural } from '../checks/text.ts';
 import { rotates } from '../desired/key-rotation.ts';
-import { CLUSTER_INFO, TRUSTED_SINCE } from '../facts/kube-trust.ts';
+import { paths } from '../desired/paths.ts';
+import { CLUSTER_INFO, runningPods, TRUSTED_SINCE } from '../facts/kube-trust.ts';
 import type { View } from '../facts/types.ts';
 import { type Finding, finding } from '../model/finding.ts';
-import type { KubeObject } from '../model/kube-object.ts';
 import { list } from '../model/text.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
@@ -11,14 +11,9 @@ import { clusterOf } from '../state/cluster-view.ts';
 
 const MOST_NAMED = 10;
 
-interface PodShape {
-  spec?: { volumes?: readonly { projected?: { sources?: readonly { configMap?: { name?: string } }[] } }[] };
-  status?: { containerStatuses?: readonly { state?: { running?: { startedAt?: string } } }[] };
-}
-
 /**
- * Finds what a later pass of a rotation of Kubernetes' keys may break, and keelson does not manage: pods that run since before the new CA was published, and
- * Secrets with a token of the former key. Call it when the present pass is complete.
+ * Finds what a later pass of a rotation of Kubernetes' keys may break, and keelson does not manage: pods that run since before the new CA was published,
+ * tokens of the former key, nodes that cluster.yaml does not list, and extension API servers. Call it when the present pass is complete.
  */
 export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
   const { desired } = view;
@@ -29,7 +24,15 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
   // As long as the former CA vouches for the new one, pods go on that trust only the former CA.
   const breaksPods =
     rotates(desired, 'kubernetes-ca') && (keyRotation.pass === 'issue' || keyRotation.cross === undefined);
-  const pods = breaksPods ? await oldPods(kube, { on: cluster.through, signal }, keyRotation.begunAt) : [];
+  const call = { on: cluster.through, signal };
+  const hasTokens = rotates(desired, 'service-account') && keyRotation.pass === 'issue';
+  const running = breaksPods || hasTokens ? await runningPods(kube, call) : [];
+  const since = breaksPods ? await publishedAt(kube, call, keyRotation.begunAt) : 0;
+  const pods = running?.filter(({ hasCa, startedAt }) => hasCa && startedAt < since).map(({ name }) => name) ?? null;
+  const signsSince = passBeganAt(view);
+  const holders = (hasTokens ? (running ?? []) : []).filter(
+    ({ name, hasToken, startedAt }) => hasToken && startedAt < signsSince && !pods?.includes(name),
+  );
   const secrets = (cluster.trust?.oldTokens ?? []).map(({ namespace, name }) => `${namespace}/${name}`);
   const found: Finding[] = [];
   if (pods === null || pods.length > 0) {
@@ -47,27 +50,66 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
         `the last pass replaces the token in ${plural(secrets.length, 'Secret')}: ${list(secrets, MOST_NAMED)}`,
       ),
     );
-  return found;
+  const unlisted = [...cluster.nodes.keys()].filter((name) => !desired.nodes.some((node) => node.name === name));
+  const extensions = keyRotation.pass === 'issue' ? await failingExtensions(kube, call) : [];
+  return [
+    ...found,
+    ...oldClients(
+      holders.map(({ name }) => name),
+      'these pods have started with a token of the former key',
+      'Most programs read their token again. Restart those that read it once, or that copy it.',
+    ),
+    ...oldClients(
+      rotates(desired, 'kubernetes-ca') ? unlisted : [],
+      'cluster.yaml does not list these nodes, and the new CA cuts their kubelets off',
+      'Add their machines to cluster.yaml, and run keelson apply. Or drain and delete these nodes.',
+    ),
+    ...oldClients(
+      extensions,
+      'these extension API servers do not answer the API servers, perhaps because of the new keys',
+      'Restart their pods, until kubectl get apiservices shows them as available.',
+    ),
+  ];
 }
 
-/** Returns the pods that mount the cluster's CA, and have a container that started before both CAs were published; null when they cannot be listed. */
-async function oldPods(kube: KubeApi, call: KubeCall, begunAt: string): Promise<readonly string[] | null> {
+function oldClients(names: readonly string[], what: string, action: string): readonly Finding[] {
+  return names.length === 0
+    ? []
+    : [finding('rotate.old-clients', 'warning', `${what}: ${list(names, MOST_NAMED)}`, { action })];
+}
+
+/** Returns the time from which new pods trust both CAs. */
+async function publishedAt(kube: KubeApi, call: KubeCall, begunAt: string): Promise<number> {
   const info = await kube.get(call, CLUSTER_INFO);
   const published = (info.is === 'ok' ? info.object.metadata.annotations?.[TRUSTED_SINCE] : undefined) ?? '';
-  // Containers tell their start in whole seconds.
-  const since = Date.parse(published > begunAt ? published : begunAt) - 1000;
-  const isOld = (pod: KubeObject): boolean => {
-    const { spec, status } = pod as KubeObject & PodShape;
-    const sources = (spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
-    return (
-      pod.metadata.deletionTimestamp === undefined &&
-      sources.some(({ configMap }) => configMap?.name === 'kube-root-ca.crt') &&
-      (status?.containerStatuses ?? []).some(({ state }) => Date.parse(state?.running?.startedAt ?? '') < since)
-    );
-  };
-  const running = { fields: 'status.phase=Running' };
-  const listed = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, running, (pod) =>
-    isOld(pod) ? [`${pod.metadata.namespace}/${pod.metadata.name}`] : [],
+  return Date.parse(published > begunAt ? published : begunAt) - 1000;
+}
+
+/** Returns when the present pass reached the last control plane. */
+function passBeganAt({ desired, facts }: View): number {
+  const times = [...desired.controlPlanes.keys()].map((on) => {
+    const files = facts.hosts.get(on)?.files;
+    const mark = files?.is === 'known' ? files.value.at.get(paths.keyRotation) : undefined;
+    return mark?.is === 'file' ? mark.mtime * 1000 : 0;
+  });
+  return Math.max(...times);
+}
+
+/** API servers call each extension with the front proxy's present certificate, and publish the result. */
+async function failingExtensions(kube: KubeApi, call: KubeCall): Promise<readonly string[]> {
+  const listed = await listFacts(
+    kube,
+    call,
+    { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService' },
+    {},
+    (service) => {
+      const { conditions = [] } = (service.status ?? {}) as {
+        conditions?: readonly { type: string; status: string }[];
+      };
+      return conditions.some(({ type, status }) => type === 'Available' && status === 'False')
+        ? [service.metadata.name]
+        : [];
+    },
   );
-  return listed.is === 'ok' ? listed.objects : null;
+  return listed.is === 'ok' ? listed.objects : [];
 }

@@ -3,6 +3,8 @@ import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
 import type { IntentOf } from '../plan/types.ts';
+import { NO_HISTORY } from '../ports/history.ts';
+import { theftWork } from '../state/history.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { needsBackup } from './backup/before-upgrade.ts';
@@ -48,6 +50,10 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
       if (subject.config.spec.encryption === undefined) return null;
       const vault = await ports.vault.read().catch(() => null);
       return vault?.is === 'open' ? (vault.encryption ?? null) : null;
+    },
+    theft: async (names) => {
+      const vault = await ports.vault.read().catch(() => null);
+      return vault?.is === 'open' ? theftWork(vault.identity.history ?? NO_HISTORY, vault, names) : null;
     },
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),

@@ -65,11 +65,16 @@ async function inventoryOf(vault: Vault): Promise<Inventory | undefined> {
   return state.is === 'open' ? state.inventory : undefined;
 }
 
+const AFTER_TOTAL_LOSS =
+  'If all control planes are permanently lost, run keelson hosts trust --replace-all, and then keelson restore FILE.';
+
 function mayGo(inventory: Inventory, names: readonly string[]): void {
   const stay = inventory.hosts.filter(({ name, replaced }) => replaced !== true && !names.includes(name));
   const last = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('control-plane'));
   if (last !== undefined && !stay.some(({ roles }) => roles.includes('control-plane')))
-    throw new KeelsonError('leave.last-control-plane', `--replace ${last.name}: it is the last control plane`);
+    throw new KeelsonError('leave.last-control-plane', `--replace ${last.name}: it is the last control plane`, {
+      action: AFTER_TOTAL_LOSS,
+    });
   const member = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('etcd'));
   if (member !== undefined && !stay.some(({ roles }) => roles.includes('etcd')))
     throw new KeelsonError(

@@ -109,7 +109,7 @@ async function restoreMember(planned: PlannedBackup, job: Job): Promise<void> {
 }
 
 /** Records in the vault that the cluster is rebuilt from the backup. The following apply creates it. Returns whether the user has agreed. */
-async function beginRebuild({ plan, seed, former, begin }: PlannedRebuild, job: Job): Promise<boolean> {
+async function beginRebuild({ plan, seed, former, warnings, begin }: PlannedRebuild, job: Job): Promise<boolean> {
   job.note(
     `No machine has any data of ${job.target.name}. keelson creates the cluster again, with the data of ${seed.createdAt} (revision ${seed.revision}).`,
   );
@@ -117,6 +117,7 @@ async function beginRebuild({ plan, seed, former, begin }: PlannedRebuild, job: 
     const names = former.map(({ name, address }) => `${name} (${address})`).join(', ');
     job.note(`The machines and disks that it had must never come back: ${names}.`);
   }
+  for (const { message, action } of warnings) job.note(`Warning: ${message}. ${action}`);
   if (!(await job.confirm(plan, 'They could go on as a second cluster with the same name.'))) return false;
   await begin();
   return true;

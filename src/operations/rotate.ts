@@ -39,6 +39,8 @@ type Rotate = IntentOf<'rotate'>;
 
 const never = new AbortController().signal;
 const WAITS_FOR_OTHERS = 'The rotation waits, because keelson does not know etcd’s other clients.';
+const COPY_NOW =
+  '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole folder now, and run keelson backup create.';
 const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
   cluster: 'Give them the files of keelson certificates client, and restart them. Then run the same command again.',
   etcd: 'Give them what the plan has named, then run the same command again.',
@@ -59,6 +61,7 @@ export async function rotate(target: Target, request: RotateRequest): Promise<Ru
     request.note?.(`\nThat rotation has ended, and the next one follows. To begin it later, run ${command}.`);
     ended = await runPasses(target, intent, request);
   }
+  if (ended.isOver && target.kind === 'cluster') request.note?.(COPY_NOW);
   return ended.report;
 }
 
@@ -132,6 +135,8 @@ async function intentsOf(
   request: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'note'>,
 ): Promise<readonly [Rotate, ...Rotate[]]> {
   const { names = [], undo, stolen, note } = request;
+  const ofTheft = stolen === true ? await theftIntents(target, request) : null;
+  if (ofTheft !== null) return ofTheft;
   const own: Rotate = {
     kind: 'rotate',
     encryption: true,
@@ -141,13 +146,48 @@ async function intentsOf(
   if (names.length > 0 && names.every((name) => name === 'encryption-key')) return [own];
   const present = names.includes('all') || names.includes('encryption-key') ? await target.encryption?.() : null;
   if (undo === true || !(present || names.includes('encryption-key'))) return signersOf(target, request);
-  const resumes = present?.rotation !== undefined && (stolen !== true || present.rotation.stolen === true);
-  if (!resumes || (await target.rotation?.())) return [...(await signersOf(target, request)), own];
+  if (present?.rotation === undefined || (await target.rotation?.()))
+    return [...(await signersOf(target, request)), own];
   note?.(
     'A rotation of the encryption key is in progress. This command goes on with it, and leaves the other keys as they are.',
   );
   return [own];
 }
+
+/** Returns the rotations after a theft: first the one in progress, then one for each key that is still stolen. Returns null if the vault has no history to go by. */
+async function theftIntents(
+  target: Target,
+  { names = ['etcd-ca'], note }: Pick<RotateRequest, 'names' | 'note'>,
+): Promise<readonly [Rotate, ...Rotate[]] | null> {
+  const isAll = names.includes('all');
+  const keys = clusterKeyNames.filter(
+    (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
+  );
+  if (keys.length > 0 && target.servesOthers === true) return null;
+  const encrypts = names.includes('encryption-key') || (isAll && Boolean(await target.encryption?.()));
+  const work = await target.theft?.([
+    ...(isAll || names.includes('etcd-ca') ? (['etcd-ca'] as const) : []),
+    ...keys,
+    ...(encrypts ? (['encryption-key'] as const) : []),
+  ]);
+  if (!work) return null;
+  const running = await target.rotation?.();
+  if (running && work.record.length > 0) note?.(THIEF_HAS_BOTH);
+  if (work.record.length === 0) note?.(GOES_ON);
+  const left = keys.filter((name) => work.replace.includes(name));
+  const [first, ...later] = [
+    ...(running ? [running] : []),
+    ...(work.replace.includes('etcd-ca') ? [{}] : []),
+    ...(left.length > 0 ? [{ keys: left }] : []),
+    ...(work.replace.includes('encryption-key') ? [{ encryption: true as const }] : []),
+  ].map((one): Rotate => ({ kind: 'rotate', ...one, stolen: true }));
+  return first === undefined ? null : [work.record.length === 0 ? first : { ...first, theft: work.record }, ...later];
+}
+
+const GOES_ON =
+  'This command goes on with an earlier theft, and replaces no key twice. If keys were stolen again since, run it once more when it has ended.';
+const THIEF_HAS_BOTH =
+  'The thief may have the new keys of the rotation in progress, too. It is finished, and then a new one begins.';
 
 /** Returns the rotations of CAs and of the service accounts' key. An undo concerns only the one that is in progress. */
 async function signersOf(
@@ -166,9 +206,7 @@ async function signersOf(
     keys.length === 0 ? [etcd] : isAll || names.includes('etcd-ca') ? [etcd, ofKeys] : [ofKeys];
   const running = (await target.rotation?.()) ?? null;
   if (stolen === true && running !== null && running.stolen !== true) {
-    note?.(
-      'The thief may have the new keys of the rotation in progress, too. It is finished, and then a new one begins.',
-    );
+    note?.(THIEF_HAS_BOTH);
     return [{ ...running, kind: 'rotate', stolen }, ...asked];
   }
   if (asked.length === 1) return asked;

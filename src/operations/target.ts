@@ -2,7 +2,9 @@ import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { IntentOf, Plan } from '../plan/types.ts';
 import type { EncryptionState } from '../ports/encryption.ts';
+import type { KeyName } from '../ports/history.ts';
 import type { Machine } from '../ports/machine.ts';
+import type { TheftWork } from '../state/history.ts';
 import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { Operator } from './locked-run.ts';
@@ -29,6 +31,8 @@ export interface Target extends AsyncDisposable {
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
   /** Returns the intent that goes on with the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
+  /** Returns the work for a theft of these keys. Absent for an etcd on Kubernetes, whose vault has no history. */
+  readonly theft?: (names: readonly KeyName[]) => Promise<TheftWork | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
   /** Returns the machines with their roles and zones. Absent for an etcd on Kubernetes, which has no machines. */

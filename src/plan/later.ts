@@ -3,7 +3,15 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { awaitedOn } from '../state/awaited-programs.ts';
 import { kubeadmBegan } from '../state/cluster-complete.ts';
-import { hasOwnKeys, isLastState, nextPass, noteIn, recordedEncryption, wantedResources } from '../state/encryption.ts';
+import {
+  awaitsRestoredData,
+  hasOwnKeys,
+  isLastState,
+  nextPass,
+  noteIn,
+  recordedEncryption,
+  wantedResources,
+} from '../state/encryption.ts';
 import { formerKeyStillSigns } from '../state/kubelet-keys.ts';
 import { isKnown } from '../state/last-applied.ts';
 import { isSilent } from '../state/leaving-machine.ts';
@@ -66,6 +74,7 @@ const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ whe
 /** All reasons for a further plan. The first one that applies is announced. */
 const reasons: readonly Reason[] = [
   { left: (view) => situationOf(view).etcd === 'needs-certificates' && when('etcd answers again') },
+  { left: (view) => awaitsRestoredData(view) && when('etcd has the data of the backup') },
   { after: ENCRYPTING, left: (view) => hasNextPass(view) && when('this pass of the encryption is complete') },
   { after: [apiServersBack], left: (view) => when('an API server is ready', joiningOrLeaving(view)) },
   { left: whenKubeletsAreInstalled },

@@ -56,7 +56,13 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
     const hosts = new Set(early.map((f) => f.host));
     return { ok: false, refusals: unique(early), warnings: leftOut, wanted: steps.filter((s) => !hosts.has(s.on)) };
   }
-  if (!beginsRefused(judged)) refusals.push(...ruleFindings(steps, view, policy));
+  // The first steps of a rotation change the vault. The engine asks the rules after these steps, and so does the plan.
+  const atRisk =
+    intent.kind === 'rotate'
+      ? stages.find((stage) => drafts.some((d) => d.step.risk !== 'safe' && stage.candidates.includes(d.candidate)))
+          ?.view
+      : view;
+  if (!beginsRefused(judged)) refusals.push(...ruleFindings(steps, atRisk ?? view, policy));
   if (steps.length === 0) refusals.push(...(workflow.awaited?.(view, intent) ?? []));
   if (refusals.length > 0) return { ok: false, refusals: unique(refusals), warnings: leftOut, wanted: steps };
   const warnings = [...leftOut, ...(workflow.warnings?.(view, intent) ?? [])];

@@ -2,6 +2,7 @@ import type { Leaving } from '../desired/types.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import type { Digest, HostId, StepId } from '../model/ids.ts';
+import type { BackupKeys, KeyId } from '../ports/history.ts';
 import type { ClusterKeyName } from '../ports/vault.ts';
 import type { Change, Later, Risk } from '../steps/lib/types.ts';
 
@@ -21,9 +22,16 @@ export type Intent =
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly HostId[]; held?: readonly HostId[] }
   /**
    * Rotates etcd's CA, the keys of Kubernetes in `keys`, or the `encryption` key. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. `stolen` says
-   * that somebody else may have the present keys.
+   * that somebody else may have the present keys. `theft` has the keys that the plan first records as stolen.
    */
-  | { kind: 'rotate'; undo?: true; keys?: readonly ClusterKeyName[]; encryption?: true; stolen?: true }
+  | {
+      kind: 'rotate';
+      undo?: true;
+      keys?: readonly ClusterKeyName[];
+      encryption?: true;
+      stolen?: true;
+      theft?: readonly KeyId[];
+    }
   /** Deletes the data that restores have moved aside. */
   | { kind: 'discard-old' }
   /** Puts back the data that an unfinished restore has moved aside. */
@@ -49,6 +57,8 @@ export interface BackupToRestore {
   etcdVersion: string;
   /** The machine whose member the data comes from. */
   member?: string;
+  /** Absent in backups of older versions. */
+  keys?: BackupKeys;
 }
 
 /** A limit for steps that may run in parallel on different machines: at most `atOnce` of the steps with this budget run at the same time. */

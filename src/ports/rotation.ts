@@ -124,3 +124,14 @@ export function mayFollow(from: RotationState, to: RotationState): boolean {
     (state) => state !== null && state !== 'ended' && isSameState(state, to),
   );
 }
+
+/** Orders the states of one rotation. Each state of a rollback is later than every state from which the rotation can turn. */
+export function rankOf({ pass, back }: RotationState): number {
+  const number = rotationPasses.indexOf(pass);
+  return back === true ? number + 0.5 : number;
+}
+
+/** Returns the state in which a rotation ends at once, because no machine is left. The CA that signs stays, unless its key is lost. */
+export function endedEarly(record: RotationRecord): RotationRecord {
+  return { ...record, pass: 'drop', ...(formerSigns(record) && record.lent === undefined ? { back: true } : {}) };
+}

@@ -2,6 +2,7 @@ import type { Digest, HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
 import type { Encryption, EncryptionState } from './encryption.ts';
+import type { History, Theft } from './history.ts';
 import type { CertificatePair, SigningPair } from './issuer.ts';
 import type { KeyRotation, NextKeys } from './key-rotation.ts';
 import type { LentClient, Rotation, RotationState } from './rotation.ts';
@@ -65,6 +66,8 @@ export interface ClusterIdentity {
   seed?: Seed;
   /** The same as `Inventory.drains`. It is stored here too, because the inventory does not exist until the first apply has finished. */
   drains?: true;
+  /** Absent until the first rotation or theft. */
+  history?: History;
 }
 
 /** The keys that the control planes of a Kubernetes cluster share. `kubeadm init` would make them itself if they were missing. */
@@ -284,6 +287,10 @@ export interface Vault {
   readonly moveKeyRotation: (to: RotationState) => Promise<void>;
   /** The same as {@link endRotation}, for Kubernetes' keys. */
   readonly endKeyRotation: () => Promise<void>;
+  /** Records that somebody else may have these keys. */
+  readonly recordTheft: (theft: Theft) => Promise<void>;
+  /** Returns the vault's files as one age file for the vault's recipients. Each backup includes it. */
+  readonly sealedCopy: () => Promise<string>;
   /** Returns every encryption key that the cluster has had, by name. */
   readonly encryptionKeys: () => Promise<ReadonlyMap<string, Secret>>;
   /** Records a state of the encryption, and adds keys. No key is ever removed. Rejects with `vault.conflict` when the vault has a later state. */

@@ -1,11 +1,11 @@
-import { rotates } from '../desired/key-rotation.ts';
-import { paths } from '../desired/paths.ts';
+import { replacedAt, rotates } from '../desired/key-rotation.ts';
 import type { KubeTrustFact } from '../facts/kube-trust.ts';
 import type { View } from '../facts/types.ts';
-import { isMap, parseJson } from '../model/fields.ts';
 import { publicHalvesIn } from '../model/trusted.ts';
 import type { KubeRef } from '../ports/kube-api.ts';
 import { clusterOf } from './cluster-view.ts';
+import { historyOf, namesOf } from './history.ts';
+import { markOn } from './key-files.ts';
 
 /** What the cluster's objects lack in the present pass of a rotation of Kubernetes' keys. */
 export interface TrustLacks {
@@ -28,12 +28,11 @@ export function trustLacks(view: View): TrustLacks | null {
   if (keyRotation === undefined) return NOTHING;
   const trust = clusterOf(view)?.trust;
   if (trust === undefined) return null;
-  const wanted = restartMark(view);
   return {
     pods: rotates(desired, 'kubernetes-ca') && trust.ofPods.some((cas) => cas !== clusterKeys.get('kubernetes-ca')),
     extensions: extensionsLack(view, trust),
     workloads: trust.workloads
-      .filter(({ restartedFor }) => wanted !== null && restartedFor !== wanted)
+      .filter(({ restartedFor }) => !restartedFor.startsWith(restartMark(view) ?? ''))
       .map(({ ref }) => ref),
     tokens: keyRotation.pass === 'drop' ? trust.oldTokens : [],
   };
@@ -48,6 +47,23 @@ export function restartMark({ desired }: View): string | null {
   if (keyRotation === undefined || keyRotation.back === true || !rotates(desired, 'kubernetes-ca')) return null;
   const { begunAt, pass, cross } = keyRotation;
   return pass === 'drop' && cross === undefined ? `${begunAt} alone` : begunAt;
+}
+
+/** Returns the annotation that says that a workload's pods have restarted since another service account key signs; null in passes that need no such restart. */
+export function tokenMark({ desired }: View): string | null {
+  const { keyRotation } = desired;
+  if (keyRotation?.pass !== 'issue' || !rotates(desired, 'service-account')) return null;
+  return `${keyRotation.begunAt} ${keyRotation.back === true ? 'back' : 'tokens'}`;
+}
+
+/** Returns the workloads of the pod network and of add-ons that may hold a token of the other key. kube-proxy and CoreDNS read theirs again. */
+export function tokenHolders(view: View): readonly KubeRef[] {
+  const mark = tokenMark(view);
+  const isOfKubeadm = ({ namespace, name }: KubeRef): boolean =>
+    namespace === 'kube-system' && ['kube-proxy', 'coredns'].includes(name);
+  return (clusterOf(view)?.trust?.workloads ?? []).flatMap(({ ref, restartedFor }) =>
+    mark === null || restartedFor === mark || isOfKubeadm(ref) ? [] : [ref],
+  );
 }
 
 function extensionsLack({ desired }: View, { ofExtensions }: KubeTrustFact): TrustLacks['extensions'] {
@@ -72,12 +88,22 @@ export function isClusterInfoOld(view: View): boolean {
   return lastRotationOf(view) !== null || desired.keyRotation !== undefined;
 }
 
-/** Returns when the last rotation began that has reached the control planes; null if there was none. */
-export function lastRotationOf({ desired, facts }: View): string | null {
-  const times = [...desired.controlPlanes.keys()].flatMap((on) => {
-    const files = facts.hosts.get(on)?.files;
-    const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
-    return isMap(mark) && typeof mark.begunAt === 'string' ? [mark.begunAt] : [];
-  });
-  return times.toSorted().at(-1) ?? null;
+/**
+ * Returns when the last rotation of Kubernetes' keys began that has ended; null if there was none. The vault's history
+ * knows it. A rotation by an older keelson shows only in the names of the CAs, and in the control planes' marks.
+ */
+export function lastRotationOf(view: View): string | null {
+  const { desired } = view;
+  const times = [
+    ...historyOf(view).rotations.flatMap(({ begunAt, to }) => (namesOf(to).includes('etcd-ca') ? [] : [begunAt])),
+    ...[...desired.controlPlanes.keys()].flatMap((on) => markOn(view, on)?.begunAt ?? []),
+    replacedAt(desired, 'kubernetes-ca'),
+    replacedAt(desired, 'front-proxy-ca'),
+  ];
+  return (
+    times
+      .filter((time) => time !== '' && time !== desired.keyRotation?.begunAt)
+      .toSorted()
+      .at(-1) ?? null
+  );
 }

@@ -140,3 +140,15 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
   const isWaiting = writesAsWanted(view.desired, state) && !isProved(view, state);
   return [...serversBehind(view), ...(isWaiting ? ['not all objects in etcd are known to be written again'] : [])];
 }
+
+/** Whether the plan only gives a new external etcd the data of a backup. That data says which keys the surviving control planes need. */
+export function awaitsRestoredData(view: View): boolean {
+  const { cluster, config, encryption } = view.desired;
+  const isRebuilt = cluster.seed !== null && !isFounded(cluster.phase) && config.spec.etcd.topology === 'external';
+  return isRebuilt && encryption !== undefined && possibleServers(view).length > 0;
+}
+
+/** Returns the state in which API servers get none of the vault's keys. The vault keeps the keys for later backups. */
+export function switchedOff({ serial }: EncryptionState): EncryptionState {
+  return { ...NONE, serial: serial + 1, since: serial + 1 };
+}

@@ -7,7 +7,7 @@ import { isMap, parseJson } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import { publicHalvesIn } from '../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
-import { type RotationState, rotationPasses } from '../ports/rotation.ts';
+import type { RotationState } from '../ports/rotation.ts';
 import { type ClusterKeyName, clusterKeyNames } from '../ports/vault.ts';
 import { namesOtherFile } from './encrypting-servers.ts';
 import { factOf } from './fact.ts';
@@ -27,12 +27,6 @@ export function markOn({ facts }: View, on: HostId): RotationMark | null {
   const files = facts.hosts.get(on)?.files;
   const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
   return isMap(mark) && isMap(mark.keys) ? (mark as unknown as RotationMark) : null;
-}
-
-/** Orders the states of one rotation. Each state on the way back is later than every state from which the rotation can turn. */
-export function rankOf({ pass, back }: Pick<RotationMark, 'pass' | 'back'>): number {
-  const number = rotationPasses.indexOf(pass);
-  return back === true ? number + 0.5 : number;
 }
 
 /** Whether a rotation is in progress, or has changed this control plane's keys before. keelson then holds all its certificates and kubeconfigs to the vault's keys. */
@@ -74,14 +68,26 @@ export function oldKubeconfigs(view: View, on: HostId): readonly (typeof compone
   return componentKubeconfigs.filter((name) => authorities?.has(name) === true && authorities.get(name) !== wanted);
 }
 
-/** Returns the components that have to restart when the machine gets the service accounts' keys, because they read them only when they start. */
+/** Returns the components that have to restart when the machine gets other keys, because they read them only when they start. */
 export function readersOfChangedKeys(view: View, on: HostId): readonly Component[] {
   const { text, publicKeys } = factOf(view, on, 'files');
   const files = clusterKeyFiles.find(({ name }) => name === 'service-account');
   const wanted = view.desired.clusterKeys.get('service-account');
   if (!isRotated(view, on) || files === undefined || wanted === undefined) return [];
   if (publicKeys.get(files.key) !== publicKeySha256(wanted)) return ['kube-apiserver', 'kube-controller-manager'];
-  return text.get(files.public) === wanted ? [] : ['kube-apiserver'];
+  return text.get(files.public) === wanted && !getsOtherKubeletCas(view, on) ? [] : ['kube-apiserver'];
+}
+
+/** An API server reads the CAs with which it verifies kubelets only when it starts. Kubelets change their certificates in the second pass. */
+function getsOtherKubeletCas(view: View, on: HostId): boolean {
+  const { text } = factOf(view, on, 'files');
+  const verifies =
+    text.get(paths.apiServerManifest)?.includes(`--kubelet-certificate-authority=${paths.kubernetesCa}`) === true;
+  return (
+    verifies &&
+    view.desired.keyRotation?.pass !== 'trust' &&
+    text.get(paths.kubernetesCa) !== view.desired.clusterKeys.get('kubernetes-ca')
+  );
 }
 
 /** Whether a component has to restart after its keys or its kubeconfig have changed. The step that changes them prepares the restart, which then counts instead. */

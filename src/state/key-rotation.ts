@@ -1,11 +1,12 @@
 import { clusterKeyFiles, controlPlaneCertificateFiles } from '../desired/cluster-keys.ts';
 import { components, nextManifest } from '../desired/components.ts';
-import { rotates } from '../desired/key-rotation.ts';
+import { chainOf, rotates, signerOf } from '../desired/key-rotation.ts';
+import { KUBELET_SERVING, signsKubelets } from '../desired/kubelet-serving.ts';
 import { API_SERVER_CERTIFICATE } from '../desired/node-certificates.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { publicKeySha256 } from '../model/x509.ts';
-import { isClusterInfoOld, trustLacks } from './cluster-trust.ts';
+import { chainsTo, publicKeySha256 } from '../model/x509.ts';
+import { isClusterInfoOld, tokenHolders, trustLacks } from './cluster-trust.ts';
 import { factOf, isThere } from './fact.ts';
 import { leafLacks, oldKubeconfigs, rotationFiles } from './key-files.ts';
 import { kubeletLacks, needsRestart } from './kubelet-keys.ts';
@@ -54,6 +55,12 @@ function ofControlPlane(view: View, on: HostId): readonly string[] {
 
 function ofKubelet(view: View, on: HostId): readonly string[] {
   const lacks = kubeletLacks(view, on);
+  const { desired } = view;
+  const served = factOf(view, on, 'files').text.get(KUBELET_SERVING.certPath) ?? '';
+  const mustServe =
+    desired.keyRotation?.pass === 'issue' && rotates(desired, 'kubernetes-ca') && signsKubelets(desired.config);
+  if (mustServe && !(chainsTo(served, signerOf(desired, 'kubernetes-ca')) && served.includes(chainOf(desired))))
+    return [`the kubelet of ${on} does not have the serving certificate of this pass`];
   const isDone = !needsRestart(lacks) && !lacks.caFile && lacks.left.length === 0;
   return isDone ? [] : [`the kubelet of ${on} does not have the keys of this pass`];
 }
@@ -65,7 +72,7 @@ function ofObjects(view: View): readonly string[] {
     ...(isClusterInfoOld(view) ? ['ConfigMap kube-public/cluster-info has other CAs'] : []),
     ...(lacks.pods ? ['some namespaces give their pods other CAs'] : []),
     ...(lacks.extensions === null ? [] : ['extension API servers trust other CAs']),
-    ...lacks.workloads.map(
+    ...[...lacks.workloads, ...tokenHolders(view)].map(
       ({ kind, namespace, name }) => `the pods of ${kind} ${namespace}/${name} have not restarted`,
     ),
     ...lacks.tokens.map(({ namespace, name }) => `Secret ${namespace}/${name} has a token of the dropped key`),

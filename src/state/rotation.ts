@@ -47,11 +47,12 @@ export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolea
 
 /** Whether the API server must restart to trust etcd's current CAs, because it reads them only at start. */
 export function serverLags(view: View, on: HostId): boolean {
-  const { rotation, caCertificate, config, controlPlanes } = view.desired;
+  const { rotation, caCertificate, cluster, config, controlPlanes } = view.desired;
+  if (caCertificate === null || !controlPlanes.has(on)) return false;
+  // A control plane that has outlived its etcd may meet one with another CA.
+  if (rotation === undefined && (cluster.seed === null || config.spec.etcd.topology === 'stacked')) return false;
   // The pass `issue` only changes which of the two trusted CAs comes first.
-  if (rotation === undefined || rotation.pass === 'issue' || caCertificate === null || !controlPlanes.has(on))
-    return false;
-  if (rotation.pass === 'trust' && rotation.cross !== undefined) return false;
+  if (rotation?.pass === 'issue' || (rotation?.pass === 'trust' && rotation.cross !== undefined)) return false;
   // A stacked member restarts together with its API server.
   if (config.spec.etcd.topology === 'stacked' && memberLags(view, on)) return false;
   const files = factOf(view, on, 'files');

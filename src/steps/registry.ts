@@ -6,7 +6,12 @@ import { backupSchedule } from './backup/backup-schedule.ts';
 import { batchBegins } from './drain/batch-begins.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from './encryption/encryption-file.ts';
 import { encryptionKept } from './encryption/encryption-kept.ts';
-import { encryptionInUse, encryptionMoved, encryptionRotated } from './encryption/encryption-moved.ts';
+import {
+  encryptionGivenUp,
+  encryptionInUse,
+  encryptionMoved,
+  encryptionRotated,
+} from './encryption/encryption-moved.ts';
 import { formerValuesCleared, objectsRewritten } from './encryption/objects-rewritten.ts';
 import { clusterIdentity, foundingBegins } from './etcd/cluster-identity.ts';
 import { etcdCertificates } from './etcd/etcd-certificates.ts';
@@ -24,6 +29,7 @@ import { etcdRestored, restoreStop } from './etcd/restore.ts';
 import { etcdDataBrought } from './etcd/restored-data.ts';
 import { etcdSurvivor } from './etcd/survivor.ts';
 import { apiServerCertificate } from './kubernetes/control-plane/api-server-certificate.ts';
+import { apiServerResumed } from './kubernetes/control-plane/api-server-resumed.ts';
 import { apiServersBack } from './kubernetes/control-plane/api-servers-back.ts';
 import { clusterKeys, controlPlaneKeys } from './kubernetes/control-plane/cluster-keys.ts';
 import { componentFiles, componentFilesRemoved } from './kubernetes/control-plane/component-files.ts';
@@ -85,6 +91,8 @@ import { kubeletKeys } from './rotation/kubelet-keys.ts';
 import { rotationEnded } from './rotation/rotation-ended.ts';
 import { rotationMoved } from './rotation/rotation-moved.ts';
 import { rotationSettled } from './rotation/rotation-settled.ts';
+import { theftRecorded } from './rotation/theft-recorded.ts';
+import { tokensRenewed } from './rotation/tokens-renewed.ts';
 import { trustPublished } from './rotation/trust-published.ts';
 import { controlPlaneUpgraded } from './upgrade/control-plane-upgraded.ts';
 import { joinsWithVersion } from './upgrade/joins-with-version.ts';
@@ -97,6 +105,7 @@ import { versionRecorded } from './upgrade/version-recorded.ts';
 import { workerUpgraded } from './upgrade/worker-upgraded.ts';
 import { upkeepSchedule } from './upkeep/upkeep-schedule.ts';
 import { inventory } from './vault/inventory.ts';
+import { vaultCopied } from './vault/vault-copied.ts';
 import { vaultReseal } from './vault/vault-reseal.ts';
 import { vaultRetire } from './vault/vault-retire.ts';
 
@@ -218,6 +227,11 @@ export const stepKinds: readonly Step[] = [
   trustPublished,
   formerKeysCleared,
   keysEnded,
+  tokensRenewed,
+  theftRecorded,
+  vaultCopied,
+  apiServerResumed,
+  encryptionGivenUp,
   resetHost,
   vaultRetire,
 ];

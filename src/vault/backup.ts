@@ -4,6 +4,7 @@ import { access } from 'node:fs/promises';
 import { type TarFile, tarFiles } from '../files/tar.ts';
 import { asKeelsonError, KeelsonError } from '../model/errors.ts';
 import { cannotRead } from '../model/file-error.ts';
+import type { BackupKeys } from '../ports/history.ts';
 import { realFileSystem } from './files.ts';
 import { type AgeIdentity, readIdentity } from './identity.ts';
 import { unsealStream } from './seal.ts';
@@ -13,6 +14,8 @@ export const NOTE = 'backup.json';
 export const CONFIGURATION = 'cluster.yaml';
 /** A JSON object with the files that cluster.yaml refers to: it maps each path to the file's text. Older backups do not have this file. */
 export const FILES = 'files.json';
+/** The vault of the backup's time, sealed once more: a machine that makes backups must not be able to open it. Older backups do not have this file. */
+export const VAULT = 'vault.age';
 export const DATABASE = 'etcd.db';
 
 /** The content of backup.json: it describes the cluster and the data in a backup. */
@@ -31,6 +34,8 @@ export interface BackupNote {
   kubernetesVersion: string;
   /** The revision of etcd's data just before the copy began. The copy may also contain later revisions. */
   revision: string;
+  /** Which keys the backup belongs to. Absent in older backups, and in those of an etcd on Kubernetes. */
+  keys?: BackupKeys;
 }
 
 const SHA256_BYTES = 32;
@@ -109,4 +114,16 @@ function unreadable(file: string, cause: unknown): KeelsonError {
 
 export function damaged(file: string, why: string): KeelsonError {
   return new KeelsonError('backup.damaged', `${file} cannot be used: ${why}`, { where: file });
+}
+
+/** Returns the texts in a backup, by their names. They come before etcd's data, which is not read. */
+export async function backupTexts(file: string, identityFile: string): Promise<ReadonlyMap<string, string>> {
+  const texts = new Map<string, string>();
+  for await (const { path, pieces } of backupFiles(file, identityFile)) {
+    if (path === DATABASE) break;
+    const read: Uint8Array[] = [];
+    for await (const piece of pieces) read.push(piece);
+    texts.set(path, Buffer.concat(read).toString('utf8'));
+  }
+  return texts;
 }

@@ -1,10 +1,12 @@
 import { KeelsonError } from '../model/errors.ts';
+import { withRotation } from '../ports/history.ts';
 import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
 import { failingAs, writeAtomic } from './files.ts';
 import type { OpenVault } from './open.ts';
 import { wantedRecipients } from './recipients.ts';
 import { encodeCaKey, encodeKeyRotation } from './records.ts';
 import type { Place } from './rotation.ts';
+import { writeHistory } from './rotation.ts';
 import { seal } from './seal.ts';
 
 /** Writes the record of a rotation of Kubernetes' keys, and then the files of the keys that sign. While the record exists, only the record counts. */
@@ -12,6 +14,7 @@ export async function recordKeyRotation(place: Place, vault: OpenVault, record: 
   const recipients = wantedRecipients(vault.age, place.options.recipients);
   const text = await seal(encodeKeyRotation(record, vault.identity.clusterUid), recipients);
   await writeAtomic(place.fs, place.paths.keyRotation, text);
+  await writeHistory(place, vault, withRotation(vault.identity.history, record));
   await writeSigners(place, vault, record);
 }
 
@@ -20,6 +23,7 @@ export async function endKeyRotation(place: Place, vault: OpenVault, record: Key
   if (record === null) return;
   if (record.pass !== 'drop') throw new KeelsonError('vault.conflict', 'Both keys of the rotation are still trusted.');
   await writeSigners(place, vault, record);
+  await writeHistory(place, vault, withRotation(vault.identity.history, record, true));
   await failingAs(place.paths.keyRotation, () => place.fs.unlink(place.paths.keyRotation));
 }
 

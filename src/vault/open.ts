@@ -5,6 +5,7 @@ import { reveal } from '../model/reveal.ts';
 import type { Secret } from '../model/secret.ts';
 import { type ParsedCertificate, parseCertificate, tryParseCertificate } from '../model/x509.ts';
 import type { EncryptionRecord } from '../ports/encryption.ts';
+import { reconcile } from '../ports/history-check.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, otherIn, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
@@ -104,6 +105,18 @@ export type VaultContent = { is: 'absent' } | SealedVault | OpenVault;
 
 /** Reads the vault. Checks each file separately, and that all files belong to the same cluster. Never writes. */
 export async function openVault(fs: FileSystem, folder: string, identityFile: string): Promise<VaultContent> {
+  const { cluster } = vaultPaths(folder);
+  const before = await readOptional(fs, cluster);
+  try {
+    return await readFiles(fs, folder, identityFile);
+  } catch (error) {
+    // Another process may have moved a rotation while the files were read.
+    if ((await readOptional(fs, cluster)) === before) throw error;
+    return readFiles(fs, folder, identityFile);
+  }
+}
+
+async function readFiles(fs: FileSystem, folder: string, identityFile: string): Promise<VaultContent> {
   const paths = vaultPaths(folder);
   // The files are read in the reverse order of writing. So if a file exists, the files that it depends on also exist when they are read. The rotation record is
   // read first, because the end of a rotation removes it only after writing etcd-ca.crt and etcd-ca.key.age.
@@ -165,14 +178,24 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   }
   const openKey = (armored: string, half: string, where: string): Promise<Secret> =>
     openPair(armored, age, identity, half, where);
+  const rotated = {
+    rotation: rotationText === null ? null : await openRotation(rotationText, age, identity, paths.rotation),
+    keyRotation:
+      keyRotationText === null ? null : await openKeyRotation(keyRotationText, age, identity, paths.keyRotation),
+    halves: new Map(
+      [{ name: 'etcd-ca' as const, public: caCertificate }, ...halves].flatMap(({ name, public: pem }) =>
+        pem === null ? [] : [[name, pem] as const],
+      ),
+    ),
+  };
+  const { rotation, keyRotation, history } = reconcile(identity.history, rotated, folder);
   // A crash while the CA was being stored leaves a key without its certificate. Such a key has not signed anything.
   const caKey =
-    caKeyText === null || caCertificate === null || rotationText !== null
+    caKeyText === null || caCertificate === null || rotation !== null
       ? null
       : await openKey(caKeyText, caCertificate, paths.caKey);
   const clusterKeys = new Map<ClusterKeyName, ClusterKey>();
-  const keyRotation =
-    keyRotationText === null ? null : await openKeyRotation(keyRotationText, age, identity, paths.keyRotation);
+
   const signers = keyRotation === null ? null : signersIn(keyRotation);
   for (const { name, public: half, key, files } of halves) {
     const signer = signers?.get(name);
@@ -182,12 +205,12 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   }
   const backupAccess = await openBackupAccess(fs, paths.backupAccess, age);
   const told = toldText === null ? null : decodeTold(toldText, paths.told);
-  const rotation = rotationText === null ? null : await openRotation(rotationText, age, identity, paths.rotation);
+
   const signs = rotation === null ? null : authoritiesIn(rotation).signs;
   const authority = signs === null ? { caKey } : signedBy(signs, inventory);
   return {
     is: 'open',
-    identity,
+    identity: history === undefined ? identity : { ...identity, history },
     age,
     clusterKeys,
     backupAccess,

@@ -6,7 +6,7 @@ ${'='.repeat(41 + cluster.length)}
 This folder is keelson's only memory. Everything else it reads from the machines. Back the folder up, together with the age
 identity that opens it, but not in the same place: both together are as good as root on every machine of the cluster.
 
-cluster.age         Sealed. The cluster's unique id, etcd's initial cluster token, and how far the cluster has come.
+cluster.age         Sealed. The cluster's unique id, etcd's initial cluster token, how far the cluster has come, and all rotations and thefts.
                     Lost: keelson refuses to touch the machines, because it cannot know the cluster as its own, and it
                     never founds a cluster over data that is there. Restore it from a backup, or run
                     "keelson vault recover", which makes a new vault from what the machines have.
@@ -15,7 +15,7 @@ etcd-ca.key.age     Sealed. The CA's private key, and by default its only copy.
                     Lost: the running cluster goes on, but no certificate can be renewed and no member replaced, until
                     every machine has been given a new CA.
 rotation.age        Sealed, only while etcd's CA is being replaced: both CAs with their keys, and how far this has come.
-                    Lost: the CA in etcd-ca.* goes on, but the rotation can neither end nor be undone by keelson.
+                    Lost: keelson refuses the vault.
                     If etcd-ca.key.age is absent, this file has the only key: take it from a copy, or run "keelson vault recover".
 kubernetes-ca.*, front-proxy-ca.*, service-account.*
                     Of a whole Kubernetes cluster: what its control planes share. Certificates and public keys in clear,

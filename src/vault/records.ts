@@ -23,7 +23,36 @@ import {
 /** Increase this when a file's content changes in a way that the present version cannot read. */
 const VERSION = 1;
 
+/** The version of a cluster.age with a history. Without one the file keeps version 1, so that an older keelson can open it. */
+const WITH_HISTORY = 2;
+
 const time = z.iso.datetime();
+
+const keyIds = z.array(z.string()).readonly();
+const isTrue = z.literal(true).exactOptional();
+
+const historySchema = z.object({
+  serial: z.int().min(0),
+  rotations: z
+    .array(
+      z.object({
+        begunAt: z.string(),
+        from: keyIds,
+        to: keyIds,
+        pass: z.enum(rotationPasses),
+        back: isTrue,
+        ended: isTrue,
+      }),
+    )
+    .readonly(),
+  thefts: z.array(z.object({ at: z.string(), keys: keyIds })).readonly(),
+});
+
+export const backupKeysSchema = z.object({
+  inUse: keyIds,
+  encryption: z.enum(['vault', 'own', 'none']),
+  history: historySchema,
+});
 
 const identitySchema = z.strictObject({
   clusterUid: z.uuid(),
@@ -54,6 +83,7 @@ const identitySchema = z.strictObject({
     })
     .exactOptional(),
   drains: z.literal(true).exactOptional(),
+  history: historySchema.exactOptional(),
 });
 
 const port = z.int().min(1).max(65_535);
@@ -106,7 +136,9 @@ const inventorySchema = z.strictObject({
 });
 
 export function encodeIdentity(identity: ClusterIdentity): Secret {
-  return new Secret(encode('cluster', identitySchema.parse(identity)));
+  return new Secret(
+    encode('cluster', identitySchema.parse(identity), identity.history === undefined ? VERSION : WITH_HISTORY),
+  );
 }
 
 export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
@@ -274,6 +306,17 @@ export function decodeRecipients(text: string, where: string): string[] {
   return lines.filter((line) => line !== '' && !line.startsWith('#'));
 }
 
+const copySchema = z.strictObject({ files: z.record(z.string(), z.string()) });
+
+/** Returns the content of a backup's vault.age: the text of each file, by its name. */
+export function encodeCopy(files: Readonly<Record<string, string>>): Secret {
+  return new Secret(encode('vault', { files }));
+}
+
+export function decodeCopy(text: Secret, where: string): Readonly<Record<string, string>> {
+  return decode('vault', copySchema, reveal(text), where).files;
+}
+
 export function encodePlan(digest: Digest, plan: unknown): string {
   return encode('plan', { digest, plan });
 }
@@ -288,14 +331,14 @@ export function encodeJournalHeader(run: string): string {
   return JSON.stringify({ keelson: 'journal', version: VERSION, run });
 }
 
-function encode(kind: string, content: object): string {
-  return `${JSON.stringify({ keelson: kind, version: VERSION, ...content }, null, 2)}\n`;
+function encode(kind: string, content: object, version = VERSION): string {
+  return `${JSON.stringify({ keelson: kind, version, ...content }, null, 2)}\n`;
 }
 
 function decode<T>(kind: string, schema: z.ZodType<T>, text: string, where: string): T {
   const { keelson, version, ...content } = decodeHeader(text, where);
   if (keelson !== kind) throw damaged(where, `it is not a keelson ${kind} file`);
-  checkVersion(version, where);
+  checkVersion(version, where, kind === 'cluster' ? WITH_HISTORY : VERSION);
   const result = schema.safeParse(content);
   if (result.success) return result.data;
   const issue = result.error.issues[0];
@@ -312,10 +355,10 @@ export function decodeHeader(text: string, where: string): z.infer<typeof header
   }
 }
 
-export function checkVersion(version: number, where: string): void {
-  if (version === VERSION) return;
+export function checkVersion(version: number, where: string, newest = VERSION): void {
+  if (version >= VERSION && version <= newest) return;
   if (!(version > VERSION)) throw damaged(where, 'it has no known version');
-  throw new KeelsonError('vault.version', `${where} has version ${version}; this keelson knows ${VERSION}.`, { where });
+  throw new KeelsonError('vault.version', `${where} has version ${version}; this keelson knows ${newest}.`, { where });
 }
 
 export function damaged(where: string, why: string): KeelsonError {

@@ -219,7 +219,12 @@ async function contentsOf(
 }
 
 /** Returns the paths of the vault files that a recovery replaces. Host keys, journals and saved plans are not included: they stay as they are. */
-function recordPaths({ knownHosts: _hosts, lock: _lock, readme: _readme, ...paths }: ReturnType<typeof vaultPaths>) {
+export function recordPaths({
+  knownHosts: _hosts,
+  lock: _lock,
+  readme: _readme,
+  ...paths
+}: ReturnType<typeof vaultPaths>) {
   const { clusterKeys, ...single } = paths;
   return [
     ...clusterKeyNames.flatMap((name) => [clusterKeys[name].key, clusterKeys[name].public]),

@@ -90,7 +90,7 @@ describe('a vault during a rotation of etcd’s CA', () => {
     const remains = await readRemains({ folder: join(home, 'lab'), identityFile: join(home, 'identity.txt') });
     expect(remains).toMatchObject({ etcdCa: null, rotated: [{ certificate: former.certificate }] });
     rmSync(join(home, 'lab', 'rotation.age'));
-    expect(await made.read()).toMatchObject({ is: 'open', hasCaKey: false });
+    await expect(made.read()).rejects.toMatchObject({ code: 'vault.unreadable' });
   });
 
   it.each<[string, RotationState[], string[][]]>([

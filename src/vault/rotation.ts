@@ -1,5 +1,6 @@
 import { KeelsonError } from '../model/errors.ts';
 import { parseCertificate } from '../model/x509.ts';
+import { type History, withRotation } from '../ports/history.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import {
   authoritiesIn,
@@ -12,7 +13,7 @@ import {
 import { type FileSystem, failingAs, readOptional, writeAtomic } from './files.ts';
 import type { OpenVault, vaultPaths } from './open.ts';
 import { wantedRecipients } from './recipients.ts';
-import { encodeCaKey, encodeInventory, encodeRotation } from './records.ts';
+import { encodeCaKey, encodeIdentity, encodeInventory, encodeRotation } from './records.ts';
 import { seal } from './seal.ts';
 
 export interface Place {
@@ -31,7 +32,7 @@ export async function beginRotation(
   const { caCertificate, caKey, rotation } = vault;
   if (rotation !== null || vault.keyRotation !== null) throw conflict('A rotation is in progress already.');
   if (caCertificate === null || caKey === null) throw conflict('The vault holds no etcd CA that could be replaced.');
-  await record(place, vault, {
+  await recordRotation(place, vault, {
     pass: 'trust',
     begunAt,
     former: { certificate: caCertificate, key: caKey },
@@ -47,7 +48,7 @@ export async function moveRotation(place: Place, vault: OpenVault, to: RotationS
   if (!mayFollow(rotation, to))
     throw conflict(`The rotation of etcd’s CA is at the pass “${rotation.pass}”, which another one follows.`);
   const { back: _back, ...rest } = rotation;
-  await record(place, vault, { ...rest, ...to });
+  await recordRotation(place, vault, { ...rest, ...to });
 }
 
 /** Ends a CA rotation: writes the final CA to etcd-ca.crt and etcd-ca.key.age, and then removes the rotation record. */
@@ -57,13 +58,15 @@ export async function endRotation(place: Place, vault: OpenVault): Promise<void>
   if (rotation.pass !== 'drop') throw conflict('Both CAs of the rotation are still trusted.');
   const { cross: _cross, ...ended } = rotation;
   await writeAuthority(place, vault, ended);
+  await writeHistory(place, vault, withRotation(vault.identity.history, rotation, true));
   await failingAs(place.paths.rotation, () => place.fs.unlink(place.paths.rotation));
 }
 
-async function record(place: Place, vault: OpenVault, next: RotationRecord): Promise<void> {
+export async function recordRotation(place: Place, vault: OpenVault, next: RotationRecord): Promise<void> {
   const recipients = wantedRecipients(vault.age, place.options.recipients);
   const text = await seal(encodeRotation(next, vault.identity.clusterUid), recipients);
   await writeAtomic(place.fs, place.paths.rotation, text);
+  await writeHistory(place, vault, withRotation(vault.identity.history, next));
   await writeAuthority(place, vault, next);
 }
 
@@ -81,6 +84,18 @@ async function writeAuthority(place: Place, vault: OpenVault, rotation: Rotation
   const caFingerprint256 = parseCertificate(signs.certificate).fingerprint256;
   // The inventory is always rewritten: after a crash the file may have a stale fingerprint, even though `vault.inventory` shows the right one.
   if (inventory !== null) await writeAtomic(fs, paths.inventory, encodeInventory({ ...inventory, caFingerprint256 }));
+}
+
+export async function writeHistory(
+  { fs, paths, options }: Place,
+  { age, identity }: OpenVault,
+  history: History,
+): Promise<void> {
+  await writeAtomic(
+    fs,
+    paths.cluster,
+    await seal(encodeIdentity({ ...identity, history }), wantedRecipients(age, options.recipients)),
+  );
 }
 
 function conflict(message: string): KeelsonError {

@@ -8,9 +8,10 @@ import type { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
 import { encryptionIn } from '../ports/encryption.ts';
+import { withTheft } from '../ports/history.ts';
 import type { CertificatePair } from '../ports/issuer.ts';
 import { begunRecord, cutShort, keyRotationIn, movedRecord, otherIn } from '../ports/key-rotation.ts';
-import { authoritiesIn, chainIn, formerSigns, lentIn, rotationIn } from '../ports/rotation.ts';
+import { authoritiesIn, chainIn, endedEarly, lentIn, rotationIn } from '../ports/rotation.ts';
 import {
   type ClusterIdentity,
   type ClusterKey,
@@ -24,6 +25,7 @@ import {
   type VaultState,
 } from '../ports/vault.ts';
 import { backupDatabase } from './backup.ts';
+import { packFiles } from './copy.ts';
 import { storeEncryption } from './encryption.ts';
 import {
   ensureFolder,
@@ -55,7 +57,7 @@ import {
   encodeRotation,
   encodeTold,
 } from './records.ts';
-import { beginRotation, endRotation, moveRotation } from './rotation.ts';
+import { beginRotation, endRotation, moveRotation, recordRotation, writeHistory } from './rotation.ts';
 import { checkRecipients, seal, unseal } from './seal.ts';
 
 export interface VaultOptions {
@@ -106,13 +108,17 @@ export function createVault(options: VaultOptions): Vault {
       }),
     beginAnew: (seed, clusterToken) =>
       change(async (vault) => {
-        const { age, identity, rotation } = vault;
-        // A CA rotation in progress is ended, because no machine is left that needs both CAs. The CA that currently signs is kept, unless its key is lost.
-        if (rotation !== null) {
-          const back = formerSigns(rotation) && rotation.lent === undefined ? { back: true as const } : {};
-          await endRotation(context, { ...vault, rotation: { ...rotation, pass: 'drop', ...back } });
+        // Each of these writes changes the history, so the vault is read again.
+        const read = async () => mustBeOpen(await context.open(), options.folder);
+        if (vault.rotation !== null) {
+          await recordRotation(context, vault, endedEarly(vault.rotation));
+          await endRotation(context, await read());
         }
-        if (vault.keyRotation !== null) await endKeyRotation(context, vault, cutShort(vault.keyRotation));
+        if (vault.keyRotation !== null) {
+          await recordKeyRotation(context, await read(), cutShort(vault.keyRotation));
+          await endKeyRotation(context, await read(), cutShort(vault.keyRotation));
+        }
+        const { age, identity } = await read();
         // The next apply bootstraps the cluster if there is no inventory and the phase is `new`. The phase is written last, so that a crash in between does not
         // lead to a bootstrap.
         for (const path of [paths.told, paths.joining, paths.inventory]) await removeFile(context, path);
@@ -182,6 +188,15 @@ export function createVault(options: VaultOptions): Vault {
       }),
     moveKeyRotation: (to) => change((vault) => recordKeyRotation(context, vault, movedRecord(vault.keyRotation, to))),
     endKeyRotation: () => change((vault) => endKeyRotation(context, vault, vault.keyRotation)),
+    recordTheft: (theft) =>
+      change(async (vault) => {
+        const history = withTheft(vault.identity.history, theft);
+        if (history !== vault.identity.history) await writeHistory(context, vault, history);
+      }),
+    sealedCopy: async () => {
+      const { age } = mustBeOpen(await context.open(), options.folder);
+      return seal(await packFiles(fs, options.folder), wantedRecipients(age, options.recipients));
+    },
     encryptionKeys: async () => mustBeOpen(await context.open(), options.folder).encryption?.keys ?? new Map(),
     storeEncryption: (state, added) => change((vault) => storeEncryption(context, vault, state, added)),
     saveInventory: (inventory) =>
@@ -360,6 +375,9 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
     });
   if (vault.caKey !== null && chainIn(vault.rotation) === '')
     await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));
+  // The record of a rotation that has ended may be left over from a copy. New recipients could not open it.
+  if (vault.rotation === null) await removeFile(context, paths.rotation);
+  if (vault.keyRotation === null) await removeFile(context, paths.keyRotation);
   if (vault.rotation !== null) await replace(paths.rotation, encodeRotation(vault.rotation, vault.identity.clusterUid));
   if (vault.keyRotation !== null)
     await replace(paths.keyRotation, encodeKeyRotation(vault.keyRotation, vault.identity.clusterUid));

@@ -20,6 +20,13 @@ import { openStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 /** "CoreDNS grows with the cluster, and gets a disruption budget". */
 const DNS_SIZED = 'dns-sized on the operator';
+const [MEMBERS, CONTROL_PLANES] = [
+  ['etcd-0', 'etcd-1', 'etcd-2'],
+  ['cp-0', 'cp-1', 'cp-2'],
+];
+const onEach = (kind: string, hosts: readonly string[]) => hosts.map((host) => `${kind} on ${host}`);
+/** "Machines get a new backup job, and each backup has the vault". */
+const NEW_BACKUPS = [...onEach('vault-copied', MEMBERS), ...onEach('backup-schedule', MEMBERS)];
 
 /**
  * Steps that today's plan has for a cluster that an older version left as it should be, by release and cluster: `KIND on HOST`. Each stands in a
@@ -32,14 +39,23 @@ const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readon
     kept: [
       // "Only root reads the mark of the proxy's password".
       ...['etcd-0', 'etcd-2', 'etcd-1', 'cp-0', 'worker-0'].map((host) => `machine-proxy on ${host}`),
-      // "Machines get a new backup job".
-      ...['etcd-0', 'etcd-1', 'etcd-2'].map((host) => `backup-schedule on ${host}`),
+
       // "Machines get a new job for certificates and for room in etcd".
       ...['etcd-0', 'etcd-1', 'etcd-2', 'cp-0'].map((host) => `upkeep-schedule on ${host}`),
       DNS_SIZED,
+      ...NEW_BACKUPS,
     ],
   },
-  ae86eed2: {},
+  ae86eed2: {
+    kept: NEW_BACKUPS,
+    // "Machines get the history of rotations and thefts".
+    'paused-etcd-ca': onEach('vault-copied', MEMBERS),
+    // "Kubelets send the chain to the former CA in the second pass".
+    'paused-keys': [
+      ...onEach('vault-copied', CONTROL_PLANES),
+      ...onEach('kubelet-serving', [...CONTROL_PLANES, 'worker-0']),
+    ],
+  },
 };
 
 const releases = Object.keys(toldInReleaseNotes);
@@ -128,11 +144,14 @@ it.each(paused)('$release, $cluster: the paused rotation goes on with its last p
   const envelopes = () => new Set(sim.kube.stores().flatMap((store) => [...store.envelopes('ConfigMap').values()]));
   const [before, encrypted] = [await trusted(), envelopes()];
   expect(before.map(({ length }) => length)).toEqual(before.map(() => 2));
+  // "The pod network restarts when a new service account key signs": that completes the second pass first.
+  if (intent.keys?.includes('service-account'))
+    expect(describeApplied(await applyStored(stored, 'cluster.yaml', { intent }))).toBe('done');
   expect(describeApplied(await applyStored(stored, 'cluster.yaml', { intent }))).toBe('done');
   expect(await trusted()).toEqual(before.map(([next]) => [next]));
   expect(envelopes()).toEqual(encrypted);
   expect(encrypted).not.toContain('');
-  expect(await stepsOf(stored)).toEqual(toldInReleaseNotes[one.release]?.[one.cluster] ?? []);
+  expect(await stepsOf(stored)).toEqual([]);
   expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
 });
 

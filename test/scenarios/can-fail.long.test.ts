@@ -2,12 +2,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../src/model/ids.ts';
+import type { IntentOf } from '../../src/plan/types.ts';
+import type { ClusterKeyName } from '../../src/ports/vault.ts';
 import { type Invariant, invariants } from '../../src/testing/sim/invariant.ts';
 import type { LifeEvent } from './life/events.ts';
 import type { Born } from './life/life.ts';
 import { liveAgain } from './life/play.ts';
 import type { Fault } from './sim/fault.ts';
 import { runningCluster } from './sim/founded.ts';
+import { keyMutations } from './sim/key-mutations.ts';
 import { lateMutations } from './sim/late-mutations.ts';
 import { mutations as first } from './sim/mutations.ts';
 import type { UnderFire } from './sim/under-fire.ts';
@@ -16,7 +19,7 @@ import { shapeOf } from './sim/world.ts';
 
 // A simulation that finds nothing proves nothing. Each of these faults removes one of the things that keep keelson safe, and a short life has to find it.
 // `tools/soak.long.test.ts` shows that random lives find faults, too.
-const mutations = { ...first, ...lateMutations, ...useMutations };
+const mutations = { ...first, ...lateMutations, ...useMutations, ...keyMutations };
 /** The call at which a fault shows differs from version to version, and so does what fails at the end of a life. */
 const MOST_LIVES = 40;
 
@@ -41,6 +44,19 @@ const takenOver = (at: number): LifeEvent => ({
 const restore: LifeEvent = { is: 'restore', cuts: [], events: [] };
 const upgrade: LifeEvent = { is: 'edit', edit: { version: 'v1.36.3' } };
 
+const pass = (intent: Omit<IntentOf<'rotate'>, 'kind'>): LifeEvent => ({
+  is: 'run',
+  intent: { kind: 'rotate', ...intent },
+  cuts: [],
+  events: [],
+});
+const allPasses = (...keys: readonly ClusterKeyName[]): readonly LifeEvent[] => [
+  pass({ keys }),
+  pass({ keys }),
+  pass({ keys }),
+];
+
+const small = { shape: shapeOf('stacked-1+1', 'preinstalled') };
 const etcd = { shape: shapeOf('3', 'preinstalled') };
 const bare = { ...etcd, isNew: true };
 const stacked = { shape: shapeOf('stacked-3+1', 'preinstalled') };
@@ -271,6 +287,43 @@ const planted: readonly Planted[] = [
     invariant: 'drained-first',
     born: inUse,
     events: () => [{ is: 'deploy', app: 'shop' }, upgrade, { is: 'overload', ms: 900_000 }, apply()],
+  },
+  {
+    fault: 'a restore does not ask which keys the backup’s objects have',
+    invariant: 'one-authority',
+    born: small,
+    events: () => [...allPasses('kubernetes-ca'), restore],
+  },
+  {
+    fault: 'the vault forgets thefts',
+    invariant: 'status-tells',
+    born: small,
+    events: () => [pass({ keys: ['kubernetes-ca'], stolen: true })],
+  },
+  {
+    fault: 'a restore accepts an old vault',
+    invariant: 'one-founding',
+    born: { shape: shapeOf('external-1+1+1', 'preinstalled') },
+    events: () => [
+      { is: 'edit', edit: { adds: 'etcd' } },
+      { is: 'edit', edit: { adds: 'etcd' } },
+      apply(),
+      { is: 'colleague', at: 'desk-2', takes: 'nothing' },
+      strikes({ is: 'wipe', host: 'etcd-0' }),
+      restore,
+    ],
+  },
+  {
+    fault: 'a stolen CA waits for a third member',
+    invariant: 'status-tells',
+    born: stacked,
+    events: () => [pass({ stolen: true }), { is: 'edit', edit: { removes: 'cp-2' } }],
+  },
+  {
+    fault: 'the pod network keeps its token',
+    invariant: 'one-authority',
+    born: small,
+    events: () => allPasses('service-account'),
   },
 ];
 

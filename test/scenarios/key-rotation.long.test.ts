@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
-import { EXTENSION_TRUST } from '../../src/facts/kube-trust.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { tokenKeyId } from '../../src/model/token-key.ts';
 import { certificatesIn } from '../../src/model/trusted.ts';
@@ -211,7 +210,8 @@ describe('a rotation of Kubernetes’ keys', () => {
     const sim = await runningCluster(shape, 1);
     await passes(sim, shape, 2, { ...all, ...begun });
     const [next = ''] = certificatesIn(half(sim, 'kubernetes-ca'));
-    const request = { names: ['all' as const], stolen: true, confirm: async () => true, unasked: true };
+    const names = ['kubernetes-ca', 'front-proxy-ca', 'service-account-key'] as const;
+    const request = { names, stolen: true, confirm: async () => true, unasked: true };
     expect((await sim.clock.drive(command(targetOf(sim, shape), request), 12 * 3_600_000))?.outcome).toBe('done');
     expect(half(sim, 'kubernetes-ca') === next).toBe(isKept);
     expect(sim.vault.keyRotation).toBeNull();
@@ -272,17 +272,16 @@ describe('a rotation of Kubernetes’ keys', () => {
 
   it('is not taken back by a backup from before it: machines still join, and objects lose the former keys', async () => {
     const sim = await runningCluster(stacked, 1);
-    const { namespace = '', name, ...kind } = EXTENSION_TRUST;
-    const data = { 'requestheader-client-ca-file': half(sim, 'front-proxy-ca') };
-    present(sim)?.put({ ...kind, metadata: { namespace, name }, data }, 'kube-apiserver');
+
     const restores = new Restores(sim);
     await restores.save(sim.process(), stacked);
-    present(sim)?.remove(EXTENSION_TRUST);
+
     await passes(sim, stacked, 3);
     expect(describeApplied(await sim.clock.drive(restores.run(sim.process(), stacked, policy)))).toBe('done');
     const grown = edited(stacked, { adds: 'worker' }) ?? stacked;
     expect(await keep(sim, stacked)).toBe('done');
-    expect(present(sim)?.find(EXTENSION_TRUST)).toBeUndefined();
+    await sim.clock.advance(1_000);
+    expect(sim.kube.staleClients()).toEqual([]);
     expect(stepsOf(sim).filter(({ kind }) => kind === 'former-keys-cleared')).toHaveLength(1);
     become(sim, grown);
     expect(await keep(sim, grown)).toBe('done');
@@ -301,6 +300,8 @@ describe('a rotation of Kubernetes’ keys', () => {
       await sim.rest();
     }
     expect(runs).toBeGreaterThan(40);
+    // The last run was killed before it told the machines of the end.
+    expect(await keep(sim, stacked)).toBe('done');
     expect(half(sim, 'kubernetes-ca')).not.toContain(former);
     await expectSettled(sim, stacked);
   });

@@ -5,8 +5,10 @@ import { describe, expect, it } from 'vitest';
 import type { HostId } from '../../src/model/ids.ts';
 import { reveal } from '../../src/model/reveal.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import { emptyVault } from '../../src/testing/sim/vault.ts';
 import { apply, codeOf, describeApplied } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
+import { recover } from './sim/recovering.ts';
 import { notOf, onePass, rotate } from './sim/rotation.ts';
 import { issuer, type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
@@ -121,10 +123,10 @@ describe('a rotation of etcd’s CA', () => {
   it('may be forgotten by a vault that is recovered from the machines after the first pass', async () => {
     const sim = await runningCluster(three, 17);
     await onePass(sim, three);
-    const { inventory, rotation } = sim.vault;
-    if (!inventory || !rotation) throw new Error('no rotation');
-    const appliedAt = sim.clock.now().toISOString();
-    sim.vault = { ...sim.vault, ca: rotation.former, rotation: null, inventory: { ...inventory, appliedAt } };
+    const { rotation } = sim.vault;
+    if (!rotation) throw new Error('no rotation');
+    sim.vault = emptyVault();
+    await recover(sim, three, { remains: { etcdCa: rotation.former } });
     expect(await keep(sim, three)).toBe('done');
     expect(describeApplied(await rotate(sim, three))).toBe('done');
     await sim.clock.advance(20_000);

@@ -65,19 +65,13 @@ it('a machine that was away during a whole rotation joins again', async () => {
   expect(notOf(sim, sim.vault.ca?.certificate ?? '')).toEqual([]);
 });
 
-it('a copy of the vault without the rotation’s record renews certificates', async () => {
+it('a copy of the vault without the rotation’s record is refused', async () => {
   const sim = await runningCluster(three, 25);
   // Only a rotation without cross-signing leaves the new key in the vault's other files.
   await onePass(sim, three, { stolen: true });
   await onePass(sim, three);
   sim.vault = { ...sim.vault, rotation: null };
-  sim.stopClients();
-  await sim.clock.advance(DAY_MS);
-  sim.startClients();
-  const issuedBefore = new Date(sim.clock.now().getTime() - DAY_MS / 2).toISOString();
-  expect(await keep(sim, three, { subject: { ...subjectOf(three), renewal: { issuedBefore, hosts: [] } } })).toBe(
-    'done',
-  );
+  expect(await keep(sim, three)).toMatch(/^vault\.unreadable: .*rotation\.age .* is missing/);
 });
 
 it.each([

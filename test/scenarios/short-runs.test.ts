@@ -79,7 +79,16 @@ it('etcd’s CA and the keys of Kubernetes are replaced, and an older backup doe
   await sim.clock.advance(20_000);
   expect(notOf(sim, sim.vault.ca?.certificate ?? '')).toEqual([]);
   const ofEtcd = ['rotation-moved', 'rotation-settled', 'rotation-ended'];
-  const ofKeys = ['keys-moved', 'kubelet-keys', 'cluster-info', 'trust-published', 'former-keys-cleared', 'keys-ended'];
+  const ofKeys = [
+    'keys-moved',
+    'kubelet-keys',
+    'cluster-info',
+    'trust-published',
+    'tokens-renewed',
+    'vault-copied',
+    'former-keys-cleared',
+    'keys-ended',
+  ];
   expect(notRun(sim, [...ofEtcd, ...ofKeys])).toEqual([]);
   expect(await applyOnce(sim, small)).toBe('nothing-to-do');
 });

@@ -5,6 +5,7 @@ import { lineOf } from '../../test/scenarios/life/events.ts';
 import { liveSeed } from '../../test/scenarios/life/play.ts';
 import { kindOf, shrink, shrinkSet } from '../../test/scenarios/life/shrink.ts';
 import type { Mutation } from '../../test/scenarios/sim/commands.ts';
+import { keyMutations } from '../../test/scenarios/sim/key-mutations.ts';
 import { lateMutations } from '../../test/scenarios/sim/late-mutations.ts';
 import { mutations } from '../../test/scenarios/sim/mutations.ts';
 import { useMutations } from '../../test/scenarios/sim/use-mutations.ts';
@@ -41,7 +42,12 @@ interface Told {
 }
 
 /** The faults that are planted through ports and policy, by name. */
-export const portFaults: Readonly<Record<string, Mutation>> = { ...mutations, ...lateMutations, ...useMutations };
+export const portFaults: Readonly<Record<string, Mutation>> = {
+  ...mutations,
+  ...lateMutations,
+  ...useMutations,
+  ...keyMutations,
+};
 
 /** The first violations say what is wrong. The others follow from them. */
 const MOST_VIOLATIONS = 3;

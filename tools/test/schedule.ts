@@ -24,6 +24,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'src/host/machines.e2e.test.ts': 2,
   'test/e2e/rotation-keys.release.e2e.test.ts': 12,
   'test/e2e/rotation-undone.release.e2e.test.ts': 12,
+  'test/e2e/stolen-keys.release.e2e.test.ts': 15,
   'test/e2e/install.e2e.test.ts': 3,
   'test/e2e/etcd-timers.release.e2e.test.ts': 3,
   'test/e2e/variants.release.e2e.test.ts': 2,

@@ -7,14 +7,27 @@ import { tryParseCertificate } from '../../model/x509.ts';
 import type { KeyRotation } from '../../ports/key-rotation.ts';
 import { chainIn, type Rotation } from '../../ports/rotation.ts';
 import { hasOwnKeys, isLastState, isProved, noteIn } from '../../state/encryption.ts';
+import { commandAfterTheft, historyOf, namesOf, stolenInUse } from '../../state/history.ts';
 import type { StatusCheck } from './types.ts';
 
 const NUMBERS = { trust: 1, issue: 2, drop: 3 };
 const WARNS_MS = 90 * 86_400_000;
 
-/** Reports a rotation that waits for its next pass. */
+/** Reports stolen keys, and a rotation that waits for its next pass. */
 export const rotations: StatusCheck = ({ view, locks }) => {
   const { rotation, keyRotation } = view.desired;
+  const stolen = stolenInUse(historyOf(view), view.desired);
+  if (stolen.length > 0) {
+    const action = `Run ${commandAfterTheft(stolen)} to replace them.`;
+    return [
+      finding(
+        'status.keys-stolen',
+        'error',
+        `the cluster still trusts keys that are stolen: ${list(namesOf(stolen))}`,
+        { action },
+      ),
+    ];
+  }
   // Nothing is reported while a run holds the lock, because that run may be performing the rotation.
   if (locks.some(({ isDead }) => !isDead)) return [];
   if (keyRotation !== undefined) return [ofKeys(keyRotation)];

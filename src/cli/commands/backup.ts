@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
 import { quote } from '../../model/shell-word.ts';
 import type { BackupReport, BackupRequest } from '../../operations/backup/create.ts';
+import type { Unpacked } from '../../operations/backup/unpack.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Target } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
@@ -83,7 +85,21 @@ export const backupVerify: Handler = async (session, [file]) => {
 export const backupOpen: Handler = async (session, [file], { to }) => {
   const { openBackup } = await import('../../operations/backup/open-backup.ts');
   const { identityFileOf } = await import('../../operations/open/identity-file.ts');
-  const files = await openBackup(String(file), typeof to === 'string' ? to : '.', identityFileOf(session.options));
+  const { unpackBackup } = await import('../../operations/backup/unpack.ts');
+  const [folder, identity] = [typeof to === 'string' ? to : '.', identityFileOf(session.options)];
+  const opened = await openBackup(String(file), folder, identity);
+  const { vault } = session.options;
+  const unpacked = await unpackBackup(String(file), {
+    file: join(folder, 'cluster.yaml'),
+    identity,
+    ...(vault === undefined ? {} : { vault }),
+  });
+  const files = [...opened, ...unpacked.files];
+  if (unpacked.vault !== undefined) session.tell(vaultLine(unpacked.vault));
   await session.print(document('BackupFiles', { files }), () => harmlessReport(files).map((path) => `wrote ${path}`));
   return 0;
 };
+
+export function vaultLine({ folder, createdAt }: NonNullable<Unpacked['vault']>): string {
+  return `${folder} is the vault of ${createdAt}, from the backup. If keys were stolen since then, they are back: run keelson rotate all --stolen after the restore.`;
+}

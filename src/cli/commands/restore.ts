@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { KeelsonError } from '../../model/errors.ts';
 import { checkRestore, type WhichRestore } from '../../operations/restore-request.ts';
 import type { TargetOptions } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
@@ -5,9 +7,11 @@ import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
+import { harmlessReport, list } from '../views/human/text.ts';
 import { namesTyped } from './apply.ts';
-import { progressOf } from './backup.ts';
+import { progressOf, vaultLine } from './backup.ts';
 import { tellDoubt } from './backup-targets.ts';
+import { hostsTrust } from './hosts-trust.ts';
 import { askName, checkName } from './reset.ts';
 
 /** Restores a backup, either to a cluster of machines or to an etcd on Kubernetes. */
@@ -26,6 +30,7 @@ export const restore: Handler = async (session, [named], options) => {
     destroyed: (options.destroyed ?? []) as readonly string[],
   };
   const open = await openOptions(session);
+  const isUnpacked = which.file !== undefined && (await unpack(session, open, which.file));
   const set = await readEtcdCluster(open);
   checkRestore(set === null ? 'cluster' : 'etcd', which);
   const confirmed = typeof options.confirm === 'string' ? options.confirm : null;
@@ -34,6 +39,7 @@ export const restore: Handler = async (session, [named], options) => {
   checkName(confirmed, cluster);
   const fetched =
     which.file === undefined ? {} : { file: await localFile(session, open, which.file, confirmed === null) };
+  if (set === null && isUnpacked) await trustMachines(session, open);
   await using target = await openTarget(open);
   const report = await operation.restore(target, {
     ...which,
@@ -59,4 +65,36 @@ async function localFile(session: Session, open: TargetOptions, named: string, i
   const file = await session.during(() => ['the targets of backups'], fetching);
   if (file !== named) session.tell(`restores ${file}`);
   return file;
+}
+
+/** Takes a missing cluster.yaml and a missing vault from the backup. Returns whether the vault has come from there. */
+async function unpack(session: Session, open: TargetOptions, file: string): Promise<boolean> {
+  if (!existsSync(file)) return false;
+  const { unpackBackup } = await import('../../operations/backup/unpack.ts');
+  const { files, vault } = await unpackBackup(file, open);
+  for (const path of harmlessReport(files).filter((one) => vault === undefined || !one.startsWith(vault.folder)))
+    session.tell(`wrote ${path}`);
+  if (vault !== undefined) session.tell(vaultLine(vault));
+  return vault !== undefined;
+}
+
+/** Asks for the host keys of new machines, because a backup has those of the lost ones. `--yes` never stands for that. */
+async function trustMachines(session: Session, open: TargetOptions): Promise<void> {
+  const { scanCluster } = await import('../../operations/trust.ts');
+  const { scanned } = await scanCluster(
+    open,
+    { hosts: [], fingerprints: new Map(), replace: [] },
+    session.interruption.cancel,
+  );
+  const changed = scanned.filter(({ result }) => result.is === 'seen' && result.recorded === 'changed');
+  if (changed.length === 0) return;
+  if (session.options.yes)
+    throw new KeelsonError(
+      'host.key-changed',
+      `the backup has other host keys for ${list(changed.map(({ host, place }) => host ?? place))}`,
+      {
+        action: `If the former machines are permanently lost, run ${nextCommand(session.options, 'hosts trust --replace-all')}. Then run the same command again.`,
+      },
+    );
+  await hostsTrust(session, [[]], { replaceAll: true });
 }

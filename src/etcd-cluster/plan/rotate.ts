@@ -102,6 +102,7 @@ function withoutCa(view: SetView, now: string): readonly Finding[] {
   if (closed !== null) return [refusal(closed.code, closed.because)];
   if (ca === null) return [refusal('vault.absent', 'no vault here has the CA of this etcd')];
   if (rotation !== null || !hasEnded(ca, new Date(now))) return [];
-  const action = 'Run keelson reset and keelson apply, and restore a backup.';
+  const action =
+    'First make sure that you have a backup that keelson backup verify accepts. Then run keelson reset and keelson apply, and restore it.';
   return [notNow('etcd’s CA has expired: a member that restarts would not find the others again', action)];
 }

@@ -13,6 +13,7 @@ import { cannotWrite } from '../../model/file-error.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import type { EtcdSnapshot } from '../../ports/etcd-admin.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
+import { backupKeysOf } from '../../state/backup-keys.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { leaderOf } from '../../state/quorum.ts';
 import {
@@ -23,6 +24,7 @@ import {
   DATABASE,
   FILES,
   NOTE,
+  VAULT,
 } from '../../vault/backup.ts';
 import { wantedRecipients } from '../../vault/recipients.ts';
 import { sealStream } from '../../vault/seal.ts';
@@ -85,9 +87,14 @@ export async function createBackup(
   return { ...(await writeBackup(named, parts, signal)), ...(partial ? { partial } : {}) };
 }
 
-/** Reads the files that cluster.yaml refers to, so that they can be stored in the backup. */
-export async function filesFor({ subject, folder }: BackupContext): Promise<Pick<BackupParts, 'files'>> {
-  return folder === undefined ? {} : { files: await namedFiles(subject.config, folder) };
+/** Reads the vault and the files that cluster.yaml refers to, so that they can be stored in the backup. */
+export async function filesFor({
+  subject,
+  ports,
+  folder,
+}: BackupContext): Promise<Pick<BackupParts, 'files' | 'vault'>> {
+  const vault = await ports.vault.sealedCopy();
+  return folder === undefined ? { vault } : { vault, files: await namedFiles(subject.config, folder) };
 }
 
 /** Returns the metadata of a backup: the cluster that it belongs to, and the origin of its data. */
@@ -101,12 +108,13 @@ export function noteOf(
   const of = { cluster: metadata.name, clusterUid, etcdClusterId: etcd.clusterId ?? null };
   // Prefers the last applied version, because cluster.yaml may already name the version of a future upgrade.
   const kubernetesVersion = inventoryIn(view)?.kubernetesVersion ?? spec.kubernetesVersion;
-  return { keelson: 'backup', version: 1, ...of, kubernetesVersion, ...given };
+  return { keelson: 'backup', version: 1, ...of, kubernetesVersion, ...given, keys: backupKeysOf(view) };
 }
 
 interface BackupParts extends Pick<BackupRequest, 'configuration'> {
   /** The contents of the files that cluster.yaml refers to, by their paths in cluster.yaml. */
   files?: Readonly<Record<string, string>>;
+  vault?: string;
   note: BackupNote;
   snapshot: EtcdSnapshot;
   recipients: readonly string[];
@@ -116,7 +124,7 @@ interface BackupParts extends Pick<BackupRequest, 'configuration'> {
 /** Encrypts a snapshot together with its description, and writes it to a file. */
 export async function writeBackup(
   named: string,
-  { note, snapshot, recipients, configuration, files, onProgress }: BackupParts,
+  { note, snapshot, recipients, configuration, files, vault, onProgress }: BackupParts,
   signal: AbortSignal,
 ): Promise<BackupReport> {
   const told = counted(checkedSnapshot(snapshot.content), (bytes) =>
@@ -127,6 +135,7 @@ export async function writeBackup(
     { type: 'file', path: NOTE, mode, content: `${JSON.stringify(note, null, 2)}\n` },
     { type: 'file', path: CONFIGURATION, mode, content: configuration },
     ...(files === undefined ? [] : [{ type: 'file', path: FILES, mode, content: JSON.stringify(files) } as const]),
+    ...(vault === undefined ? [] : [{ type: 'file', path: VAULT, mode, content: vault } as const]),
     { type: 'file', path: DATABASE, mode, size: snapshot.sizeBytes, pieces: told },
   ];
   const file = resolve(named);

@@ -3,28 +3,16 @@ import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { readDocument } from '../../config/yaml/document.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
-import { backupFiles, CONFIGURATION, FILES } from '../../vault/backup.ts';
+import { backupTexts, CONFIGURATION, FILES } from '../../vault/backup.ts';
 
 /**
  * Extracts cluster.yaml and the files that it refers to from a backup into a folder, and returns their paths. Never replaces an existing file. Other files in
  * the backup are ignored, because the backup may come from an untrusted source.
  */
 export async function openBackup(file: string, folder: string, identityFile: string): Promise<readonly string[]> {
-  const texts = new Map<string, string>();
-  let files: Readonly<Record<string, string>> = {};
-  for await (const { path, pieces } of backupFiles(file, identityFile)) {
-    if (path !== CONFIGURATION && path !== FILES) {
-      // etcd's data is the last part of a backup, and is not needed here.
-      if (texts.has(CONFIGURATION)) break;
-      for await (const _piece of pieces);
-      continue;
-    }
-    const read: Uint8Array[] = [];
-    for await (const piece of pieces) read.push(piece);
-    const text = Buffer.concat(read).toString('utf8');
-    if (path === CONFIGURATION) texts.set(CONFIGURATION, text);
-    else files = JSON.parse(text) as Record<string, string>;
-  }
+  const parts = await backupTexts(file, identityFile);
+  const texts = new Map([[CONFIGURATION, parts.get(CONFIGURATION) ?? '']]);
+  const files = JSON.parse(parts.get(FILES) ?? '{}') as Record<string, string>;
   const { value } = readDocument(texts.get(CONFIGURATION) ?? '');
   const named = new Set(stringsIn(value).map((path) => normalize(path)));
   for (const [path, text] of Object.entries(files)) {

@@ -1,9 +1,13 @@
 import type { Ports } from '../../engine/types.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { Finding } from '../../model/finding.ts';
+import { theftWarnings } from '../../plan/refusals/backup.ts';
 import { beginAnewRefusals } from '../../plan/refusals/begin-anew.ts';
 import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
+import { returnsToOwnKeys, stolenAfter } from '../../state/backup-keys.ts';
 import { wasCleared } from '../../state/control-plane.ts';
+import { switchedOff } from '../../state/encryption.ts';
 import { givenUpBy, tokenInstead } from '../../state/given-up.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { holdsData } from '../../state/new-member.ts';
@@ -18,6 +22,7 @@ export interface Rebirth {
   seed: Seed;
   /** The machines that the cluster had. Some of them may still exist. */
   former: readonly InventoryHost[];
+  warnings: readonly Finding[];
   /** Records in the vault that the cluster is rebuilt from a backup. After that `apply` creates the cluster. */
   begin: () => Promise<void>;
 }
@@ -56,17 +61,22 @@ export async function planRebirth(
   const seed = { file: path, sha256, sizeBytes, createdAt, revision, etcdVersion, bump };
   const former = vault.identity.etcd.clusterId ?? givenUpBy(vault.identity.clusterToken);
   const token = tokenInstead(`${name}-${ports.random.hex(8)}`, former);
-  const plan = await makePlan(subject, withVault(ports, reborn(vault, seed, token)), { kind: 'apply' }, signal);
+  const off = vault.encryption !== undefined && returnsToOwnKeys(view, backup) ? switchedOff(vault.encryption) : null;
+  const state = off === null ? vault : { ...vault, encryption: { ...off, sha256: '' } };
+  const plan = await makePlan(subject, withVault(ports, reborn(state, seed, token)), { kind: 'apply' }, signal);
   const hosts = vault.inventory?.hosts ?? [];
   const staying = hosts.filter(
     ({ name: host }) => view.desired.machines.some(({ id }) => id === host) && isKnownMachine(view, host),
   );
   const begin = async (): Promise<void> => {
+    const stolen = stolenAfter(view, backup);
+    if (stolen.length > 0) await ports.vault.recordTheft({ at: ports.clock.now().toISOString(), keys: stolen });
+    if (off !== null) await ports.vault.storeEncryption(off, new Map());
     await ports.vault.beginAnew(seed, token);
     // These machines still have files of the cluster. If cluster.yaml loses one before `apply` has recorded it, it must leave like any other.
     if (staying.length > 0) await ports.vault.saveJoining(staying);
   };
-  return { plan, seed, former: hosts, begin };
+  return { plan, seed, former: hosts, warnings: theftWarnings(view, intent), begin };
 }
 
 type OpenVault = Extract<VaultState, { is: 'open' }>;

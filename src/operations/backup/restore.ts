@@ -25,7 +25,16 @@ export async function restoreIntent({ file, destroyed }: RestoreRequest, identit
   const backup = { file: path, sha256: databaseSha256, bytes: databaseBytes };
   return {
     kind: 'restore',
-    backup: { ...backup, cluster, clusterUid, createdAt, revision, etcdVersion, member },
+    backup: {
+      ...backup,
+      cluster,
+      clusterUid,
+      createdAt,
+      revision,
+      etcdVersion,
+      member,
+      ...(contents.keys === undefined ? {} : { keys: contents.keys }),
+    },
     destroyed: destroyed.map((name): HostId => hostId(name)),
     word: randomBytes(4).toString('hex'),
   };

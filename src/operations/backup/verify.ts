@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { asKeelsonError } from '../../model/errors.ts';
 import { type BackupNote, backupFiles, checkedSnapshot, DATABASE, damaged, NOTE } from '../../vault/backup.ts';
+import { backupKeysSchema } from '../../vault/records.ts';
 
 export interface BackupContents extends Omit<BackupNote, 'keelson' | 'version'> {
   file: string;
@@ -23,7 +24,7 @@ export async function verifyBackup(file: string, identityFile: string): Promise<
       }
       const read: Uint8Array[] = [];
       for await (const piece of pieces) read.push(piece);
-      if (path === NOTE) note = noteIn(Buffer.concat(read).toString('utf8'));
+      if (path === NOTE) note = parseBackupNote(Buffer.concat(read).toString('utf8'));
     }
   } catch (error) {
     const known = asKeelsonError(error);
@@ -34,9 +35,9 @@ export async function verifyBackup(file: string, identityFile: string): Promise<
   return { file, ...rest, databaseBytes, databaseSha256: hash.digest('hex') };
 }
 
-function noteIn(text: string): BackupNote {
+export function parseBackupNote(text: string): BackupNote {
   const note = JSON.parse(text) as Partial<BackupNote>;
   if (note.keelson !== 'backup') throw new Error('it was not written by keelson');
   if (note.version !== 1) throw new Error(`it was made by a newer keelson: its format is ${note.version}`);
-  return note as BackupNote;
+  return { ...note, ...(note.keys === undefined ? {} : { keys: backupKeysSchema.parse(note.keys) }) } as BackupNote;
 }

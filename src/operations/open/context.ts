@@ -96,7 +96,7 @@ export async function readConfig(
   return { config: parsed.config, folder, text };
 }
 
-function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: string, cluster: string): string {
+export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: string, cluster: string): string {
   return vault === undefined ? join(folder, '.keelson', cluster) : resolvePath(vault, process.cwd());
 }
 

@@ -14,7 +14,10 @@ import { ownership } from '../../plan/refusals/ownership.ts';
 import { twins } from '../../plan/refusals/twins.ts';
 import type { ClusterIdentity, Inventory, VaultState } from '../../ports/vault.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { possibleServers } from '../../state/encrypting-servers.ts';
 import { markOn } from '../../state/key-files.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
+import { holdsData } from '../../state/new-member.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
 import { settingsOf } from '../../steps/vault/inventory.ts';
 import { recordOf } from '../../steps/vault/record-of.ts';
@@ -161,6 +164,8 @@ function etcdOf(view: View, records: ReadonlyMap<HostId, HostRecord>): ClusterId
     [...records].flatMap(([host, { etcdClusterId: id }]) => (id === undefined || ended.has(id) ? [] : [[host, id]])),
   );
   const [first, other] = new Set(ids.values());
+  // Control planes with API servers prove that their external etcd has run. A restore makes it again, under a new id.
+  if (first === undefined && hasLostEtcd(view)) return { phase: 'handed-over', clusterId: '0' };
   if (first === undefined) return refusal('recover.not-founded', 'no machine has the ID of a running etcd cluster');
   if (other !== undefined) {
     const says = [...ids].map(([host, id]) => `${host} says ${id}`).join(', ');
@@ -168,6 +173,12 @@ function etcdOf(view: View, records: ReadonlyMap<HostId, HostRecord>): ClusterId
   }
   const isComplete = view.desired.members.every(({ host }) => !records.has(host) || ids.has(host));
   return { phase: isComplete ? 'handed-over' : 'founded', clusterId: first };
+}
+
+function hasLostEtcd(view: View): boolean {
+  const { config, members } = view.desired;
+  const isEmpty = members.every(({ host }) => !isSilent(view, host) && !holdsData(view, host));
+  return config.spec.etcd.topology === 'external' && isEmpty && possibleServers(view).length > 0;
 }
 
 function identityOf(

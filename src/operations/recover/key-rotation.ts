@@ -10,9 +10,10 @@ import { list } from '../../model/text.ts';
 import { certificatesIn, publicHalvesIn } from '../../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../../model/x509.ts';
 import type { KeyRotationRecord } from '../../ports/key-rotation.ts';
+import { rankOf } from '../../ports/rotation.ts';
 import type { ClusterKey, ClusterKeyName } from '../../ports/vault.ts';
 import { factOf } from '../../state/fact.ts';
-import { markOn, rankOf } from '../../state/key-files.ts';
+import { markOn } from '../../state/key-files.ts';
 import { secretOn } from './contents.ts';
 
 /** The public half of a key pair, the path of its private key, and a control plane that has that key. */

@@ -6,9 +6,12 @@ import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { chainsTo, tryParseCertificate, verifyPair } from '../../model/x509.ts';
+import { needsLostKey } from '../../plan/refusals/authority.ts';
 import { madeAt } from '../../plan/refusals/old-authority.ts';
 import type { RotationRecord } from '../../ports/rotation.ts';
 import { isThere } from '../../state/fact.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
+import { holdsData } from '../../state/new-member.ts';
 import { nextCa } from '../../steps/rotation/rotation-moved.ts';
 import { secretOn } from './contents.ts';
 
@@ -32,7 +35,7 @@ export function lentClient(view: View, now: Date): LentClient | null {
   const client = certificateFiles.find(({ name }) => name === 'etcd-healthcheck-client');
   const notAfter = firstEnd(view);
   if (client === undefined || notAfter === undefined || endsTooSoon(view, now)) return null;
-  if (view.desired.members.some(({ host }) => awaitsRestart(view, host))) return null;
+  if (needsNewCa(view) || view.desired.members.some(({ host }) => awaitsRestart(view, host))) return null;
   for (const { host } of view.desired.members) {
     const files = view.facts.hosts.get(host)?.files;
     if (files?.is !== 'known') continue;
@@ -50,6 +53,11 @@ function awaitsRestart({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   if (files?.is !== 'known' || !isThere(files.value, paths.preparedManifest)) return false;
   return certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').every((ca) => madeAt(ca) !== '');
+}
+
+/** Whether a member needs certificates, which the lost CA cannot issue. A member that is only down needs none. */
+export function needsNewCa(view: View): boolean {
+  return needsLostKey(view) || view.desired.members.some(({ host }) => !isSilent(view, host) && !holdsData(view, host));
 }
 
 export function endsTooSoon(view: View, now: Date): boolean {

@@ -21,9 +21,10 @@ import type { Context } from '../open/context.ts';
 import { vaultOptions } from '../open/ports.ts';
 import { makePlan, type Operator, refused, type Subject } from '../run.ts';
 import { contentsOf } from './contents.ts';
+import { withHistory } from './history.ts';
 import { judgeRecovery, type Recovery, UNKNOWN_MACHINE } from './judge.ts';
 import { rotationRecord } from './key-rotation.ts';
-import { endsTooSoon, lentClient, replaceCa } from './lost-ca.ts';
+import { endsTooSoon, lentClient, needsNewCa, replaceCa } from './lost-ca.ts';
 import { caReplaced, isCaLost, ownCaLost, planOf, type RecoveryPlan } from './plan.ts';
 
 /** The vault's folder on this computer. */
@@ -104,7 +105,7 @@ export async function makeNewVault(
   }
   if (recovery.rotation !== null)
     contents.keyRotation = await rotationRecord(ports, recovery.rotation, contents.clusterKeys, signal);
-  const written = await vault.write(contents);
+  const written = await vault.write(withHistory(contents, view, remains));
   // The vault is already written. A failure of this test is ignored, because the user must still get the report with the path of the age identity.
   const tried = await tryVault(subject, ports, signal).catch(() => ({ next: null, unlisted: [] }));
   return { ...plan, ...written, ...tried };
@@ -114,11 +115,14 @@ function isSplit({ keys }: Recovery): boolean {
   return keys.some((key) => key.isSplit === true);
 }
 
-/** Describes a rotation that an earlier recovery has begun, and that cannot go on because the lost CA's certificates have expired meanwhile. */
+/** Describes a rotation that an earlier recovery has begun, and that cannot go on because the lost CA would have to issue certificates. */
 function stranded(view: View, now: Date): string | undefined {
   const { rotation } = view.desired;
-  const isStranded = rotation?.keyLost === true && rotation.pass === 'trust' && endsTooSoon(view, now);
-  return isStranded ? 'the certificates of etcd’s lost CA end before the new CA can replace them' : undefined;
+  if (rotation?.keyLost !== true || rotation.pass !== 'trust') return undefined;
+  if (needsNewCa(view)) return 'a member of etcd needs certificates, and the lost CA cannot issue them';
+  return endsTooSoon(view, now)
+    ? 'the certificates of etcd’s lost CA end before the new CA can replace them'
+    : undefined;
 }
 
 /** Adds the CA that cluster.yaml names, if its key is still there. */

@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import { authorityProblems } from '../../model/authority.ts';
 import { refusal } from '../../model/finding.ts';
 import { certificatesIn } from '../../model/trusted.ts';
+import { formerSigns } from '../../ports/rotation.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { leafProblems } from '../../state/certificates.ts';
 import type { PlanRefusal } from './types.ts';
@@ -22,6 +23,18 @@ export const authority: PlanRefusal = (view) => {
   const signing = held ?? desired.caCertificate ?? desired.configuredCa;
   const leaves = [...desired.hosts.values()].flatMap((host) => (founded ? toIssue(view, host) : host.certificates));
   if (signing === null || leaves.length === 0) return [];
+  if (needsLostKey(view)) {
+    const action = 'Run keelson vault recover again, which replaces the CA in one pass.';
+    return [
+      {
+        ...refusal(
+          'pki.ca-unusable',
+          'a member of etcd needs certificates, and the key of the CA that all trust is lost',
+        ),
+        action,
+      },
+    ];
+  }
   const problems = authorityProblems(signing, leaves, new Date(facts.vault.at));
   if (problems.length === 0) return [];
   const named = files !== undefined && !founded;
@@ -31,6 +44,16 @@ export const authority: PlanRefusal = (view) => {
     : 'Remove names that the CA does not allow from cluster.yaml. If the CA has expired, replace it by hand: keelson rotate needs a valid one.';
   return [{ ...refusal('pki.ca-unusable', message), action }];
 };
+
+/** Whether a member needs a certificate that only the lost key of a recovered vault could sign. */
+export function needsLostKey(view: View): boolean {
+  const { rotation, hosts } = view.desired;
+  return (
+    rotation?.keyLost === true &&
+    formerSigns(rotation) &&
+    [...hosts.values()].some((host) => toIssue(view, host).length > 0)
+  );
+}
 
 function toIssue(view: View, { id, certificates }: DesiredHost): readonly CertificateSpec[] {
   if (view.facts.hosts.get(id)?.files.is !== 'known') return [];

@@ -3,12 +3,13 @@ import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
-import { recordedHosts } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { holdsData } from '../../state/new-member.ts';
 import type { IntentOf } from '../types.ts';
+import { backupRefusals } from './backup.ts';
 import { oldCluster } from './old-cluster.ts';
+import { oldVault } from './old-vault.ts';
 import type { PlanRefusal } from './types.ts';
 
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
@@ -43,21 +44,6 @@ function isOurs({ desired, facts }: View, host: HostId): boolean {
   );
 }
 
-/** Refuses a backup that is newer than the last apply and comes from a machine that the vault does not know. Such a backup shows that the vault is an outdated copy. */
-const movedOn: RestoreRefusal = ({ facts }, { backup }) => {
-  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
-  const { member, createdAt, file } = backup;
-  if (vault?.inventory === undefined || member === undefined) return [];
-  const isKnown = recordedHosts(vault).some(({ name }) => name === member);
-  if (isKnown || Date.parse(createdAt) < Date.parse(vault.inventory.appliedAt)) return [];
-  return [
-    refusal(
-      'safety.vault-old',
-      `${file} is a backup of ${member}, but the vault does not know a machine with this name`,
-    ),
-  ];
-};
-
 /** Refuses a minor version that is older than the lost cluster's. The cluster's workers still run, and a kubelet must not be newer than an API server. */
 const olderVersion: RestoreRefusal = (view) => {
   const before = inventoryIn(view)?.kubernetesVersion;
@@ -70,5 +56,11 @@ const olderVersion: RestoreRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', message), action }];
 };
 
-/** The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. */
-export const beginAnewRefusals: readonly RestoreRefusal[] = [heldElsewhere, movedOn, olderVersion, oldCluster];
+/** The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. Those of `apply` are checked when its plan is made. */
+export const beginAnewRefusals: readonly RestoreRefusal[] = [
+  heldElsewhere,
+  oldVault,
+  ...backupRefusals,
+  olderVersion,
+  oldCluster,
+];

@@ -4,8 +4,10 @@ import type { HostFacts, NodeFact, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { isDropped, keyIds } from '../../ports/history.ts';
 import { kubeadmBegan } from '../../state/cluster-complete.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { historyOf } from '../../state/history.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { trustsAnother, trustsOurs } from '../../state/node-remains.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
@@ -21,12 +23,20 @@ import type { PlanRefusal } from './types.ts';
 export const foreignNodes: PlanRefusal = (view) =>
   view.desired.nodes.flatMap((node) => [...ofAnotherCluster(view, node.host), ...joinedByHand(view, node)]);
 
-/** Refuses to stop or start anything on a control plane of another cluster. A restore does not change workers, so it does not check them. */
+/** Refuses to stop or start anything on a control plane of another cluster. */
 export const foreignControlPlanes: PlanRefusal = (view) =>
   [...view.desired.controlPlanes.keys()].flatMap((host) => {
     const action = `Take ${host} out of cluster.yaml. If the restore is still refused because of it, add --destroyed ${host}: then keelson does nothing on that machine.`;
     return ofAnotherCluster(view, host).map((found) => ({ ...found, action }));
   });
+
+/** Refuses a restore whose `apply` would be refused because of a worker. In an outage, the worker can wait. */
+export const foreignWorkers: PlanRefusal = (view, intent) =>
+  foreignNodes(view, intent).flatMap((found) =>
+    found.host === undefined || view.desired.controlPlanes.has(found.host)
+      ? []
+      : [{ ...found, action: `Take ${found.host} out of cluster.yaml until the restore has ended.` }],
+  );
 
 /** Returns a finding when the machine is a node, but not of this cluster. */
 function ofAnotherCluster(view: View, host: HostId): Finding[] {
@@ -34,6 +44,19 @@ function ofAnotherCluster(view: View, host: HostId): Finding[] {
   if (facts?.record.is !== 'known' || facts.node.is !== 'known' || facts.node.value === null) return [];
   if (facts.record.value.is !== 'absent') {
     const why = `${host} has joined another cluster: its ${paths.kubernetesCa} is not from this cluster`;
+    const [ca = ''] = keyIds(
+      'kubernetes-ca',
+      facts.files.is === 'known' ? (facts.files.value.text.get(paths.kubernetesCa) ?? '') : '',
+    );
+    if (isDropped(historyOf(view), ca) && trustsAnother(view, host)) {
+      const action = `Its keys are of no use any more. Run kubeadm reset on ${host}, and then keelson apply, which joins it again.`;
+      return [
+        {
+          ...refusal('safety.foreign-control-plane', `${host} has missed a rotation of the Kubernetes CA`, host),
+          action,
+        },
+      ];
+    }
     // A copy of the vault from before a rotation does not know the cluster's own CA, and another refusal says so.
     return facts.files.is === 'known' && trustsAnother(view, host) && oldKeys(view).length === 0
       ? [refusal('safety.foreign-control-plane', why, host)]

@@ -3,8 +3,9 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import { publicKeySha256 } from '../../model/x509.ts';
+import { rankOf } from '../../ports/rotation.ts';
 import { clusterKeyNames } from '../../ports/vault.ts';
-import { markOn, type RotationMark, rankOf } from '../../state/key-files.ts';
+import { markOn, type RotationMark } from '../../state/key-files.ts';
 
 /**
  * Refuses a copy of the vault that is older than a rotation of Kubernetes' keys, or than its present pass. With such a copy, keelson would give control planes

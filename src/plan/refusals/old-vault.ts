@@ -6,6 +6,7 @@ import { restoredOn } from '../../state/restored-on.ts';
 import { clustersAside } from '../../state/set-aside-data.ts';
 import { oldEncryption } from './encryption.ts';
 import { oldAuthority } from './old-authority.ts';
+import { oldHistory } from './old-history.ts';
 import { oldKeys } from './old-keys.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -17,7 +18,7 @@ export const oldVault: PlanRefusal = (view) => {
   const { cluster, machines, leaving } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
   if (!isFounded(phase) || present === null) return [];
-  const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view)].slice(0, 1);
+  const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view), ...oldHistory(view)].slice(0, 1);
   if (rotated.length > 0) return rotated;
   // If cluster.yaml lists only new machines, only the leaving ones show a restore.
   const restored = leaving.map(({ host }) => host).filter((host) => clustersAside(view, host).includes(present));

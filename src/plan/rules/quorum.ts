@@ -2,9 +2,11 @@ import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
+import { mayStopEtcd } from '../../state/history.ts';
 import { isUnheard } from '../../state/moved-member.ts';
 import { voters } from '../../state/new-member.ts';
 import { quorumMargin } from '../../state/quorum.ts';
+import { memberLags } from '../../state/rotation.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import type { PlannedStep, SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
@@ -28,7 +30,12 @@ export const quorum: SafetyRule = (step, view) => {
   if (stay >= need) return [];
   // In a two-member etcd, steps that keep etcd running are allowed. Otherwise the members could never get new certificates, and would fail when the present
   // ones expire.
-  if (healthy && voters(view).length === 2 && etcdGoesOn(step, view)) return [];
+  if (
+    healthy &&
+    voters(view).length === 2 &&
+    (etcdGoesOn(step, view) || (mayStopEtcd(view) && memberLags(view, step.on)))
+  )
+    return [];
   if (!healthy && (etcdGoesOn(step, view) || isUnheard(view, step.on) || mayVote(view) < need)) return [];
   // No order of restarts keeps a quorum when the CA is replaced outright.
   if (!healthy && isCutOff(view, step.on)) return [];

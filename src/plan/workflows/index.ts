@@ -3,25 +3,18 @@ import type { Finding } from '../../model/finding.ts';
 import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { awaitedOnWorkers } from '../refusals/awaited-programs.ts';
-import { clusterChanges } from '../refusals/cluster-changes.ts';
-import { encryptionChanges, rotateEncryption } from '../refusals/encryption.ts';
+import { rotateEncryption } from '../refusals/encryption.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/foreign-nodes.ts';
-import { joiningData } from '../refusals/joining-data.ts';
 import { missedMembers } from '../refusals/missed-members.ts';
-import { oldCluster } from '../refusals/old-cluster.ts';
 import { oldVault } from '../refusals/old-vault.ts';
-import { formerOwnership, ownership } from '../refusals/ownership.ts';
+import { ownership } from '../refusals/ownership.ts';
 import { reboot } from '../refusals/reboot.ts';
 import { reset } from '../refusals/reset.ts';
-import { restore } from '../refusals/restore.ts';
 import { rotate } from '../refusals/rotate.ts';
 import { rotateKeys } from '../refusals/rotate-keys.ts';
-import { settingChanges } from '../refusals/setting-changes.ts';
 import { twins } from '../refusals/twins.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
-import { missedVoters } from '../refusals/unknown-members.ts';
 import { unreached } from '../refusals/unreached.ts';
-import { upgradeAfterRestore } from '../refusals/upgrade-members.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
@@ -32,9 +25,11 @@ import { rebootCandidates, rebootWarnings } from './reboot.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
-import { rotationStages } from './rotate.ts';
+import { restoreRefusals } from './restore-refusals.ts';
+import { rotationStages, stopOfEtcd } from './rotate.ts';
 import { encryptionStages } from './rotate-encryption.ts';
 import { keyRotationStages } from './rotate-keys.ts';
+import { afterTheft } from './rotation-records.ts';
 import { survivorCandidates } from './survivors.ts';
 
 interface Workflow<I extends Intent> {
@@ -62,22 +57,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     warnings: resetWarnings,
   },
   restore: {
-    refusals: [
-      twins,
-      restore,
-      ownership,
-      formerOwnership,
-      foreignControlPlanes,
-      joiningData,
-      oldVault,
-      missedVoters,
-      oldCluster,
-      // A restore is followed by `apply`, which checks these refusals too. They are checked here already, because by then the restore has stopped etcd.
-      clusterChanges,
-      settingChanges,
-      encryptionChanges,
-      upgradeAfterRestore,
-    ],
+    refusals: restoreRefusals,
     stages: (view, intent) => [{ view, candidates: restoreCandidates(view, intent) }],
     warnings: restoreWarnings,
   },
@@ -106,7 +86,8 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
           },
       ),
     ],
-    stages: (view, intent) => rotationOf(intent).stages(view, intent),
+    stages: (view, intent) => afterTheft(view, intent, (known) => rotationOf(intent).stages(known, intent)),
+    warnings: stopOfEtcd,
   },
   'discard-old': {
     refusals: [twins, ownership, oldVault],

@@ -2,18 +2,26 @@ import { KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { OPERATOR } from '../../model/ids.ts';
+import { returnsToOwnKeys, stolenAfter } from '../../state/backup-keys.ts';
 import { mendable } from '../../state/certificates.ts';
 import { wasCleared } from '../../state/control-plane.ts';
+import { isKnownMachine } from '../../state/known-machine.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { canPutBack, keptOn } from '../../state/set-aside-data.ts';
+import { standingControlPlanes } from '../../state/upgrade.ts';
+import { encryptionGivenUp } from '../../steps/encryption/encryption-moved.ts';
 import { etcdCertificates } from '../../steps/etcd/etcd-certificates.ts';
 import { kubeletService } from '../../steps/etcd/kubelet-service.ts';
 import { oldDataBack, oldDataRemoved } from '../../steps/etcd/old-data.ts';
 import { etcdRestored, restoreStop } from '../../steps/etcd/restore.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
+import { apiServerResumed } from '../../steps/kubernetes/control-plane/api-server-resumed.ts';
 import { nodeKubelet } from '../../steps/kubernetes/kubelet/node-kubelet.ts';
+import { theftRecorded } from '../../steps/rotation/theft-recorded.ts';
 import { type Add, type Candidate, candidateList } from '../candidate.ts';
+import { theftWarnings } from '../refusals/backup.ts';
 import type { Intent } from '../types.ts';
 
 export type RestoreIntent = Extract<Intent, { kind: 'restore' }>;
@@ -47,11 +55,31 @@ export function restoreCandidates(
     params,
   );
   const why = 'nobody may go on with newer data';
+  const stolen = stolenAfter(view, backup);
+  const noted =
+    stolen.length === 0
+      ? []
+      : [add(theftRecorded, OPERATOR, [brought], 'the backup trusts them', { keys: stolen.join(',') })];
   const stopped = usersOfEtcd(view)
     .filter((on) => !destroyed.includes(on))
-    .map((on) => add(restoreStop, on, [brought], why, { from, restore: word }));
-  add(etcdRestored, first.host, [brought, ...stopped], 'the others join it', params);
+    .map((on) => add(restoreStop, on, [brought, ...noted], why, { from, restore: word }));
+  const restored = add(etcdRestored, first.host, [brought, ...stopped], 'the others join it', params);
+  if (returnsToOwnKeys(view, backup)) add(encryptionGivenUp, OPERATOR, [restored], 'the backup has your own keys');
+  else
+    for (const on of serversToResume(view, first.host))
+      add(apiServerResumed, on, [restored], 'apply waits until all machines answer', { from });
   return found;
+}
+
+/** Returns the control planes whose API servers the restore starts itself, because `apply` is refused while a machine is down. */
+function serversToResume(view: View, first: HostId): readonly HostId[] {
+  const { machines, config } = view.desired;
+  if (!machines.some(({ id, role }) => role !== 'worker' && isSilent(view, id))) return [];
+  const hosts = standingControlPlanes(view)
+    .map(({ host }) => host)
+    .filter((on) => !isSilent(view, on) && isKnownMachine(view, on));
+  // A stacked API server needs the member on its machine.
+  return config.spec.etcd.topology === 'stacked' ? hosts.filter((on) => on === first) : hosts;
 }
 
 /** Lists the step that starts the kubelet if it is stopped. Otherwise the restore would stop all members, and the restored member would never start. */
@@ -93,10 +121,11 @@ function usersOfEtcd(view: View): readonly HostId[] {
   return [...all].filter((host) => !isSilent(view, host));
 }
 
-export function restoreWarnings(view: View, { backup }: RestoreIntent) {
+export function restoreWarnings(view: View, intent: RestoreIntent) {
+  const { backup } = intent;
   const { at } = view.facts.vault.is === 'known' ? view.facts.vault : { at: backup.createdAt };
   const minutes = Math.ceil((Date.parse(at) - Date.parse(backup.createdAt)) / 60_000);
   const age = minutes < 2 ? 'minute' : minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`;
   const message = `everything that was written in the ${age} since ${backup.createdAt} is lost: objects come back that were deleted, and new ones go, with their pods`;
-  return [finding('restore.loses', 'warning', message)];
+  return [finding('restore.loses', 'warning', message), ...theftWarnings(view, intent)];
 }

@@ -1,4 +1,6 @@
 import type { View } from '../../facts/types.ts';
+import { isStolen } from '../../ports/history.ts';
+import { historyOf } from '../../state/history.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
@@ -8,7 +10,11 @@ import { applyCandidates } from './apply/index.ts';
 export function encryptionStages(present: View, { stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const running = present.desired.encryption?.rotation;
   // A thief may have the new key of a rotation in progress, too.
-  const begins = running === undefined || (stolen === true && running.stolen !== true);
+  const begins =
+    running === undefined ||
+    (stolen === true &&
+      (running.stolen !== true ||
+        isStolen(historyOf(present), `encryption-key:${present.desired.encryption?.wanted}`)));
   const view = atNextPass(present, begins ? { begunAt: 'now', ...(stolen === true ? { stolen } : {}) } : undefined);
   return [{ view, candidates: applyCandidates(view) }];
 }

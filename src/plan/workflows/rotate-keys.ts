@@ -3,15 +3,19 @@ import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { formerSigns, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
 import type { ClusterKeyName } from '../../ports/vault.ts';
+import { tokenMark } from '../../state/cluster-trust.ts';
 import { keysLacking } from '../../state/key-rotation.ts';
+import { formerKeyStillSigns } from '../../state/kubelet-keys.ts';
 import { keysEnded } from '../../steps/rotation/keys-ended.ts';
 import { keysMoved } from '../../steps/rotation/keys-moved.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
+import { tokensRenewed } from '../../steps/rotation/tokens-renewed.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { applyCandidates } from './apply/index.ts';
 import { keysOf } from './rotate.ts';
+import { afterEnd } from './rotation-records.ts';
 
 /** A placeholder for a new key, until the run has created it. */
 const NOT_MADE = '# the new key, which this run makes\n';
@@ -20,23 +24,28 @@ const NOT_MADE = '# the new key, which this run makes\n';
 export function keyRotationStages(view: View, { undo, keys = [], stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const { keyRotation } = view.desired;
   const turns = undo === true && keyRotation?.back !== true;
-  if (keyRotation !== undefined && !turns && keysLacking(view).length > 0) return [passStage(view, [])];
+  if (keyRotation !== undefined && !turns && keysLacking(view).length > 0) return passStages(view, []);
   const to = keyRotation === undefined ? ({ pass: 'trust' } as const) : stateAfter(keyRotation, turns);
   if (to === null) return [];
-  if (to === 'ended') return [{ view, candidates: ending(view, []) }];
+  if (to === 'ended') return afterEnd(view, ending(view, []));
   const { found, add } = candidateList();
   const moved = add(keysMoved, OPERATOR, [], 'every command then knows which keys sign', {
     to: wordOf(to),
     names: keys.join(','),
     stolen: stolen === true ? 'yes' : 'no',
   });
-  return [{ view, candidates: found }, passStage(viewAt(view, to, keys, stolen === true), [moved])];
+  return [{ view, candidates: found }, ...passStages(viewAt(view, to, keys, stolen === true), [moved])];
 }
 
-function passStage(view: View, after: readonly string[]): Stage {
-  const candidates = applyCandidates(view, after);
+function passStages(view: View, after: readonly string[]): readonly Stage[] {
+  const made = applyCandidates(view, after);
+  const { found, add } = candidateList();
+  // A DaemonSet cannot restart its pod on a worker that is down.
+  if (tokenMark(view) !== null && view.desired.away.length === 0 && !formerKeyStillSigns(view))
+    add(tokensRenewed, OPERATOR, keysOf(made), 'the next pass refuses the tokens that they have copied');
+  const candidates = [...made, ...found];
   const last = view.desired.keyRotation?.pass === 'drop' ? ending(view, candidates) : [];
-  return { view, candidates: [...candidates, ...last] };
+  return [{ view, candidates }, ...afterEnd(view, last)];
 }
 
 function ending({ desired }: View, before: readonly Candidate[]): readonly Candidate[] {

@@ -1,4 +1,5 @@
 import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, type Rotation, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
@@ -8,10 +9,12 @@ import { wordOf } from '../../steps/rotation/pass-words.ts';
 import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
 import { rotationMoved } from '../../steps/rotation/rotation-moved.ts';
 import { rotationSettled } from '../../steps/rotation/rotation-settled.ts';
+import { vaultCopied } from '../../steps/vault/vault-copied.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 import { applyCandidates } from './apply/index.ts';
+import { afterEnd } from './rotation-records.ts';
 
 /** A placeholder for the new CA's certificate, until the run has created it. */
 const NOT_MADE = '# the certificate of the new CA, which this run makes\n';
@@ -23,25 +26,25 @@ const NOT_MADE = '# the certificate of the new CA, which this run makes\n';
 export function rotationStages(view: View, { undo, stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const { rotation } = view.desired;
   const turns = undo === true && rotation?.back !== true;
-  if (rotation !== undefined && !turns && lacking(view).length > 0) return [passStage(view, [])];
+  if (rotation !== undefined && !turns && lacking(view).length > 0) return passStages(view, []);
   const to = rotation === undefined ? ({ pass: 'trust' } as const) : stateAfter(rotation, turns);
   if (to === null) return [];
-  if (to === 'ended') return [{ view, candidates: ending(view, []) }];
+  if (to === 'ended') return afterEnd(view, ending(view, []));
   const { found, add } = candidateList();
   const vouches = rotation === undefined && stolen !== true && canVouch(view);
   const params = { to: wordOf(to), ...(vouches ? { cross: 'yes' as const } : {}) };
   const moved = add(rotationMoved, OPERATOR, [], 'every command then knows which CA signs', params);
-  return [{ view, candidates: found }, passStage(viewAt(view, to, vouches ? NOT_MADE : rotation?.cross), [moved])];
+  return [{ view, candidates: found }, ...passStages(viewAt(view, to, vouches ? NOT_MADE : rotation?.cross), [moved])];
 }
 
-function passStage(view: View, after: readonly string[]): Stage {
+function passStages(view: View, after: readonly string[]): readonly Stage[] {
   const made = applyCandidates(view, after);
   const { found, add } = candidateList();
   if (view.desired.config.spec.etcd.topology === 'stacked')
     add(rotationSettled, OPERATOR, keysOf(made), 'the next pass begins with a complete cluster');
   const candidates = [...made, ...found];
   const last = view.desired.rotation?.pass === 'drop' ? ending(view, candidates) : [];
-  return { view, candidates: [...candidates, ...last] };
+  return [{ view, candidates }, ...afterEnd(view, last)];
 }
 
 function ending({ desired }: View, before: readonly Candidate[]): readonly Candidate[] {
@@ -51,9 +54,11 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-/** Returns the keys of the steps that a pass needs. A rotation does not depend on steps that may wait. */
+/** Returns the keys of the steps that a pass needs. A rotation does not depend on steps that may wait, but must not change the vault while it is copied. */
 export function keysOf(candidates: readonly Candidate[]): readonly string[] {
-  return candidates.filter((one) => traitsOf(one).mayWait !== true).map(({ key }) => key);
+  return candidates
+    .filter((one) => traitsOf(one).mayWait !== true || one.kind === vaultCopied.kind)
+    .map(({ key }) => key);
 }
 
 /** Returns the trusted CAs and the rotation as the vault will have them in the state `to`. `next` is the CA with which a rotation begins. */
@@ -83,4 +88,13 @@ function viewAt({ desired, facts }: View, to: RotationState, cross: string | und
   if (vault.is === 'unknown' || vault.value.is !== 'open') return { desired: wanted, facts };
   const value = { ...vault.value, ...moved };
   return { desired: wanted, facts: { ...facts, vault: { ...vault, value } } };
+}
+
+/** Warns that etcd stops for a moment with each restart of one of two members. */
+export function stopOfEtcd({ desired }: View, { stolen, keys, encryption }: IntentOf<'rotate'>): readonly Finding[] {
+  if (stolen !== true || keys !== undefined || encryption === true || desired.members.length !== 2) return [];
+  const message = 'etcd has two members: it takes no writes while either restarts, and pods keep running';
+  const action =
+    'To avoid that, add a third member first. The other keys need not wait for it: keelson rotate kubernetes-ca front-proxy-ca service-account-key --stolen.';
+  return [finding('safety.quorum', 'warning', message, { action })];
 }

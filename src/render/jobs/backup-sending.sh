@@ -21,15 +21,17 @@ pack() {
     printf ',"member":"%s"' "$member"
     printf ',"etcdVersion":"%s"' "$version"
     printf ',"kubernetesVersion":"%s"' "$kubernetes_version"
+    [ ! -s "$here/keys.json" ] || printf ',"keys":%s' "$(cat "$here/keys.json")"
     printf ',"revision":"%s"}\n' "$revision"
   } >"$work/backup.json"
   cp "$here/cluster.yaml" "$work/cluster.yaml"
   set -- backup.json cluster.yaml
-  # These are the files that cluster.yaml names. The configuration of an etcd of pods names none.
-  if [ -e "$here/files.json" ]; then
-    cp "$here/files.json" "$work/files.json"
-    set -- "$@" files.json
-  fi
+  # These are the files that cluster.yaml names, and the sealed vault. An etcd of pods has neither.
+  for part in files.json vault.age; do
+    [ -e "$here/$part" ] || continue
+    cp "$here/$part" "$work/$part"
+    set -- "$@" "$part"
+  done
   {
     # The pipe has only the exit code of age.
     tar --format=ustar --owner=0 --group=0 -C "$work" -cf - "$@" etcd.db 2>"$work/why" || : >"$work/torn"

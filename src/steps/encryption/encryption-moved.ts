@@ -1,3 +1,4 @@
+import { encryptionFile } from '../../desired/encryption.ts';
 import type { FactRef, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -5,7 +6,14 @@ import { Secret } from '../../model/secret.ts';
 import { list } from '../../model/text.ts';
 import type { EncryptionState } from '../../ports/encryption.ts';
 import { serversBehind } from '../../state/encrypting-servers.ts';
-import { type EncryptionPass, encryptionPasses, nextPass, noteIn, recordedEncryption } from '../../state/encryption.ts';
+import {
+  type EncryptionPass,
+  encryptionPasses,
+  nextPass,
+  noteIn,
+  recordedEncryption,
+  switchedOff,
+} from '../../state/encryption.ts';
 import { needed } from '../lib/compare.ts';
 import { hostsParam, noParams, textParams, wordParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
@@ -108,5 +116,23 @@ export const encryptionRotated = defineStep({
     if (desired.encryption === undefined) return;
     const { rotation: _rotation, ...state }: EncryptionState = desired.encryption;
     await vault.storeEncryption(state, new Map());
+  },
+});
+
+/** Switches the vault's encryption off in a restore, because the backup's objects need the user's own keys. No API server runs at that time. */
+export const encryptionGivenUp = defineStep({
+  kind: 'encryption-given-up',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: noParams,
+  title: () => 'encryption: return to your own keys',
+  reads: () => ['vault'],
+  judge: (_params, { desired }) =>
+    needed(
+      encryptionFile(desired.encryption) === null ? [] : [{ summary: 'the vault keeps its keys for later backups' }],
+    ),
+  apply: async (_params, { vault }, { desired }) => {
+    if (desired.encryption !== undefined) await vault.storeEncryption(switchedOff(desired.encryption), new Map());
   },
 });

@@ -1,7 +1,9 @@
-import { signerOf } from '../../desired/key-rotation.ts';
-import { CLUSTER_INFO, EXTENSION_TRUST, LAST_ROTATION, readOldTokens } from '../../facts/kube-trust.ts';
+import { replacedAt, signerOf } from '../../desired/key-rotation.ts';
+import { CLUSTER_INFO, EXTENSION_TRUST, LAST_ROTATION, readOldTokens, runningPods } from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { list } from '../../model/text.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { lastRotationOf } from '../../state/cluster-trust.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
@@ -9,25 +11,36 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { mustPatch } from './restart-pods.ts';
+import { deletePods, mustPatch, restartPods } from './restart-pods.ts';
+import { awaitNamespaces } from './trust-published.ts';
 
 /** Takes dropped keys out of the cluster's objects, when a backup from before the end of a rotation has brought them back. */
 export const formerKeysCleared = defineStep({
   kind: 'former-keys-cleared',
   traits: { changesCluster: true, seenByApi: true },
-  risk: 'safe',
+  risk: 'disruptive',
   attempts: 3,
   settleMs: 5_000,
   parse: noParams,
+  stops: () => [],
   title: () => 'take dropped keys out of the cluster’s objects',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     const [cluster, last] = [clusterOf(view), lastRotationOf(view)];
-    if (cluster === null || last === null || (cluster.lastRotation ?? '') >= last) return { is: 'satisfied' };
-    return needed([
-      { summary: `remove ConfigMap kube-system/${EXTENSION_TRUST.name}, which API servers write again` },
-      { summary: 'give new tokens to Secrets whose tokens no longer work' },
-    ]);
+    // The objects of a backup can be read only after this plan has started an API server.
+    const isOld =
+      last !== null && (cluster === null ? view.desired.cluster.seed !== null : (cluster.lastRotation ?? '') < last);
+    if (!isOld) return { is: 'satisfied' };
+    return needed(
+      [
+        { summary: `remove ConfigMap kube-system/${EXTENSION_TRUST.name}, which API servers write again` },
+        { summary: 'give new tokens to Secrets whose tokens no longer work' },
+        ...(hasFormerCa(view)
+          ? [{ summary: 'restart the pods of kube-proxy, CoreDNS, the pod network and add-ons, with the present CA' }]
+          : []),
+      ],
+      hasFormerCa(view) ? 'disruptive' : 'safe',
+    );
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
@@ -40,14 +53,46 @@ export const formerKeysCleared = defineStep({
         host: call.on,
       });
     for (const secret of secrets) await mustPatch(world, call, secret, { data: { token: null } });
-    await recordCleared(world, view, lastRotationOf(view) ?? '');
+    if (hasFormerCa(view)) await restartClients(world, view, call);
+    await recordCleared(world, view);
   },
 });
 
-/** Notes in the cluster that its objects hold no key that the rotation of `begunAt` has dropped. */
-export async function recordCleared(world: World, view: View, begunAt: string): Promise<void> {
+/** Whether the objects are from before the present Kubernetes CA. */
+function hasFormerCa(view: View): boolean {
+  return (clusterOf(view)?.lastRotation ?? '') < replacedAt(view.desired, 'kubernetes-ca');
+}
+
+/** Kubelets start the backup's pods before the controller manager has published the present CA, and most programs read it only once. */
+async function restartClients(world: World, view: View, call: KubeCall): Promise<void> {
+  await awaitNamespaces(world, view, call);
+  const published = world.clock.now().toISOString();
+  const workloads = clusterOf(view)?.trust?.workloads.map(({ ref }) => ref) ?? [];
+  // The Deployments need the pod network and Services.
+  for (const ref of workloads.filter(({ kind }) => kind === 'DaemonSet')) await deletePods(world, call, ref);
+  for (const ref of workloads.filter(({ kind }) => kind !== 'DaemonSet'))
+    await restartPods(world, call, ref, published).catch((error: unknown) => {
+      // A restored cluster may have too few machines for all replicas.
+      if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
+      world.note(error.message);
+    });
+  const others =
+    (await runningPods(world.kube, call))?.filter((pod) => pod.hasCa && pod.startedAt < Date.parse(published) - 1000) ??
+    [];
+  if (others.length > 0)
+    world.note(
+      `these pods may trust only the former CA; restart those that use the API: ${list(
+        others.map(({ name }) => name),
+        10,
+      )}`,
+    );
+}
+
+/** Notes in the cluster that its objects hold no key that a rotation has dropped, up to the one of `begunAt`. */
+export async function recordCleared(world: World, view: View, begunAt = ''): Promise<void> {
   const cluster = clusterOf(view);
   if (cluster === null) return noApiServer(world, view);
-  const patch = { metadata: { annotations: { [LAST_ROTATION]: begunAt } } };
+  const last = [begunAt, lastRotationOf(view) ?? ''].toSorted().at(-1);
+  const patch = { metadata: { annotations: { [LAST_ROTATION]: last } } };
   await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, patch);
 }

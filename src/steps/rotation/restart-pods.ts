@@ -1,7 +1,10 @@
+import pLimit from 'p-limit';
+import { refOf } from '../../facts/kube-refs.ts';
 import { RESTARTED_FOR } from '../../facts/kube-trust.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
+import { listFacts } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
 
 /** How long to wait for one more pod. */
@@ -34,6 +37,22 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
     await clock.sleep(POLL_MS, world.idle);
   }
   await mustPatch(world, call, ref, { metadata: { annotations } });
+}
+
+/** Deletes all pods of a DaemonSet. A rolling update would stall at a Node of the backup whose machine is gone. */
+export async function deletePods({ kube }: World, call: KubeCall, { namespace = '', name }: KubeRef): Promise<void> {
+  const owned = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { namespace }, (pod) =>
+    pod.metadata.ownerReferences?.some((owner) => owner.kind === 'DaemonSet' && owner.name === name)
+      ? [refOf(pod)]
+      : [],
+  );
+  const answers = owned.is === 'ok' ? await pLimit(8).map(owned.objects, (pod) => kube.remove(call, pod)) : [owned];
+  if (answers.some(({ is }) => is !== 'ok' && is !== 'absent'))
+    throw new KeelsonError(
+      'kube.refused',
+      `the API server does not delete the pods of DaemonSet ${namespace}/${name}`,
+      { host: call.on },
+    );
 }
 
 /** Returns the number of pods that have not restarted, or do not run yet. */

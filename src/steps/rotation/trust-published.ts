@@ -70,7 +70,7 @@ export const trustPublished = defineStep({
   },
 });
 
-async function awaitNamespaces(world: World, { desired }: View, call: KubeCall): Promise<void> {
+export async function awaitNamespaces(world: World, { desired }: View, call: KubeCall): Promise<void> {
   world.note('waiting for the controller manager');
   const late = await waitUntil(world, PUBLISHED, async () => {
     const texts = await readPodTrust(world.kube, call);

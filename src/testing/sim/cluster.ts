@@ -4,6 +4,7 @@ import type { Software } from '../../desired/types.ts';
 import type { RunEvent } from '../../model/events.ts';
 import { type HostId, hostId, type RunId } from '../../model/ids.ts';
 import type { Cache } from '../../ports/cache.ts';
+import { entryFor, isStolen, NO_HISTORY } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
@@ -128,7 +129,11 @@ export class SimCluster {
         // A CA that is replaced outright costs the quorum, and the plan says so.
         const { rotation, ca } = this.vault;
         const isCutOff = rotation?.outright === true && this.etcd.trustsOf(stop.machine.id) !== ca?.certificate;
-        if (!this.ending && !isCutOff && this.#isHandedOver()) this.watch.stopped(stop);
+        // So does a stolen CA of two members.
+        const history = this.vault.identity?.history ?? NO_HISTORY;
+        const isOfTheft = rotation && entryFor(rotation).from.some((id) => isStolen(history, id));
+        const isOfTwo = isOfTheft && this.etcd.data(stop.machine.id)?.members.length === 2;
+        if (!this.ending && !isCutOff && !isOfTwo && this.#isHandedOver()) this.watch.stopped(stop);
       },
       writesLost: (what) => this.violate('no-write-lost', what),
     });

@@ -8,6 +8,7 @@ import type { EtcdEnvelope } from '../../ports/etcd-admin.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { flagsOf } from './bootstrap.ts';
+import { ClusterClients } from './cluster-clients.ts';
 import { type Envelopes, envelopesOn, KINDS, unreadable } from './encryption.ts';
 import type { SimEtcd } from './etcd.ts';
 import { KubeStore } from './kube-store.ts';
@@ -69,6 +70,7 @@ export class SimKube {
   readonly #options: SimKubeOptions;
   /** The Kubernetes objects, by etcd cluster id. A newly bootstrapped etcd cluster starts with an empty store. */
   readonly #stores = new Map<string, KubeStore>();
+  readonly #clients = new ClusterClients();
   readonly #kept = new Map<string, KubeStore>();
   /** The running API servers, by machine. `since` is the time from which the server has had everything it needs to start. */
   readonly #servers = new Map<
@@ -214,7 +216,10 @@ export class SimKube {
       const server = this.#server(id);
       if (server.is === 'ready') living.add(server.store);
     }
-    for (const store of living) this.#control(store);
+    for (const store of living) {
+      this.#control(store);
+      for (const found of this.#clients.settle(store, this.#serversOf(store))) this.distrusts.add(found);
+    }
     this.#compareVersions();
     for (const found of distrust(machines, this.tokenKeys())) this.distrusts.add(found);
     const ready = [...this.#servers].filter(([id]) => this.#server(id).is === 'ready');
@@ -235,6 +240,23 @@ export class SimKube {
         this.endedTooEarly.add(`the API server of ${id} was ended before that of ${other} was back`);
     }
     this.#replaced.set(id, machines.get(id)?.boots ?? 0);
+  }
+
+  #serversOf(store: KubeStore): readonly SimMachine[] {
+    return [...this.#servers.keys()].flatMap((id) => {
+      const server = this.#server(id);
+      return server.is === 'ready' && server.store === store ? (this.#options.machines.get(id) ?? []) : [];
+    });
+  }
+
+  /** Describes the pods and extension API servers whose copies of Kubernetes' keys are out of date. */
+  staleClients(): readonly string[] {
+    this.settle();
+    return this.stores().flatMap((store) =>
+      this.#serversOf(store)
+        .slice(0, 1)
+        .flatMap((server) => this.#clients.stale(store, server)),
+    );
   }
 
   /** Returns the version of the machine's API server. null while none runs. */

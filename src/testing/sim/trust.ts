@@ -57,7 +57,7 @@ export function distrust(all: ReadonlyMap<HostId, SimMachine>, keys: ReadonlyMap
 }
 
 /** Returns the SHA-256 of a private key's public half; null when the text is no key. */
-const signerOf = remembered((key): string | null => {
+export const signerOf = remembered((key): string | null => {
   try {
     return publicKeySha256(createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString());
   } catch {

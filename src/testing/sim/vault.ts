@@ -2,6 +2,8 @@ import { KeelsonError } from '../../model/errors.ts';
 import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { changedRecord, type EncryptionRecord, encryptionIn } from '../../ports/encryption.ts';
+import { type AnyRecord, type KeyName, withRotation, withTheft } from '../../ports/history.ts';
+import { type Reconciled, reconcile } from '../../ports/history-check.ts';
 import type { SigningPair } from '../../ports/issuer.ts';
 import {
   begunRecord,
@@ -14,6 +16,7 @@ import {
 } from '../../ports/key-rotation.ts';
 import {
   authoritiesIn,
+  endedEarly,
   isSameState,
   lentIn,
   mayFollow,
@@ -82,7 +85,11 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
       identity();
       Object.assign(current(), change());
     });
+  const note = (record: AnyRecord, ended = false): void => {
+    current().identity = { ...identity(), history: withRotation(identity().history, record, ended) };
+  };
   const rotate = (rotation: RotationRecord): void => {
+    note(rotation);
     const ca = authoritiesIn(rotation).signs;
     const { inventory } = current();
     const { fingerprint256 } = parseCertificate(ca.certificate);
@@ -93,13 +100,19 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     });
   };
   const rotateKeys = (keyRotation: KeyRotationRecord): void => {
+    note(keyRotation);
     Object.assign(current(), {
       keyRotation,
       clusterKeys: new Map([...current().clusterKeys, ...signersIn(keyRotation)]),
     });
   };
+  const endRotation = (rotation: RotationRecord): void => {
+    note(rotation, true);
+    current().ca = rotation.back === true ? rotation.former : rotation.next;
+  };
   const mustBeIdle = (): void => {
-    conflictIf(Boolean(current().rotation ?? current().keyRotation), 'a rotation is in progress');
+    const { rotation, keyRotation } = reconciled(current());
+    conflictIf(Boolean(rotation ?? keyRotation), 'a rotation is in progress');
   };
   return {
     read: () => call('read', () => stateOf(current())),
@@ -131,8 +144,12 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
       }),
     beginAnew: (seed, clusterToken) =>
       call('begin anew', () => {
-        const { keyRotation } = current();
-        if (keyRotation) rotateKeys(cutShort(keyRotation));
+        const { rotation, keyRotation } = reconciled(current());
+        if (rotation) endRotation(endedEarly(rotation));
+        if (keyRotation) {
+          rotateKeys(cutShort(keyRotation));
+          note(cutShort(keyRotation), true);
+        }
         Object.assign(current(), {
           identity: { ...identity(), clusterToken, etcd: { phase: 'new' }, seed },
           rotation: null,
@@ -188,15 +205,15 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
       call('end rotation', () => {
         const rotation = current().rotation ?? null;
         conflictIf(rotation !== null && rotation.pass !== 'drop', 'both CAs are trusted');
-        if (rotation !== null) current().ca = rotation.back === true ? rotation.former : rotation.next;
+        if (rotation !== null) endRotation(rotation);
         current().rotation = null;
       }),
     otherEtcdCa: () =>
       call('read other CA', () => {
-        const rotation = current().rotation ?? null;
+        const { rotation } = reconciled(current());
         return rotation === null ? null : authoritiesIn(rotation).other;
       }),
-    lentClient: () => call('read lent client', () => lentIn(current().rotation)),
+    lentClient: () => call('read lent client', () => lentIn(reconciled(current()).rotation)),
     storeClusterKey: (name, pair) =>
       store(`store ${name}`, () => {
         const known = current().clusterKeys.get(name) ?? pair;
@@ -204,7 +221,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         return { clusterKeys: new Map(current().clusterKeys).set(name, known) };
       }),
     clusterKey: (name) => call(`read ${name}`, () => held(current().clusterKeys.get(name), name)),
-    otherClusterKey: (name) => call(`read other ${name}`, () => otherIn(current().keyRotation, name)),
+    otherClusterKey: (name) => call(`read other ${name}`, () => otherIn(reconciled(current()).keyRotation, name)),
     beginKeyRotation: (next) =>
       call('begin key rotation', () => {
         mustBeIdle();
@@ -213,9 +230,14 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     moveKeyRotation: (to) => call(`key rotation ${to.pass}`, () => rotateKeys(movedRecord(current().keyRotation, to))),
     endKeyRotation: () =>
       call('end key rotation', () => {
-        conflictIf((current().keyRotation?.pass ?? 'drop') !== 'drop', 'both keys are trusted');
+        const { keyRotation } = current();
+        conflictIf((keyRotation?.pass ?? 'drop') !== 'drop', 'both keys are trusted');
+        if (keyRotation) note(keyRotation, true);
         current().keyRotation = null;
       }),
+    recordTheft: (theft) =>
+      store('record theft', () => ({ identity: { ...identity(), history: withTheft(identity().history, theft) } })),
+    sealedCopy: () => call('copy', () => 'a sealed copy of the vault\n'),
     encryptionKeys: () => call('read encryption keys', () => current().encryption?.keys ?? new Map()),
     storeEncryption: (state, added) =>
       store('store encryption', () => ({ encryption: changedRecord(current().encryption, state, added) })),
@@ -253,8 +275,21 @@ function conflictIf(is: boolean, why: string): void {
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-function stateOf(store: VaultStore): VaultState {
-  if (store.identity === null) return { is: 'absent' };
+/** Compares the store's parts with its history, as the real vault does with its files. */
+function reconciled({ identity, ca, clusterKeys, rotation = null, keyRotation = null }: VaultStore): Reconciled {
+  const halves = new Map<KeyName, string>([...clusterKeys].map(([name, pair]) => [name, pair.public]));
+  if (ca !== null) halves.set('etcd-ca', ca.certificate);
+  return reconcile(identity?.history, { rotation, keyRotation, halves }, '.keelson/lab');
+}
+
+function stateOf(files: VaultStore): VaultState {
+  if (files.identity === null) return { is: 'absent' };
+  const { history, ...running } = reconciled(files);
+  const store = {
+    ...files,
+    ...running,
+    identity: history === undefined ? files.identity : { ...files.identity, history },
+  };
   return {
     is: 'open',
     identity: store.identity,

@@ -40,6 +40,15 @@ export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[]
   // A rotation says that it makes these kubeconfigs again. It has no diff for them, because they hold keys.
   { by: ['control-plane-kubeconfigs'], name: /^\/etc\/kubernetes\/[\w-]+\.conf$/, field: /-data$/ },
   { by: ['kubelet-keys'], name: /^\/etc\/kubernetes\/kubelet\.conf$/ },
+  // The plan names keelson's copies of the vault's records. Their content is known only when the step runs.
+  { by: ['vault-copied'], name: /^\/etc\/keelson\/(history\.json|backup\/(keys\.json|vault\.age))$/ },
+  // The name of an EncryptionConfiguration follows from a key that the run makes.
+  { by: ['encryption-file-placed'], name: /\/pki\/encryption-\d+-\w+\.yaml$/, field: /^created$/ },
+  { by: ['encryption-file-placed'], name: /\/kube-apiserver\.yaml$/, field: / > --encryption-provider-config$/ },
   // A rotation says that it restarts these pods, and does so by an annotation.
-  { by: ['trust-published'], name: /^(DaemonSet|Deployment) /, field: / > keelson\.dev\/rotation$/ },
+  {
+    by: ['trust-published', 'tokens-renewed', 'former-keys-cleared'],
+    name: /^(DaemonSet|Deployment) /,
+    field: / > keelson\.dev\/rotation$/,
+  },
 ];

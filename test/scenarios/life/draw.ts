@@ -13,6 +13,7 @@ import { takeovers } from './desks.ts';
 import { drawUse, useFeatures } from './draw-use.ts';
 import { allListed, listed, membersOf, mistakes } from './edits.ts';
 import { fits, type LifeEvent } from './events.ts';
+import { vaultFiles } from './keys.ts';
 import type { Born, Life } from './life.ts';
 
 /** The settings that give the machines timers. */
@@ -134,6 +135,8 @@ const features = {
   minutes: (r) => ({ is: 'wait', ms: 1_000 + r.below(120_000) }),
   months: (r) => ({ is: 'age', days: r.pick([1, 1, 30, 200, 310, 350, 366]) }),
   rotations: (r, life) => {
+    if (life.sim.vault.identity?.history !== undefined && r.chance(0.2))
+      return { is: 'vault-file', file: r.pick(vaultFiles), becomes: r.pick(['missing', 'stale'] as const) };
     const begun = life.sim.vault.keyRotation?.keys.keys();
     const drawn = life.shape.nodes === undefined || r.chance(0.3) ? [] : clusterKeyNames.filter(() => r.chance(0.7));
     const keys = begun !== undefined && r.chance(0.9) ? [...begun] : drawn;

@@ -18,6 +18,7 @@ import {
 import { configOf, policy, subjectOf } from '../sim/world.ts';
 import type { Takeover } from './desks.ts';
 import { allListed, type Edit, edited, editLine } from './edits.ts';
+import { type KeysEvent, keysKinds, withTheftOf } from './keys.ts';
 import { always, type Kind, type Kinds, seconds } from './kind.ts';
 import type { Life } from './life.ts';
 import { checkStatus } from './status.ts';
@@ -58,12 +59,14 @@ export type LifeEvent =
   | ({ is: 'reset' } & UnderFire)
   | WorldEvent
   | UseEvent
+  | KeysEvent
   | { is: 'wait'; ms: number }
   | { is: 'age'; days: number };
 
 const kinds: Kinds<LifeEvent> = {
   ...worldKinds,
   ...useKinds,
+  ...keysKinds,
   edit: {
     // Nobody in a life installs a pod network of their own, so a cluster must begin with keelson's.
     fits: ({ shape, sim }, { edit }) =>
@@ -106,13 +109,18 @@ const kinds: Kinds<LifeEvent> = {
   },
   run: {
     fits: ({ restores }, { intent }) => intent.kind !== 'put-back' || restores.begun,
-    happens: async ({ sim, shape, restores, mutation, use }, act) => {
-      const { intent } = act;
+    happens: async (life, act) => {
+      const { sim, shape, restores, mutation, use } = life;
+      const intent = act.intent.kind === 'rotate' ? await withTheftOf(life, act.intent) : act.intent;
       const run = async (process: Process, cancel: AbortSignal) => {
         const ports = (intent.kind === 'reboot' ? mutation.ofReboots?.(process.ports) : undefined) ?? process.ports;
         const options = { policy: mutation.policy ?? policy, intent, cancel };
         const ended = await noted(sim, process, intent.kind, apply({ ...process, ports }, shape, options));
         if (intent.kind === 'put-back' && ended.is === 'done') restores.over();
+        const { stolen, keys } = sim.vault.keyRotation ?? {};
+        const ca =
+          stolen === true && ended.is === 'done' && intent.kind === 'rotate' ? keys?.get('kubernetes-ca') : undefined;
+        if (ca !== undefined) life.stolenCas.add(ca.former.public);
         return ended;
       };
       await use.during(shape, () => sim.clock.drive(underFire(sim, act, mutation, run), HOURS));

@@ -17,6 +17,7 @@ import {
   givenAway,
   reset,
   restores,
+  rotates,
   strikes,
   wipe,
 } from './told.ts';
@@ -226,6 +227,29 @@ const found: readonly Found[] = [
     what: 'a colleague whose vault is from before a restore replaces all control planes',
     shape: of('stacked-3+1'),
     events: [restores, colleague('desk-3'), edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] })],
+  },
+  {
+    what: 'workers are behind while a rotation is paused',
+    shape: { ...shapeOf('stacked-1+1', 'bundle'), version: 'v1.35.4' },
+    events: [
+      edits({ version: 'v1.36.3' }),
+      { ...applies, except: ['worker-0'] },
+      { ...applies, is: 'run', intent: { kind: 'rotate', keys: ['service-account'] } },
+    ],
+  },
+  {
+    what: 'a checkout lacks the record of a rotation, and later has it left over',
+    shape: of('stacked-1+1'),
+    events: [
+      rotates,
+      rotates,
+      rotates,
+      { is: 'vault-file', file: 'keyRotation', becomes: 'stale' },
+      applies,
+      rotates,
+      { is: 'vault-file', file: 'keyRotation', becomes: 'missing' },
+      applies,
+    ],
   },
 ];
 

@@ -8,9 +8,11 @@ import { checkConverged } from '../sim/converge.ts';
 import { deleteNode } from '../sim/fault.ts';
 import { renewAll } from '../sim/kubeadm-certs.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
-import { present } from '../sim/versions.ts';
+import { rotate } from '../sim/rotation.ts';
+import { otherVersions, present } from '../sim/versions.ts';
 import { policy } from '../sim/world.ts';
 import { allListed, corrected, edited, listed, membersOf } from './edits.ts';
+import { checkThefts, replaceStolenKeys } from './keys.ts';
 import { type Life, records } from './life.ts';
 import { checkStatus } from './status.ts';
 import { beginTakingAway } from './take-away.ts';
@@ -79,6 +81,7 @@ export async function heal(life: Life): Promise<void> {
     life.compare(before);
     if (last.is === 'done' || last.is === 'nothing-to-do') {
       life.applies();
+      if ((await replaceStolenKeys(life)) || (await endsRotation(life))) continue;
       if (life.dead.length === 0 && !removeReturnedNodes(life) && !removeOverlooked(life)) break;
     }
     const code = codeOf(last) ?? 'dead';
@@ -90,7 +93,7 @@ export async function heal(life: Life): Promise<void> {
       continue;
     }
     // A command that failed is given again first, as its message says.
-    if ((seen.get(code) ?? 0) < 2 && !/^(?:lock|change|safety|dead)/.test(code)) continue;
+    if ((seen.get(code) ?? 0) < 2 && !/^(?:lock|change|safety|vault|dead)/.test(code)) continue;
     const { action = '', host } = last.is === 'failed' ? last.error.toJSON() : {};
     const cannotFound = code === 'safety.founding-members' && (seen.get(code) ?? 0) > 1;
     const isLost = code === 'safety.all-data-gone' && !life.restores.hasBackup;
@@ -104,9 +107,22 @@ export async function heal(life: Life): Promise<void> {
   if (sim.violations.length > 0) return;
   await sim.clock.advance(60_000);
   await checkConverged(sim, life.shape, last, life.mutation);
+  for (const what of sim.violations.length === 0 ? sim.kube.staleClients() : []) sim.violate('one-authority', what);
+  if (sim.violations.length === 0) checkThefts(life);
   if (sim.violations.length === 0) checkPatches(sim, life.shape);
   if (sim.violations.length === 0) life.restores.check();
   if (sim.violations.length === 0) await checkStatus(life, true);
+}
+
+/** Workers stay behind while a rotation of Kubernetes' keys is paused, so the operator finishes it. Returns whether there was one. */
+async function endsRotation(life: Life): Promise<boolean> {
+  const { sim, shape } = life;
+  const { keyRotation } = sim.vault;
+  if (!keyRotation || shape.version === undefined || otherVersions(sim).length === 0) return false;
+  const before = { ...sim.vault };
+  await rotate(sim, shape, { keys: [...keyRotation.keys.keys()], ...(keyRotation.back ? { undo: true } : {}) });
+  life.compare(before);
+  return true;
 }
 
 /** Repairs or deletes the workloads for which a drain was refused or has stopped. Returns whether there were any. */

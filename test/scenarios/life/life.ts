@@ -17,6 +17,7 @@ import { overloaded } from './workloads.ts';
 export const records = [
   'identity',
   'ca',
+  'clusterKeys',
   'rotation',
   'keyRotation',
   'encryption',
@@ -57,6 +58,12 @@ export class Life {
   newest: Checkout;
   /** The machines that were unknown to an old checkout with which somebody has changed the cluster. */
   readonly overlooked = new Set<HostId>();
+  /** The vault before each command that has changed it. */
+  readonly formerVaults: VaultStore[] = [];
+  /** The Kubernetes CAs of which the machines have learned that they are stolen. */
+  readonly stolenCas = new Set<string>();
+  /** Whether somebody has taken another checkout after such a theft. */
+  overlookedTheft = false;
   readonly #desks: Desks;
 
   private constructor(sim: SimCluster, shape: Shape, mutation: Mutation) {
@@ -118,6 +125,7 @@ export class Life {
     // `hosts trust --replace` asks no machine, so it does not make an old vault the right one.
     const isMarkOnly = changed.join() === 'inventory' && vault.inventory?.appliedAt === before.inventory?.appliedAt;
     if (this.isOver || changed.length === 0 || (wasOld && isMarkOnly)) return;
+    this.formerVaults.push(before);
     for (const { name } of recordedIn(this.newest.vault))
       if (!recordedIn(before).some((host) => host.name === name)) this.overlooked.add(name);
     this.newest = this.checkout;
@@ -126,6 +134,7 @@ export class Life {
   /** Lets the operator at another computer go on. */
   changeDesk(to: string, takes: Takeover): void {
     this.sim.desk = to;
+    this.overlookedTheft ||= this.stolenCas.size > 0;
     this.take(this.#desks.change(to, this.checkout, takes));
   }
 

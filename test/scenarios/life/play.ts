@@ -50,7 +50,7 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
       await (mayRemoveData(event) ? happens(life, event) : keepingData(sim, () => happens(life, event)));
       // Only an apply that comes to its end writes it.
       if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew')) life.applies();
-      if (event.is !== 'colleague') life.compare(before);
+      if (event.is !== 'colleague' && event.is !== 'vault-file') life.compare(before);
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.
       if (sim.vault.inventory !== null && !life.isOver && !life.restores.hasBackup)

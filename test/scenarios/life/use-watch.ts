@@ -4,6 +4,7 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { KUBECONFIG, KUBELET_CONFIG, kubeletOf } from '../../../src/testing/sim/kubelet.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { unitOf } from '../../../src/testing/sim/systemd.ts';
+import { recordedIn } from '../../../src/testing/sim/vault.ts';
 import { gitVersion } from '../../../src/testing/sim/versions.ts';
 import { readyOn } from '../busy/workloads.ts';
 import { oldCertificates } from '../sim/ageing.ts';
@@ -104,8 +105,12 @@ export class UseWatch {
 
 /** Checks the end of an undisturbed `apply` that has left workers behind: all joins and renewals must be done. */
 export function checkUpkeep(sim: SimCluster, shape: Shape, ended: Applied): void {
+  // A removal that cannot drain its node refuses the whole plan, with or without an upgrade.
+  const removes = recordedIn(sim.vault).some(({ name }) => !allListed(shape).includes(name));
   const hasCome =
-    ended.is === 'done' || ended.is === 'nothing-to-do' || /^(?:drain\.|upgrade\.webhook)/.test(codeOf(ended) ?? '');
+    ended.is === 'done' ||
+    ended.is === 'nothing-to-do' ||
+    (!removes && /^(?:drain\.|upgrade\.webhook)/.test(codeOf(ended) ?? ''));
   const versionOn = (host: string) => {
     const machine = sim.machines.get(hostId(host));
     return machine === undefined ? undefined : kubeletOf(machine)?.version;

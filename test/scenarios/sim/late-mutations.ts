@@ -62,7 +62,7 @@ export const lateMutations = {
     },
   },
   'a restore does not count the members that it cannot see': unrefused('restore', 'restore.may-live'),
-  'a restore does not ask whose the machines are': unrefused('restore', 'safety.foreign-host'),
+  'a restore does not ask whose the machines are': unrefused('restore', 'safety.foreign-host', 'change.name'),
   'a restore deletes the data that it replaces': {
     ports: (ports) => ({ ...ports, machines: eachMachine(ports, deletingAside) }),
   },
@@ -94,10 +94,10 @@ function unproved(step: Step): Step {
   };
 }
 
-/** Returns a keelson in which one command lacks one refusal. */
-function unrefused(kind: Intent['kind'], code: ErrorCode): Mutation {
+/** Returns a keelson in which one command lacks these refusals. */
+export function unrefused(kind: Intent['kind'], ...codes: readonly ErrorCode[]): Mutation {
   const refusals: Policy['refusals'] = (view, intent) =>
-    policy.refusals(view, intent).filter((found) => intent.kind !== kind || found.code !== code);
+    policy.refusals(view, intent).filter((found) => intent.kind !== kind || !codes.includes(found.code));
   return { policy: { ...policy, refusals } };
 }
 

@@ -12,6 +12,7 @@ import type { Policy } from '../../../src/plan/policy.ts';
 import type { BackupToRestore } from '../../../src/plan/types.ts';
 import type { RestoreIntent } from '../../../src/plan/workflows/restore.ts';
 import type { EtcdEndpoint } from '../../../src/ports/etcd-admin.ts';
+import { backupKeysOf } from '../../../src/state/backup-keys.ts';
 import { restoredOn } from '../../../src/state/restored-on.ts';
 import { survivorEndpoint } from '../../../src/steps/etcd/survivor.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
@@ -71,7 +72,7 @@ async function saveFrom(
 
 async function readFrom(
   ports: Ports,
-  { desired }: View,
+  view: View,
   endpoint: EtcdEndpoint,
   made: Pick<BackupToRestore, 'clusterUid' | 'createdAt' | 'member'>,
 ): Promise<BackupToRestore | null> {
@@ -84,7 +85,8 @@ async function readFrom(
     file: `/${made.createdAt}.backup`,
     sha256: hash.digest('hex'),
     bytes: snapshot.value.sizeBytes,
-    cluster: desired.config.metadata.name,
+    cluster: view.desired.config.metadata.name,
+    keys: backupKeysOf(view),
     ...made,
     revision: read.value.revision,
     etcdVersion: '3.6.8',

@@ -107,6 +107,11 @@ const configChanges = {
   'a field of kube-proxy': (spec: Spec) => {
     spec.kubeProxy = { mode: 'nftables' };
   },
+  'own encryption keys': (spec: Spec) => {
+    spec.controlPlane.apiServer = {
+      extraArgs: [{ name: 'encryption-provider-config', value: '/etc/kubernetes/pki/own.yaml' }],
+    };
+  },
   'the repository of images': (spec: Spec) => {
     spec.controlPlane.imageRepository = 'registry.example.com/k8s';
   },

@@ -7,15 +7,18 @@ import { backupSchedule } from '../../../steps/backup/backup-schedule.ts';
 import type { Add } from '../../candidate.ts';
 
 /** Lists the steps that enable or disable scheduled backups on the etcd machines. */
-export function scheduleBackups(view: View, after: readonly string[], add: Add): readonly string[] {
+export function scheduleBackups(view: View, after: readonly string[], add: Add): void {
   const { members, config } = view.desired;
   const wanted = config.spec.backup !== undefined;
   const hosts = members.map(({ host }) => host).filter((host) => wanted || hasTimer(view, host));
-  const keys = backupTargets(config).some(({ access }) => access === BACKUP_SSH_KEY)
-    ? [add(backupKey, OPERATOR, after, 'machines log in to the targets with it')]
-    : [];
+
   const why = wanted ? 'spec.backup says when and where to' : 'cluster.yaml has no spec.backup';
-  return hosts.map((on) => add(backupSchedule, on, [...after, ...keys], why));
+  for (const on of hosts) add(backupSchedule, on, after, why);
+}
+
+export function makeBackupKey({ desired }: View, after: readonly string[], add: Add): readonly string[] {
+  const isNeeded = backupTargets(desired.config).some(({ access }) => access === BACKUP_SSH_KEY);
+  return isNeeded ? [add(backupKey, OPERATOR, after, 'machines log in to the targets with it')] : [];
 }
 
 function hasTimer({ facts }: View, host: HostId): boolean {

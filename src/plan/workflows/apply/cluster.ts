@@ -16,7 +16,7 @@ import { clusterInfo } from '../../../steps/rotation/cluster-info.ts';
 import type { Add } from '../../candidate.ts';
 import { removeFormerFiles } from './component-files.ts';
 import { joinControlPlanes } from './control-planes.ts';
-import { publishKeys } from './keys.ts';
+import { clearFormerKeys, publishKeys } from './keys.ts';
 import { leaveMachines } from './leaving.ts';
 import { endpointAnswers, hasLeavingPeer, moveBalancer, placeBalancer, willMove } from './load-balancer.ts';
 import { joinNodes, seeNodes } from './nodes.ts';
@@ -41,7 +41,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   const control = joinControlPlanes(site, controlPlanes, open);
   removeFormerFiles(view, [...control.joined, ...control.hardened], add);
   const joined = joinNodes(site, open, control);
-  const seen = seeNodes(site, [...joined.settings, ...control.carried, ...joined.kept]);
+  const seen = seeNodes(site, clearFormerKeys(view, [...joined.settings, ...control.carried, ...joined.kept], add));
   const away = initHosts(view, first).map((on) =>
     add(superAdminRemoved, on, [seen.ready], 'nothing needs it any more'),
   );

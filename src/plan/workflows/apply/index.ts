@@ -1,5 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import { awaitsRestoredData } from '../../../state/encryption.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
@@ -10,10 +11,11 @@ import { addonsApplied } from '../../../steps/objects/addons-applied.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import { isUpgradeLeft, upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { inventory } from '../../../steps/vault/inventory.ts';
+import { keepersOfCopies, vaultCopied } from '../../../steps/vault/vault-copied.ts';
 import { vaultReseal } from '../../../steps/vault/vault-reseal.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 import { heldIn } from '../../held.ts';
-import { scheduleBackups } from './backups.ts';
+import { makeBackupKey, scheduleBackups } from './backups.ts';
 import { makeCluster } from './cluster.ts';
 import { completePass } from './encryption.ts';
 import { defragment, letWrite } from './etcd-space.ts';
@@ -47,12 +49,13 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   const { members, nodes, config } = view.desired;
   const external = members.length > 0 && config.spec.etcd.topology === 'external';
   const etcd = external ? makeEtcd(view, identity, add) : [];
+  if (awaitsRestoredData(view)) return etcd.at(-1) ?? identity;
   const before = [...etcd, ...closeMetrics(view, [identity], add)];
   // The API servers must know the new members of etcd before the old members leave.
   const done =
     nodes.length === 0 ? leaveMachines(view, before, add) : closeCluster(makeCluster(view, identity, before, add), add);
   const last = defragment(view, done, add);
-  const backed = members.length === 0 ? [] : scheduleBackups(view, last, add);
+  const access = members.length === 0 ? [] : makeBackupKey(view, last, add);
   const kept = scheduleUpkeep(view, last, add, found);
   // Upgrade files remain on a node if an apply was interrupted after the upgrade, or if the upgrade was abandoned.
   for (const { host } of nodes)
@@ -61,11 +64,16 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   const unseen = situationOf(view).api === 'silent';
   // No step may wait for this one, because a saved plan that lacks it runs without it.
   if (nodes.length > 0 && !unseen) add(dnsSized, OPERATOR, last, 'DNS grows with the cluster, and outlives drains');
-  const recorded = add(inventory, OPERATOR, [...last, ...backed, ...kept], 'later changes are measured against it', {
+  const recorded = add(inventory, OPERATOR, [...last, ...access, ...kept], 'later changes are measured against it', {
     ...forgotten(view),
     ...(unseen ? { settings: 'keep' } : {}),
   });
   completePass(view, [recorded], add);
+  // The first backup is made at once. It has to include the vault with the inventory.
+  const copied = keepersOfCopies(view).map((on) =>
+    add(vaultCopied, on, [recorded], 'the vault may be lost, or an old copy of it used', { after: 'inventory' }),
+  );
+  scheduleBackups(view, [recorded, ...copied], add);
   // The cluster is complete without these steps, so a failure in them comes after it has been recorded.
   if (!unseen) openMetrics(view, [recorded], add);
   // An add-on may use a namespace of `spec.namespaces`, and its default requests.

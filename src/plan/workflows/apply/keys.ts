@@ -32,10 +32,14 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
 /** Lists the step for the cluster's objects during a rotation. For a new Kubernetes CA it waits while a worker is away, because a DaemonSet cannot restart its pod there. */
 export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
-  if (desired.keyRotation === undefined)
-    return lastRotationOf(view) === null
-      ? after
-      : [...after, add(formerKeysCleared, OPERATOR, after, 'extension API servers would trust them')];
+  if (desired.keyRotation === undefined) return after;
   const waits = formerKeyStillSigns(view) || (desired.away.length > 0 && rotates(desired, 'kubernetes-ca'));
   return waits ? after : [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')];
+}
+
+/** Lists the step for objects that a backup has brought back from before a rotation. No Service works until it has run. */
+export function clearFormerKeys(view: View, after: readonly string[], add: Add): readonly string[] {
+  return lastRotationOf(view) === null
+    ? after
+    : [add(formerKeysCleared, OPERATOR, after, 'pods and extension API servers would trust them')];
 }

@@ -140,7 +140,7 @@ async function restart(
   if (component === 'kube-apiserver') await balancerNotices(world, view, on);
 }
 
-function manifestFile(component: Component, content: string) {
+export function manifestFile(component: Component, content: string) {
   return { path: componentManifests[component], content, mode: '600' };
 }
 
@@ -165,7 +165,11 @@ function kubeadmRefuses(on: HostId, output: string) {
 }
 
 /** Generates the manifests with the machine's kubeadm, because the manifests in the facts may come from an older kubeadm. */
-async function makeComponents(world: World, view: View, on: HostId): Promise<Extract<ComponentsFact, { is: 'made' }>> {
+export async function makeComponents(
+  world: World,
+  view: View,
+  on: HostId,
+): Promise<Extract<ComponentsFact, { is: 'made' }>> {
   const config = view.desired.controlPlanes.get(on);
   const facts = view.facts.hosts.get(on);
   if (config === undefined || facts === undefined) throw new Error(`${on} is no control plane`);

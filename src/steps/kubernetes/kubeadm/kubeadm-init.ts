@@ -10,6 +10,7 @@ import { clientEndpoint } from '../../../facts/etcd.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { endComponent } from '../../../ports/commands/replace-static-pod.ts';
 import { endStaticPod } from '../../../ports/commands/reset.ts';
 import type { World } from '../../../ports/world.ts';
 import { kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
@@ -18,6 +19,7 @@ import { nodeOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { founds } from '../../../state/member-health.ts';
+import { serverLags } from '../../../state/rotation.ts';
 import { memberConfigChanges, recordMemberConfig } from '../../etcd/etcd-member.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
@@ -90,6 +92,9 @@ export const kubeadmInit = defineStep({
     const token = `${world.random.hex(3)}.${world.random.hex(8)}`;
 
     if (founds(factOf(view, on, 'etcdProcess'))) await endFounding(world, view, on);
+    // kubeadm writes the same manifest again, which restarts nothing.
+    if (begun && view.desired.cluster.seed !== null && serverLags(view, on))
+      await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
     await recordTold(world, view);
     world.note('kubeadm init');
     await runKubeadm(

@@ -1,9 +1,10 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { CERTIFICATE_MODE, KEY_MODE } from '../../../desired/certificates.ts';
-import { signerOf } from '../../../desired/key-rotation.ts';
+import { chainOf, signerOf } from '../../../desired/key-rotation.ts';
 import { KUBELET_SERVING } from '../../../desired/kubelet-serving.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { certificatesIn } from '../../../model/trusted.ts';
 import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
 import type { LeafSpec } from '../../../ports/issuer.ts';
 import { readAt } from '../../../state/certificates.ts';
@@ -18,8 +19,8 @@ import { defineStep } from '../../lib/types.ts';
 const { certPath, keyPath } = KUBELET_SERVING;
 
 /**
- * Signs a kubelet's serving certificate with the Kubernetes CA, so that metrics-server and Prometheus can verify it. The kubelet keeps its key. So only one
- * file changes, no interruption can leave a certificate beside another's key, and the kubelet needs no restart.
+ * Signs a kubelet's serving certificate with the Kubernetes CA, so that metrics-server and Prometheus can verify it. The kubelet needs no restart.
+ * It keeps its key, so that only one file changes, except after a theft and for `certificates renew`.
  */
 export const kubeletServing = defineStep({
   kind: 'kubelet-serving',
@@ -38,14 +39,16 @@ export const kubeletServing = defineStep({
     const { public: certificate, key } = await world.vault.clusterKey('kubernetes-ca');
     const [ca, spec] = [{ certificate, key }, specOf(view, on)];
     const present = factOf(view, on, 'files').text.get(certPath) ?? '';
-    if (tryParseCertificate(present) !== null) {
-      const content = await world.pki.certify(spec, present, ca);
+    const chain = chainOf(view.desired);
+    const { keyRotation, renewal } = view.desired;
+    if (tryParseCertificate(present) !== null && keyRotation?.stolen !== true && renewal === undefined) {
+      const content = `${await world.pki.certify(spec, present, ca)}${chain}`;
       return placeFiles(world, view, on, [{ path: certPath, content, mode: CERTIFICATE_MODE }]);
     }
     const leaf = await world.pki.issue(spec, ca);
     await placeFiles(world, view, on, [
       { path: keyPath, content: leaf.key, mode: KEY_MODE },
-      { path: certPath, content: leaf.certificate, mode: CERTIFICATE_MODE },
+      { path: certPath, content: `${leaf.certificate}${chain}`, mode: CERTIFICATE_MODE },
     ]);
   },
 });
@@ -63,6 +66,9 @@ function problemOf(view: View, on: HostId): string | null {
   const pem = factOf(view, on, 'files').text.get(certPath) ?? '';
   const [certificate, ca] = [tryParseCertificate(pem), signerOf(view.desired, 'kubernetes-ca')];
   if (certificate === null || !chainsTo(pem, ca)) return 'the present Kubernetes CA has not signed it';
+  if (!pem.includes(chainOf(view.desired))) return 'clients of the former CA would refuse it';
+  if (chainOf(view.desired) === '' && certificatesIn(pem).length > 1)
+    return 'it no longer needs the chain to the former CA';
   const { name, address } = nodeOf(view, on);
   if (!certificate.dns.includes(name) || !certificate.ips.includes(address))
     return `it is not for ${name} at ${address}`;

@@ -1,0 +1,107 @@
+import { normalizeAddress } from '../../config/fields/address.ts';
+import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
+import { paths } from '../../desired/paths.ts';
+import { inventoryIn } from '../../facts/inventory.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding, refusal } from '../../model/finding.ts';
+import { list } from '../../model/text.ts';
+import { nameOfKey } from '../../ports/history.ts';
+import { recordedHosts } from '../../ports/vault.ts';
+import { manifestCommand } from '../../render/manifest.ts';
+import { isAheadOfVault, stolenAfter } from '../../state/backup-keys.ts';
+import { hasOwnKeys } from '../../state/encryption.ts';
+import { commandAfterTheft, keysInUse, namesOf } from '../../state/history.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
+import type { IntentOf } from '../types.ts';
+import type { PlanRefusal } from './types.ts';
+
+type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
+
+/** Refuses a vault from before a rotation that the backup knows. The cluster would run with the replaced keys again. */
+const laterKeys: RestoreRefusal = (view, { backup }) => {
+  if (!isAheadOfVault(view, backup)) return [];
+  const message = `${backup.file} has keys that this copy of the vault does not know: they were rotated after the copy was made`;
+  const action = `Take the newest copy of the vault folder. If there is none, move this one away, and run keelson restore ${backup.file}: the backup has the vault of its time.`;
+  return [{ ...refusal('safety.vault-old', message), action }];
+};
+
+/** Refuses a backup whose objects no API server could decrypt with this cluster.yaml. */
+const otherEncryption: RestoreRefusal = ({ desired }, { backup: { file, keys } }) => {
+  const refuse = (message: string, action: string) => [{ ...refusal('change.encryption', message), action }];
+  if (keys?.encryption === 'own' && !hasOwnKeys(desired))
+    return refuse(
+      `the objects in ${file} are encrypted with keys of your own, which cluster.yaml no longer names`,
+      `Remove spec.encryption, add the argument ${ENCRYPTION_FLAG} again, and run the same command again. The backup has the keys, and keelson backup open writes its cluster.yaml.`,
+    );
+  if (keys?.encryption === 'vault' && hasOwnKeys(desired))
+    return refuse(
+      `the objects in ${file} are encrypted with the vault’s keys, which the file in ${ENCRYPTION_FLAG} does not have`,
+      `Remove the argument ${ENCRYPTION_FLAG} from cluster.yaml, and run the same command again. Add spec.encryption only after the restore.`,
+    );
+  return [];
+};
+
+/** Refuses a backup that is newer than the last apply and comes from a machine that the vault does not know. Such a backup shows that the vault is an outdated copy. */
+const movedOn: RestoreRefusal = ({ facts }, { backup }) => {
+  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
+  const { member, createdAt, file } = backup;
+  if (vault?.inventory === undefined || member === undefined) return [];
+  const isKnown = recordedHosts(vault).some(({ name }) => name === member);
+  if (isKnown || Date.parse(createdAt) < Date.parse(vault.inventory.appliedAt)) return [];
+  return [
+    refusal(
+      'safety.vault-old',
+      `${file} is a backup of ${member}, but the vault does not know a machine with this name`,
+    ),
+  ];
+};
+
+/** Refuses while an API server uses a member of etcd that the vault does not know. The restore would not stop it, and two clusters would take writes. */
+const unknownServers: RestoreRefusal = (view, { destroyed }) => {
+  const { desired, facts } = view;
+  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
+  if (desired.config.spec.etcd.topology !== 'external' || inventoryIn(view) === undefined) return [];
+  const known = [...[...desired.members, ...recordedHosts(vault)].map(({ address }) => address), ...destroyed];
+  for (const on of desired.controlPlanes.keys()) {
+    const files = facts.hosts.get(on)?.files;
+    const manifest = files?.is === 'known' ? (files.value.text.get(paths.apiServerManifest) ?? '') : '';
+    const urls = manifestCommand(manifest).findLast((word) => word.startsWith('--etcd-servers=')) ?? '';
+    const addresses = [...urls.matchAll(/https:\/\/\[?([^,\]]+)\]?:\d+/g)].flatMap(
+      ([, host = '']) => normalizeAddress(host) ?? [],
+    );
+    const unknown = addresses.filter((address) => !known.includes(address));
+    if (unknown.length === 0) continue;
+    const message = `the API server on ${on} uses etcd at ${list(unknown)}, which neither cluster.yaml nor this copy of the vault knows`;
+    const action = `Take the newest cluster.yaml and vault folder. If these machines are permanently lost, add ${unknown.map((address) => `--destroyed ${address}`).join(' ')}.`;
+    return [{ ...refusal('safety.vault-old', message, on), action }];
+  }
+  return [];
+};
+
+/** Refuses a backup with retired encryption keys while a machine is down. Only `apply` gives API servers these keys, and it waits for that machine. */
+export const retiredKeys: RestoreRefusal = (view, { backup }) => {
+  const present = keysInUse(view.desired);
+  if (!backup.keys?.inUse.some((id) => nameOfKey(id) === 'encryption-key' && !present.includes(id))) return [];
+  return view.desired.machines
+    .filter(({ id, role }) => role !== 'worker' && isSilent(view, id))
+    .map(({ id }) => ({
+      ...refusal(
+        'host.unreachable',
+        `${id} does not answer, and without it the API servers cannot get the encryption keys of ${backup.file}`,
+        id,
+      ),
+      action: `Bring ${id} back, or remove it from cluster.yaml. Then run the same command again.`,
+    }));
+};
+
+/** The reasons why a backup does not fit the vault or cluster.yaml. They hold on the same machines and on new ones. */
+export const backupRefusals: readonly RestoreRefusal[] = [laterKeys, otherEncryption, movedOn, unknownServers];
+
+/** Warns that the cluster has stolen keys after the restore. */
+export function theftWarnings(view: View, { backup }: IntentOf<'restore'>): readonly Finding[] {
+  const stolen = stolenAfter(view, backup);
+  if (stolen.length === 0) return [];
+  const message = `${backup.file} is from a time when the cluster trusted keys that are stolen: ${list(namesOf(stolen))}`;
+  const action = `Take a later backup if there is one. Otherwise run ${commandAfterTheft(stolen)} right after the restore. keelson status fails until then.`;
+  return [finding('restore.stolen', 'warning', message, { action })];
+}

@@ -1,0 +1,71 @@
+import type { View } from '../../facts/types.ts';
+import { returnsToOwnKeys } from '../../state/backup-keys.ts';
+import { switchedOff } from '../../state/encryption.ts';
+import { allMoved } from '../refusals/all-moved.ts';
+import { backupRefusals, retiredKeys } from '../refusals/backup.ts';
+import { foreignControlPlanes, foreignNodes, foreignWorkers } from '../refusals/foreign-nodes.ts';
+import { founding } from '../refusals/founding.ts';
+import { foundingMembers } from '../refusals/founding-members.ts';
+import { leaving } from '../refusals/leaving.ts';
+import { lostData } from '../refusals/lost-data.ts';
+import { lostQuorum } from '../refusals/lost-quorum.ts';
+import { oldCluster } from '../refusals/old-cluster.ts';
+import { formerOwnership } from '../refusals/ownership.ts';
+import { removedMembers } from '../refusals/removed-members.ts';
+import { restartFounding } from '../refusals/restart-founding.ts';
+import { restore } from '../refusals/restore.ts';
+import { silentServers } from '../refusals/silent-servers.ts';
+import type { PlanRefusal } from '../refusals/types.ts';
+import { missedVoters, unknownMembers } from '../refusals/unknown-members.ts';
+import { unreached } from '../refusals/unreached.ts';
+import { upgradeAfterRestore, upgradeMembers } from '../refusals/upgrade-members.ts';
+import type { IntentOf } from '../types.ts';
+import { applyRefusals } from './apply/refusals.ts';
+
+type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
+
+/** These refusals of `apply` are about the lost data, quorum and machines that a restore deals with, or have other advice in a restore. */
+const CURED: readonly unknown[] = [
+  unreached,
+  foreignNodes,
+  founding,
+  foundingMembers,
+  restartFounding,
+  lostData,
+  lostQuorum,
+  silentServers,
+  allMoved,
+  removedMembers,
+  unknownMembers,
+  leaving,
+  upgradeMembers,
+];
+
+/** The `apply` that follows a restore starts the API servers. So its refusals are checked before the restore stops anything. */
+const ofApply = applyRefusals
+  .filter((refuses) => !CURED.includes(refuses))
+  .map(
+    (refuses): RestoreRefusal =>
+      (view, { backup }) =>
+        refuses(returnsToOwnKeys(view, backup) ? withoutEncryption(view) : view, { kind: 'apply' }),
+  );
+
+function withoutEncryption(view: View): View {
+  const { encryption } = view.desired;
+  return encryption === undefined
+    ? view
+    : { ...view, desired: { ...view.desired, encryption: { ...switchedOff(encryption), sha256: '' } } };
+}
+
+export const restoreRefusals: readonly RestoreRefusal[] = [
+  restore,
+  foreignControlPlanes,
+  foreignWorkers,
+  ...ofApply,
+  formerOwnership,
+  missedVoters,
+  oldCluster,
+  upgradeAfterRestore,
+  ...backupRefusals,
+  retiredKeys,
+];

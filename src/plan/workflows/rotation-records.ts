@@ -1,0 +1,46 @@
+import type { View } from '../../facts/types.ts';
+import { OPERATOR } from '../../model/ids.ts';
+import { withTheft } from '../../ports/history.ts';
+import { historyOf } from '../../state/history.ts';
+import { theftRecorded } from '../../steps/rotation/theft-recorded.ts';
+import { keepersOfCopies, vaultCopied } from '../../steps/vault/vault-copied.ts';
+import { type Candidate, candidateList } from '../candidate.ts';
+import type { Stage } from '../stage.ts';
+import type { IntentOf } from '../types.ts';
+
+/** Returns the stages of a pass, after a first one that records a theft. No key changes before the vault knows that it is stolen. */
+export function afterTheft(
+  view: View,
+  { theft = [] }: IntentOf<'rotate'>,
+  stagesOf: (view: View) => readonly Stage[],
+): readonly Stage[] {
+  const { vault } = view.facts;
+  if (theft.length === 0 || vault.is !== 'known' || vault.value.is !== 'open') return stagesOf(view);
+  const { found, add } = candidateList();
+  const recorded = add(theftRecorded, OPERATOR, [], 'no interruption may let anybody forget it', {
+    keys: theft.join(','),
+  });
+  const identity = { ...vault.value.identity, history: withTheft(historyOf(view), { at: vault.at, keys: theft }) };
+  const later = stagesOf({
+    ...view,
+    facts: { ...view.facts, vault: { ...vault, value: { ...vault.value, identity } } },
+  });
+  const waiting = (one: Candidate): Candidate => (one.needs.length === 0 ? { ...one, needs: [recorded] } : one);
+  return [
+    { view, candidates: found },
+    ...later.map((stage) => ({ ...stage, candidates: stage.candidates.map(waiting) })),
+  ];
+}
+
+/** Returns the stage that tells the machines that a rotation has ended. `ending` has the step that ends it. */
+export function afterEnd(view: View, ending: readonly Candidate[]): readonly Stage[] {
+  const { found, add } = candidateList();
+  const after = ending.map(({ key }) => key);
+  for (const on of after.length === 0 ? [] : keepersOfCopies(view))
+    add(vaultCopied, on, after, 'backups have only the new keys from now on', { after: 'rotation' });
+  const { rotation: _rotation, keyRotation: _keyRotation, ...desired } = view.desired;
+  return [
+    { view, candidates: ending },
+    { view: { ...view, desired }, candidates: found },
+  ];
+}

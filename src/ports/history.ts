@@ -1,0 +1,100 @@
+import { publicHalvesIn } from '../model/trusted.ts';
+import { publicKeySha256 } from '../model/x509.ts';
+import type { KeyRotationRecord } from './key-rotation.ts';
+import type { RotationRecord, RotationState } from './rotation.ts';
+import type { ClusterKeyName } from './vault.ts';
+
+/** The keys that a rotation can replace. */
+export type KeyName = 'etcd-ca' | ClusterKeyName | 'encryption-key';
+
+/** Identifies a key without revealing it: its name, a colon, and its fingerprint. For an encryption key, its own name is the fingerprint. */
+export type KeyId = string;
+
+export interface PastRotation extends RotationState {
+  /** ISO 8601. */
+  begunAt: string;
+  from: readonly KeyId[];
+  to: readonly KeyId[];
+  ended?: true;
+}
+
+export interface Theft {
+  /** When the theft was recorded, in ISO 8601. */
+  at: string;
+  keys: readonly KeyId[];
+}
+
+/** Every rotation of a CA or of the service account key, and every theft. Machines and backups have a copy. */
+export interface History {
+  /** Rises when a rotation begins or ends, and with each theft. */
+  serial: number;
+  rotations: readonly PastRotation[];
+  thefts: readonly Theft[];
+}
+
+/** Says which keys a backup belongs to. A restore decides from this before it stops anything. */
+export interface BackupKeys {
+  /** The keys that the cluster trusted. */
+  inUse: readonly KeyId[];
+  /** Whose keys encrypt objects in etcd: those of the vault, those of the user's own EncryptionConfiguration, or none. */
+  encryption: 'vault' | 'own' | 'none';
+  history: History;
+}
+
+export const NO_HISTORY: History = { serial: 0, rotations: [], thefts: [] };
+
+export type AnyRecord = RotationRecord | KeyRotationRecord;
+
+/** Returns the id of each certificate or public key in a PEM text. */
+export function keyIds(name: KeyName, pem: string): readonly KeyId[] {
+  return publicHalvesIn(pem).map((half) => `${name}:${publicKeySha256(half)}`);
+}
+
+export function nameOfKey(id: KeyId): KeyName {
+  return id.slice(0, id.indexOf(':')) as KeyName;
+}
+
+/** Returns the history's entry for the record of a rotation. */
+export function entryFor(record: AnyRecord): PastRotation {
+  const idsOf = (side: 'former' | 'next') =>
+    'keys' in record
+      ? [...record.keys].flatMap(([name, pairs]) => keyIds(name, pairs[side].public).slice(0, 1))
+      : keyIds('etcd-ca', record[side].certificate).slice(0, 1);
+  const { begunAt, pass, back } = record;
+  return { begunAt, from: idsOf('former'), to: idsOf('next'), pass, ...(back === undefined ? {} : { back }) };
+}
+
+export function isSameRotation(one: PastRotation, other: PastRotation): boolean {
+  return one.begunAt === other.begunAt && one.to.join() === other.to.join();
+}
+
+/** Returns the history with the present state of a rotation. A rotation after a theft also records the theft. */
+export function withRotation(history: History = NO_HISTORY, record: AnyRecord, ended = false): History {
+  const entry: PastRotation = { ...entryFor(record), ...(ended ? { ended } : {}) };
+  const known = history.rotations.find((one) => isSameRotation(one, entry));
+  const changed = {
+    ...history,
+    serial: history.serial + Number(known === undefined) + Number(ended),
+    rotations:
+      known === undefined
+        ? [...history.rotations, entry]
+        : history.rotations.map((one) => (one === known ? entry : one)),
+  };
+  return 'stolen' in record ? withTheft(changed, { at: record.begunAt, keys: entry.from }) : changed;
+}
+
+/** Returns the history with a theft; the same history if it knows that all these keys are stolen. */
+export function withTheft(history: History = NO_HISTORY, theft: Theft): History {
+  if (theft.keys.every((id) => isStolen(history, id))) return history;
+  return { ...history, serial: history.serial + 1, thefts: [...history.thefts, theft] };
+}
+
+export function isStolen({ thefts }: History, id: KeyId): boolean {
+  return thefts.some(({ keys }) => keys.includes(id));
+}
+
+/** Whether the last rotation that concerned this key has ended without it. */
+export function isDropped({ rotations }: History, id: KeyId): boolean {
+  const last = rotations.findLast(({ from, to }) => from.includes(id) || to.includes(id));
+  return last?.ended === true && !(last.back === true ? last.from : last.to).includes(id);
+}

@@ -1,0 +1,57 @@
+import { encryptionFile } from '../desired/encryption.ts';
+import { replacedAt } from '../desired/key-rotation.ts';
+import { inventoryIn } from '../facts/inventory.ts';
+import type { View } from '../facts/types.ts';
+import { type BackupKeys, isStolen, type KeyId, nameOfKey, withTheft } from '../ports/history.ts';
+import { hasOwnKeys } from './encryption.ts';
+import { historyOf, keysInUse, namesOf } from './history.ts';
+
+export function backupKeysOf(view: View): BackupKeys {
+  const { desired } = view;
+  // The vault comes first, because cluster.yaml may have an edit that is not applied.
+  const encryption = encryptionFile(desired.encryption) !== null ? 'vault' : hasOwnKeys(desired) ? 'own' : 'none';
+  return { inUse: keysInUse(desired), encryption, history: historyOf(view) };
+}
+
+interface Backup {
+  createdAt: string;
+  keys?: BackupKeys;
+}
+
+/** Whether the cluster had keys at the time of the backup that this copy of the vault has never known, because they came later. */
+export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean {
+  if (keys === undefined) return false;
+  const { serial, rotations } = historyOf(view);
+  const known = [...keysInUse(view.desired), ...rotations.flatMap(({ from, to }) => [...from, ...to])];
+  // etcd's data has its own copy of the encryption keys.
+  if (keys.inUse.every((id) => known.includes(id) || nameOfKey(id) === 'encryption-key')) return false;
+  // Rotations by an older keelson are in no history.
+  const times = [
+    inventoryIn(view)?.appliedAt ?? createdAt,
+    replacedAt(view.desired, 'kubernetes-ca'),
+    replacedAt(view.desired, 'front-proxy-ca'),
+  ];
+  return keys.history.serial === serial ? times.every((time) => time < createdAt) : keys.history.serial > serial;
+}
+
+/**
+ * Returns the keys that count as stolen after the restore of this backup: those that the backup or the vault knows as
+ * stolen, and the successors of stolen keys that the backup's objects still trust. Pods start with these objects, so a
+ * thief could pose as the API server to them, and collect tokens of the new key.
+ */
+export function stolenAfter(view: View, { createdAt, keys }: Backup): readonly KeyId[] {
+  const history = (keys?.history.thefts ?? []).reduce((all, theft) => withTheft(all, theft), historyOf(view));
+  if (history.thefts.length === 0) return [];
+  const trusted =
+    keys?.inUse.filter((id) => isStolen(history, id)) ??
+    history.thefts.flatMap((theft) => (createdAt < theft.at ? theft.keys : []));
+  const present = keysInUse(view.desired);
+  const stolen = present.filter((id) => isStolen(history, id));
+  const again = namesOf(trusted).filter((name) => name !== 'etcd-ca' && !namesOf(stolen).includes(name));
+  return [...stolen, ...present.filter((id) => again.includes(nameOfKey(id)))];
+}
+
+/** Whether the restore of this backup returns the cluster from the vault's encryption keys to the user's own. */
+export function returnsToOwnKeys({ desired }: View, { keys }: Backup): boolean {
+  return keys?.encryption === 'own' && hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null;
+}

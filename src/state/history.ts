@@ -1,0 +1,90 @@
+import { keyWords } from '../desired/key-rotation.ts';
+import { paths } from '../desired/paths.ts';
+import type { Desired } from '../desired/types.ts';
+import type { View } from '../facts/types.ts';
+import { isMap, parseJson } from '../model/fields.ts';
+import type { HostId } from '../model/ids.ts';
+import { type History, isStolen, type KeyId, type KeyName, keyIds, NO_HISTORY, nameOfKey } from '../ports/history.ts';
+import { clusterKeyNames } from '../ports/vault.ts';
+
+const NAMES: readonly KeyName[] = ['etcd-ca', ...clusterKeyNames, 'encryption-key'];
+
+/** The vault's keys, as `Desired` and an open vault both have them. */
+export interface Keys extends Pick<Desired, 'clusterKeys' | 'rotation' | 'keyRotation' | 'encryption'> {
+  caCertificate?: string | null;
+}
+
+export function historyOf({ facts: { vault } }: View): History {
+  return (vault.is === 'known' && vault.value.is === 'open' ? vault.value.identity.history : undefined) ?? NO_HISTORY;
+}
+
+/** Returns the copy of the history on a machine; null if there is none. */
+export function historyOn({ facts }: View, on: HostId): History | null {
+  const files = facts.hosts.get(on)?.files;
+  const text = files?.is === 'known' ? files.value.text.get(paths.history) : undefined;
+  const found = parseJson(text ?? '');
+  return isMap(found) && Array.isArray(found.rotations) && Array.isArray(found.thefts)
+    ? (found as unknown as History)
+    : null;
+}
+
+/** Returns the keys that the cluster may still trust. During a rotation these are the former and the new ones. */
+export function keysInUse({ caCertificate, rotation, clusterKeys, keyRotation, encryption }: Keys): readonly KeyId[] {
+  const ids = [
+    ...keyIds('etcd-ca', `${caCertificate ?? ''}${rotation?.other ?? ''}`),
+    ...[...clusterKeys, ...(keyRotation?.others ?? [])].flatMap(([name, pem]) => keyIds(name, pem)),
+    ...(encryption?.reads ?? []).map((name) => `encryption-key:${name}`),
+  ];
+  return [...new Set(ids)];
+}
+
+/** Returns the names of these keys, in the order in which they are replaced. */
+export function namesOf(ids: readonly KeyId[]): readonly KeyName[] {
+  return NAMES.filter((name) => ids.some((id) => nameOfKey(id) === name));
+}
+
+/** Returns the stolen keys that the cluster may still trust. */
+export function stolenInUse(history: History, keys: Keys): readonly KeyId[] {
+  return history.thefts.length === 0 ? [] : keysInUse(keys).filter((id) => isStolen(history, id));
+}
+
+/** Returns the command that replaces these keys after a theft. */
+export function commandAfterTheft(ids: readonly KeyId[]): string {
+  const words = namesOf(ids).map((name) => (name === 'service-account' ? keyWords[name] : name));
+  return `keelson rotate ${words.join(' ')} --stolen`;
+}
+
+/** What `keelson rotate --stolen` has to do. */
+export interface TheftWork {
+  /** The keys to record as stolen; empty if the command goes on with an earlier theft. */
+  record: readonly KeyId[];
+  /** The keys that need a new rotation after the one in progress. */
+  replace: readonly KeyName[];
+}
+
+/** Returns the work for a theft of the keys in `names`. The command goes on with a theft that named all of them, as long as one is not replaced. */
+export function theftWork(history: History, keys: Keys, names: readonly KeyName[]): TheftWork {
+  const named = keysInUse(keys).filter((id) => names.includes(nameOfKey(id)));
+  const isEnding = (id: KeyId): boolean =>
+    nameOfKey(id) === 'encryption-key' && keys.encryption?.rotation?.stolen === true;
+  const stolen = stolenInUse(history, keys);
+  const open = history.thefts.flatMap((theft) =>
+    theft.keys.some((id) => stolen.includes(id) || isEnding(id)) ? theft.keys : [],
+  );
+  const goesOn =
+    namesOf(named).every((name) => namesOf(open).includes(name)) &&
+    named.some((id) => stolen.includes(id) || isEnding(id));
+  if (!goesOn) return { record: named, replace: names };
+  const leaving = history.rotations.flatMap(({ ended, back, from, to }) => (ended ? [] : back ? to : from));
+  return {
+    record: [],
+    replace: namesOf(named.filter((id) => isEnding(id) || (stolen.includes(id) && !leaving.includes(id)))),
+  };
+}
+
+/** Whether both members of a two-member etcd may restart, although etcd stops meanwhile. A stolen CA must not wait for a third machine. */
+export function mayStopEtcd(view: View): boolean {
+  const { desired } = view;
+  if (desired.members.length !== 2 || desired.rotation === undefined) return false;
+  return namesOf(stolenInUse(historyOf(view), desired)).includes('etcd-ca');
+}

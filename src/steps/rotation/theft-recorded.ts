@@ -1,0 +1,24 @@
+import { list } from '../../model/text.ts';
+import { isStolen, type KeyId } from '../../ports/history.ts';
+import { historyOf, namesOf } from '../../state/history.ts';
+import { needed } from '../lib/compare.ts';
+import { textParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+
+/** Records in the vault that keys are stolen, so that no interruption, restore or recovery lets anybody forget it. */
+export const theftRecorded = defineStep<readonly KeyId[], { keys: string }>({
+  kind: 'theft-recorded',
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: (params) => textParams('keys')(params).keys.split(','),
+  title: (keys) => `record as stolen: ${list(namesOf(keys))}`,
+  reads: () => ['vault'],
+  judge: (keys, view) =>
+    needed(
+      keys.every((id) => isStolen(historyOf(view), id))
+        ? []
+        : [{ summary: 'keelson status fails until these keys are replaced' }],
+    ),
+  apply: (keys, { vault, clock }) => vault.recordTheft({ at: clock.now().toISOString(), keys }),
+});

@@ -1,0 +1,32 @@
+import { tokenHolders, tokenMark } from '../../state/cluster-trust.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { needed } from '../lib/compare.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { restartPods } from './restart-pods.ts';
+
+/** Restarts the pod network when another service account key signs. Calico copies its token to each node, and renews it only after hours. */
+export const tokensRenewed = defineStep({
+  kind: 'tokens-renewed',
+  traits: { changesCluster: true, seenByApi: true },
+  risk: 'disruptive',
+  attempts: 2,
+  settleMs: 10_000,
+  parse: noParams,
+  stops: () => [],
+  title: () => 'give the pod network and add-ons new tokens',
+  reads: () => ['kube', 'vault'],
+  judge: (_params, view) =>
+    needed(
+      tokenHolders(view).map(({ kind, namespace, name }) => ({
+        summary: `restart the pods of ${kind} ${namespace}/${name}, one after the other`,
+      })),
+    ),
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    for (const ref of tokenHolders(view))
+      await restartPods(world, { on: cluster.through, signal: world.signal }, ref, tokenMark(view) ?? '');
+  },
+});

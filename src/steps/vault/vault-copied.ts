@@ -1,0 +1,112 @@
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import { digestOf } from '../../model/canonical-json.ts';
+import type { HostId } from '../../model/ids.ts';
+import { makeDirectory } from '../../ports/commands/files.ts';
+import { backupKeysOf } from '../../state/backup-keys.ts';
+import { factOf, isThere } from '../../state/fact.ts';
+import { historyOf } from '../../state/history.ts';
+import { needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { textParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { defineStep } from '../lib/types.ts';
+import { wordOf } from '../rotation/pass-words.ts';
+
+/**
+ * Gives a machine the vault's history, by which an old copy of the vault is recognised. A machine that makes backups
+ * also gets the vault, sealed, which it cannot open. `after` tells two such steps of one plan apart.
+ */
+export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 'rotation' }>({
+  kind: 'vault-copied',
+  traits: { besideEtcd: true, mayWait: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: textParams('after'),
+  title: (_params, on) => `bring the records of the vault on ${on} up to date`,
+  reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
+  judge: (_params, view, on) => {
+    const files = factOf(view, on, 'files');
+    const isOld = ({ path, content }: Marker): boolean => files.text.get(path) !== content;
+    const [history, keys] = [historyFile(view), keysFile(view, on)];
+    const copies = keys.length > 0 && (keys.some(isOld) || !isThere(files, paths.backupVault));
+    return needed([
+      ...history.filter(isOld).map(({ path }) => ({ summary: `write ${path}: the history of rotations and thefts` })),
+      ...(copies
+        ? [{ summary: `write ${paths.backupVault} and ${paths.backupKeys}: the sealed vault for each backup` }]
+        : []),
+    ]);
+  },
+  apply: async (_params, world, view, on) => {
+    const keys = keysFile(view, on);
+    if (keys.length > 0) await must(world, makeDirectory(paths.backupFolder, '700'));
+    const copy = keys.length === 0 ? [] : [{ path: paths.backupVault, content: await world.vault.sealedCopy() }];
+    const files = [...historyFile(view), ...copy, ...keys];
+    await placeFiles(
+      world,
+      view,
+      on,
+      files.map((file) => ({ ...file, mode: '600' })),
+    );
+  },
+});
+
+interface Marker {
+  path: string;
+  content: string;
+}
+
+/** Whether machines have a history, or get one in this plan. */
+function hasHistory(view: View): boolean {
+  const { rotation, keyRotation, encryption } = view.desired;
+  return historyOf(view).serial > 0 || (rotation ?? keyRotation ?? encryption?.rotation?.stolen) !== undefined;
+}
+
+/** Returns the machines that get copies: members of etcd, and control planes. */
+export function keepersOfCopies(view: View): readonly HostId[] {
+  const { members, controlPlanes, config } = view.desired;
+  const hosts = members.map(({ host }) => host);
+  if (hasHistory(view)) return [...new Set([...hosts, ...controlPlanes.keys()])];
+  return config.spec.backup === undefined ? [] : hosts;
+}
+
+/** The digests in both files come from the desired state. So a plan that is going to change the vault has this step, too. */
+function passesOf({ desired: { rotation, keyRotation, encryption } }: View): unknown {
+  return [rotation && wordOf(rotation), keyRotation && wordOf(keyRotation), encryption?.serial].map(
+    (one) => one ?? null,
+  );
+}
+
+function historyFile(view: View): readonly Marker[] {
+  if (!hasHistory(view)) return [];
+  return [
+    {
+      path: paths.history,
+      content: `${JSON.stringify({ ...historyOf(view), digest: digestOf(passesOf(view)) })}\n`,
+    },
+  ];
+}
+
+/** Returns the file that says which keys the sealed vault has. It is written after that vault. */
+function keysFile(view: View, on: HostId): readonly Marker[] {
+  const { desired, facts } = view;
+  if (desired.config.spec.backup === undefined || !desired.members.some(({ host }) => host === on)) return [];
+  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : undefined;
+  const machineIds = [...desired.machines, ...desired.away].map(({ id }) => {
+    const machine = facts.hosts.get(id)?.machine;
+    return machine?.is === 'known'
+      ? machine.value.machineId
+      : (vault?.inventory?.hosts.find(({ name }) => name === id)?.machineId ?? '');
+  });
+  const access = Object.fromEntries(vault?.backupAccess ?? []);
+  const digest = digestOf([
+    passesOf(view),
+    desired.files.configuration ?? '',
+    machineIds.toSorted(),
+    desired.cluster.etcdClusterId,
+    vault?.recipients ?? [],
+    access,
+  ]);
+  return [{ path: paths.backupKeys, content: `${JSON.stringify({ ...backupKeysOf(view), digest })}\n` }];
+}
