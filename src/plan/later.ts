@@ -111,12 +111,12 @@ function hasNextPass(view: View): boolean {
   return state !== undefined && !(isLastState(view.desired, state) && view.desired.cluster.seed === null);
 }
 
-/** Whether a pass of the encryption cannot begin because etcd does not answer, as with expired certificates. */
+/** Whether a pass of the encryption cannot begin or end because etcd does not answer, as with expired certificates. */
 function awaitsEtcd(view: View): boolean {
   const { desired } = view;
   if (noteIn(view) !== undefined || desired.controlPlanes.size === 0 || hasOwnKeys(desired)) return false;
-  const state = recordedEncryption(view);
-  return state === undefined ? wantedResources(desired).length > 0 : !isLastState(desired, state);
+  // Only etcd knows whether the last pass is complete.
+  return recordedEncryption(view) !== undefined || wantedResources(desired).length > 0;
 }
 
 /** Returns the machines that can join or leave only while an API server answers. A dead etcd machine needs none. */

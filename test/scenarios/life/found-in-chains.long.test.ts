@@ -251,6 +251,31 @@ const found: readonly Found[] = [
       applies,
     ],
   },
+  {
+    what: 'encryption is switched on by an interrupted apply, and a year passes',
+    shape: of('external-3+2+1'),
+    events: [
+      edits({ encrypts: ['secrets'] }),
+      {
+        is: 'apply',
+        cuts: [{ at: 531, form: 'still-running', survived: true }],
+        events: [{ at: 659, is: 'cut-off', host: 'cp-1', from: 'operator', ms: 587_788 }],
+      },
+      days(30),
+      days(310),
+      days(30),
+    ],
+  },
+  {
+    what: 'the first apply has a clock that is behind, and then the only control plane’s Node is deleted',
+    shape: of('external-3+1+1'),
+    isNew: true,
+    events: [
+      { is: 'own-clock', aheadMs: -30 * 86_400_000 },
+      applies,
+      strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-0' }),
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
