@@ -1376,7 +1376,7 @@ export const errorCodes = {
     action: 'Run keelson rotate etcd-ca to continue with the next pass. keelson rotate --status shows the progress.',
   },
   'status.keys-stolen': {
-    exit: 1,
+    exit: 3,
     when: 'The vault records a theft, and the cluster still trusts some of the stolen keys. keelson rotate --stolen has not finished, or a backup from before it was restored.',
     action: 'Run keelson rotate all --stolen.',
   },

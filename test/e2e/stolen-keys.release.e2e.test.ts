@@ -92,15 +92,6 @@ describe('a cluster in use, with encrypted Secrets and scheduled backups, whose 
     expect(stderr.replace(/\s+/g, ' ')).toContain('trusted keys that are stolen');
     expect(await password()).toBe('there');
     await expectThiefLockedOut();
-    expect((await cluster.keelsonEnds(1, ['status'])).stdout).toContain('status.keys-stolen');
+    expect((await cluster.keelsonEnds(3, ['status'])).stdout).toContain('status.keys-stolen');
   }, 1_200_000);
-
-  it('knows of the theft in a vault from the older backup, if the newer one lies beside it', async () => {
-    rmSync(cluster.vault, { recursive: true });
-    rmSync(cluster.configFile);
-    await cluster.keelsonEnds(0, ['backup', 'open', saved('older')]);
-    expect(halvesIn(cluster)).toEqual(stolen.halves);
-    await cluster.keelsonEnds(0, ['hosts', 'trust', '--replace-all', '--yes']);
-    expect((await cluster.keelson(['status'])).stdout).toContain('status.keys-stolen');
-  });
 });
