@@ -9,14 +9,21 @@ import type { ServerCertificate } from './certificate.ts';
 // Serves on loopback what the projects' own hosts serve: release files, and images by the protocol of registries. As some real ones, the registry wants a token,
 // and sends whoever asks for a blob to another host, which refuses requests with an authorization.
 
+export interface Cut {
+  /** How many bytes the server sends. */
+  readonly after: number;
+  /** Waits until the client has stored them. A client loses the bytes that it has not read when the connection breaks. */
+  readonly stored: () => Promise<unknown>;
+}
+
 export interface Served {
   readonly url: string;
   /** Each request: `GET /path`, with the range that it asked for. */
   readonly requests: string[];
   /** Answers requests in place of the server when it returns true. */
   fault: (request: IncomingMessage, response: ServerResponse) => boolean;
-  /** The bytes after which the connection is cut, for each request to a path in turn. */
-  readonly cuts: Map<string, number[]>;
+  /** Where the connection is cut, for each request to a path in turn. */
+  readonly cuts: Map<string, Cut[]>;
   readonly close: () => Promise<void>;
 }
 
@@ -24,7 +31,7 @@ export interface Served {
 export async function serveReleases(folder: string, tls?: ServerCertificate): Promise<Served> {
   const scheme = tls === undefined ? 'http' : 'https';
   const requests: string[] = [];
-  const cuts = new Map<string, number[]>();
+  const cuts = new Map<string, Cut[]>();
   const served: Partial<Served> = { fault: () => false };
   const counted =
     (answer: (request: IncomingMessage, response: ServerResponse) => Promise<void>): RequestListener =>
@@ -56,11 +63,10 @@ export async function serveReleases(folder: string, tls?: ServerCertificate): Pr
       ...(start > 0 ? { 'content-range': `bytes ${start}-${found.size - 1}/${found.size}` } : {}),
     });
     const cut = cuts.get(request.url ?? '')?.shift();
-    const stream = createReadStream(path, { start, ...(cut === undefined ? {} : { end: start + cut - 1 }) });
+    const stream = createReadStream(path, { start, ...(cut === undefined ? {} : { end: start + cut.after - 1 }) });
     stream.pipe(response, { end: cut === undefined });
-    // A client reads what has come before the end; bytes that arrive together with it would be lost to it. After a pause of this process the first timer is due
-    // before anything is read.
-    if (cut !== undefined) stream.once('end', () => setTimeout(() => setTimeout(() => response.destroy(), 50), 50));
+    if (cut === undefined) return;
+    await cut.stored().finally(() => response.destroy());
   }
 
   const store = await listen(

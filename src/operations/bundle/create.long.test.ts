@@ -1,7 +1,7 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { publishImage, writeTgz } from '../../../test/releases/publish.ts';
 import { type Served, serveReleases } from '../../../test/releases/server.ts';
 import { flannelImage, kubeadmImages, publishSmall, smallProgram, version } from '../../../test/releases/small.ts';
@@ -153,13 +153,19 @@ describe('an interrupted or disturbed download', () => {
   it('goes on where it was, in the same run and in the next', async () => {
     await publish();
     const kubelet = `/release/${version}/bin/linux/amd64/kubelet`;
-    served.cuts.set(kubelet, [1000, 500]);
+    const part = join(out, '.unfinished', `${sha256(smallProgram('kubelet', 'amd64'))}.part`);
+    const holds = (bytes: number) => () =>
+      vi.waitFor(async () => expect((await stat(part)).size).toBe(bytes), { timeout: 60_000 });
+    served.cuts.set(kubelet, [
+      { after: 1000, stored: holds(1000) },
+      { after: 500, stored: holds(1500) },
+    ]);
     await create();
     const asked = served.requests.filter((line) => line.startsWith(`GET ${kubelet}`) && !line.includes('sha256'));
     expect(asked).toEqual([`GET ${kubelet}`, `GET ${kubelet} bytes=1000-`, `GET ${kubelet} bytes=1500-`]);
 
     await rm(out, { recursive: true });
-    served.cuts.set(kubelet, [1000]);
+    served.cuts.set(kubelet, [{ after: 1000, stored: holds(1000) }]);
     const stop = new AbortController();
     served.fault = ({ url, headers }) => {
       if (url !== kubelet || headers.range === undefined) return false;
