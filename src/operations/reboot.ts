@@ -44,6 +44,8 @@ async function rebootOnce(target: Target, request: RebootRequest): Promise<RunRe
   if (plan.steps.length === 0) {
     const report: RunReport = { ...noRun, command: 'reboot', cluster: target.name, outcome: 'nothing-to-do' };
     await request.report?.(report);
+    if (request.all !== true && (request.only ?? []).length > 0)
+      note('None of the chosen machines asks for a reboot. To reboot them anyway, add --all.');
     return whole(report, planned, request);
   }
   await refuseLocked(planned.locked, (await target.operator('reboot')).isDead, signals.cancel);

@@ -54,7 +54,7 @@ export function commandAfterTheft(ids: readonly KeyId[]): string {
   return `keelson rotate ${words.join(' ')} --stolen`;
 }
 
-/** What `keelson rotate --stolen` has to do. */
+/** The work that is left for `keelson rotate --stolen`. */
 export interface TheftWork {
   /** The keys to record as stolen; empty if the command goes on with an earlier theft. */
   record: readonly KeyId[];

@@ -30,7 +30,7 @@ const at = (name: string) =>
 const copy = (from: string, to: string): void => cpSync(join(home, from), join(home, to), { recursive: true });
 const [former, next] = [await pki.createKeyPair('ecdsa-p256'), await pki.createKeyPair('ecdsa-p256')];
 
-// One rotation after a theft, and a copy of the folder at each of its moments.
+// These tests share one rotation after a theft. They copy the vault's directory after each of its steps.
 beforeAll(async () => {
   const vault = at('ended');
   const etcd = { phase: 'handed-over', clusterId: 'c0ffee' } as const;

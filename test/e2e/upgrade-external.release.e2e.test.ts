@@ -10,11 +10,14 @@ import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { KILLED } from './keelson-process.ts';
 import { applyKilledAt } from './killed-apply.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
+import { longestSilences, silenceText, startWatchers, stopWatchers } from './pod-watch.ts';
 import { type QuorumReport, watchQuorum } from './quorum-watch.ts';
 import { NEWEST as TO, wantNewest } from './upgrade-cases.ts';
 import { expectNothingLost, watchCluster } from './watched-cluster.ts';
 
 const FROM = olderKubernetesVersion;
+/** A fault that lasts for the whole upgrade of a machine. */
+const OUTAGE_S = 60;
 const MEMBERS = ['etcd-0', 'etcd-1', 'etcd-2'];
 /** The etcd of each version. The image 3.6.6-0 has the program 3.6.5 in the lab, because there is no module of 3.6.6. */
 const OLD_ETCD = { image: 'registry.k8s.io/etcd:3.6.6-0', version: '3.6.5' };
@@ -75,6 +78,7 @@ describe('three etcd machines, two control planes and a worker of an older versi
     const members = await cluster.gateways(MEMBERS);
     expect(await etcdOf(cluster, members)).toEqual(MEMBERS.map(() => OLD_ETCD));
     const access = await operatorAccess(cluster);
+    await startWatchers(cluster.machine('cp-0'));
     const load = await startApiLoad(access, { name: 'upgrade' });
     const watch = watchQuorum(members);
     load.begin();
@@ -83,6 +87,12 @@ describe('three etcd machines, two control planes and a worker of an older versi
     const quorum = await watch.stop();
     tell(ran.stderr);
     tell(`apply took ${seconds(ran.ms)}; no answer to a read for ${seconds(reads)}, to a write for ${seconds(writes)}`);
+    const { dns, service } = await longestSilences(cluster.machine('cp-0'));
+    tell(
+      `pods: longest time without an answer from DNS ${silenceText(dns)}, from the API’s Service ${silenceText(service)}`,
+    );
+    expect(Math.max(dns.seconds, service.seconds)).toBeLessThan(OUTAGE_S);
+    await stopWatchers(cluster.machine('cp-0'));
     tellOutages(quorum);
     expect(quorum.overlaps).toEqual([]);
     expect(await etcdOf(cluster, members)).toEqual(MEMBERS.map(() => NEW_ETCD));

@@ -14,7 +14,7 @@ import { isAccepted, signerOf } from './trust.ts';
 const PKI = '/etc/kubernetes/pki';
 const ROOT_CA = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kube-root-ca.crt' };
 
-/** What the pods of a workload have read when they started. */
+/** The credentials that a workload's pods have read at their start. */
 interface Held {
   mark: string;
   ca: string;

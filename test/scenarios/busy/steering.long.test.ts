@@ -5,7 +5,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import type { PlanReport } from '../../../src/operations/reports/plan-report.ts';
 import { planOf } from '../../../src/operations/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import { all, cordoned, watchBoots } from '../sim/reboot.ts';
+import { all, asked, cordoned, watchBoots } from '../sim/reboot.ts';
 import { present } from '../sim/versions.ts';
 import { NEW, OLD, oldCluster } from './play.ts';
 import { budget, deploy, readyOn, replicaSet } from './workloads.ts';
@@ -69,6 +69,16 @@ describe('--only and --except', () => {
     const approved = shown.map(({ result }) => planOf(result))[0];
     expect(await run({ ...(approved && { approved }), request: { only: ['worker-1'] } })).toMatch(/^usage: /);
     expect([await run({ ...(approved && { approved }) }), upgraded()]).toEqual(['done', ['cp-0', 'worker-0']]);
+  });
+
+  it('name --all when no chosen machine asks for a reboot', async () => {
+    const { run } = await oldCluster('stacked-1+2');
+    const notes: string[] = [];
+    const request = { only: ['worker-0'], note: (line: string) => notes.push(line) };
+    expect([await run({ intent: asked, request }), notes]).toEqual([
+      'nothing-to-do',
+      [expect.stringContaining('--all')],
+    ]);
   });
 
   it('let a reboot go on without a worker that has not come back, and reboot no machine twice', async () => {

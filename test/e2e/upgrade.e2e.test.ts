@@ -5,7 +5,6 @@ import { testHighAvailability } from './ha-cases.ts';
 import { CONTROL_PLANES, type HaCluster, seconds, tell } from './ha-cluster.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { bootIdsOf } from './nodes.ts';
-import { longestSilences, silenceText, startWatchers, stopWatchers } from './pod-watch.ts';
 import { createOlderCluster, expectNewest, wantNewest } from './upgrade-cases.ts';
 
 /** A fault that lasts for the whole upgrade of a machine. How short the gaps are, bench/ measures: a busy computer makes them longer. */
@@ -21,7 +20,7 @@ describe('three control planes and two workers of an older version, in use', () 
     // The upgrade's plan has to show that this flag, which somebody has added by hand, is lost.
     const addFlag = 'umask 077; sed "/- kube-scheduler$/a\\    - --v=1" "$0" >/root/edited && mv /root/edited "$0"';
     await ha.machine('cp-1').exec(['sh', '-c', addFlag, '/etc/kubernetes/manifests/kube-scheduler.yaml']);
-    await Promise.all([startWatchers(ha.machine('cp-0')), putToUse(ha.cluster)]);
+    await putToUse(ha.cluster);
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
 
@@ -53,12 +52,6 @@ describe('three control planes and two workers of an older version, in use', () 
       );
       expect(Math.max(reads, writes)).toBeLessThan(OUTAGE_S * 1000);
     }
-    const { dns, service } = await longestSilences(ha.machine('cp-0'));
-    tell(
-      `pods: longest time without an answer from DNS ${silenceText(dns)}, from the API’s Service ${silenceText(service)}`,
-    );
-    expect(Math.max(dns.seconds, service.seconds)).toBeLessThan(OUTAGE_S);
-    await stopWatchers(ha.machine('cp-0'));
     await expectNewest(ha.cluster);
   }, 1_800_000);
 
