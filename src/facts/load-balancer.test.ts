@@ -67,6 +67,7 @@ describe('the endpoint', () => {
     ['refused\n', { is: 'refused' }],
     ['silent\n', { is: 'silent' }],
     ['answers\n', { is: 'answers' }],
+    ['answers|denied\n', { is: 'answers', denied: true }],
     ['not-ready\n', { is: 'not-ready' }],
     ['timed-out\n', { is: 'timed-out' }],
     ['unreachable|Name or service not known\n', { is: 'unreachable', why: 'Name or service not known' }],

@@ -69,6 +69,7 @@ export const CA_FILE = clusterKeyFiles.find(({ name }) => name === 'kubernetes-c
 /** Parses the output of `probeEndpoint`. */
 export function endpointAnswer(stdout: string): EndpointFact {
   const [is = '', why = ''] = stdout.trim().split('|');
+  if (is === 'answers' && why === 'denied') return { is, denied: true };
   if (is === 'refused' || is === 'silent' || is === 'not-ready' || is === 'answers' || is === 'timed-out')
     return { is };
   if (is === 'unreachable') return { is, why };

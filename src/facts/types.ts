@@ -252,7 +252,8 @@ export type EndpointFact =
   | { is: 'silent' }
   /** An API server of this cluster answers, but reports that it is not ready. */
   | { is: 'not-ready' }
-  | { is: 'answers' }
+  /** An API server of this cluster is ready. With `denied` it refuses anonymous requests, and may not be ready. */
+  | { is: 'answers'; denied?: true }
   /** The connection was neither accepted nor refused. */
   | { is: 'timed-out' }
   /** The endpoint cannot be reached: its name does not resolve, or no machine has its address. */

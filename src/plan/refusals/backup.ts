@@ -1,17 +1,21 @@
 import { normalizeAddress } from '../../config/fields/address.ts';
 import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
+import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { paths } from '../../desired/paths.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding, refusal } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { nameOfKey } from '../../ports/history.ts';
 import { recordedHosts } from '../../ports/vault.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { isAheadOfVault, stolenAfter } from '../../state/backup-keys.ts';
+import { componentProblem } from '../../state/components-at-work.ts';
 import { hasOwnKeys } from '../../state/encryption.ts';
 import { commandAfterTheft, keysInUse, namesOf } from '../../state/history.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
+import { memberHealth } from '../../state/member-health.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -78,6 +82,27 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
   return [];
 };
 
+/**
+ * Refuses while the endpoint leads to a ready API server, although no known control plane works. A stacked cluster has
+ * then got control planes that this copy of the vault does not know, and no file on the older ones names them.
+ */
+const unknownControlPlanes: RestoreRefusal = (view) => {
+  const { desired, facts } = view;
+  if (desired.config.spec.etcd.topology !== 'stacked' || desired.leaving.some(({ member }) => member !== null))
+    return [];
+  const hosts = [...desired.controlPlanes.keys()];
+  const isDown = (on: HostId): boolean =>
+    !isSilent(view, on) && memberHealth(view, on) !== null && componentProblem(view, on, 'kube-apiserver') !== null;
+  const on = hosts.find((host) => {
+    const seen = facts.hosts.get(host)?.endpoint;
+    return seen?.is === 'known' && seen.value?.is === 'answers' && seen.value.denied !== true;
+  });
+  if (on === undefined || !hosts.every(isDown)) return [];
+  const message = `an API server of this cluster is ready at ${controlPlaneEndpoint(desired.config)}, but it runs on a machine that neither cluster.yaml nor this copy of the vault knows`;
+  const action = 'Take the newest cluster.yaml and vault folder. The cluster may need no restore.';
+  return [{ ...refusal('safety.vault-old', message, on), action }];
+};
+
 /** Refuses a backup with retired encryption keys while a machine is down. Only `apply` gives API servers these keys, and it waits for that machine. */
 export const retiredKeys: RestoreRefusal = (view, { backup }) => {
   const present = keysInUse(view.desired);
@@ -95,7 +120,13 @@ export const retiredKeys: RestoreRefusal = (view, { backup }) => {
 };
 
 /** The reasons why a backup does not fit the vault or cluster.yaml. They hold on the same machines and on new ones. */
-export const backupRefusals: readonly RestoreRefusal[] = [laterKeys, otherEncryption, movedOn, unknownServers];
+export const backupRefusals: readonly RestoreRefusal[] = [
+  laterKeys,
+  otherEncryption,
+  movedOn,
+  unknownServers,
+  unknownControlPlanes,
+];
 
 /** Warns that the cluster has stolen keys after the restore. */
 export function theftWarnings(view: View, { backup }: IntentOf<'restore'>): readonly Finding[] {

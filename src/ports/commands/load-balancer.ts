@@ -34,7 +34,8 @@ function listener(address: string, seconds: number): readonly [string, ...string
  * - `refused`, `timed-out` or `unreachable|WHY`: no connection is possible.
  * - `silent`: no server with a certificate of the CA in `caFile` answers HTTP.
  * - `not-ready`: the API server reports that it is not ready.
- * - `answers`: the API server is ready, or refuses anonymous requests.
+ * - `answers`: the API server is ready.
+ * - `answers|denied`: the API server refuses anonymous requests.
  */
 export function probeEndpoint(host: string, port: number, caFile: string): ReadCommand {
   const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

@@ -55,7 +55,8 @@ answer=$(
     head -n 1
 ) || exit 74
 case $answer in
-  HTTP/*' 200'* | HTTP/*' 401'* | HTTP/*' 403'*) echo answers ;;
+  HTTP/*' 200'*) echo answers ;;
+  HTTP/*' 401'* | HTTP/*' 403'*) echo 'answers|denied' ;;
   HTTP/*) echo not-ready ;;
   *) echo silent ;;
 esac

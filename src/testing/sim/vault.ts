@@ -216,11 +216,11 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     lentClient: () => call('read lent client', () => lentIn(reconciled(current()).rotation)),
     storeClusterKey: (name, pair) =>
       store(`store ${name}`, () => {
-        const known = current().clusterKeys.get(name) ?? pair;
+        const known = keysIn(current()).get(name) ?? pair;
         conflictIf(known.public !== pair.public, `the vault holds another ${name}`);
         return { clusterKeys: new Map(current().clusterKeys).set(name, known) };
       }),
-    clusterKey: (name) => call(`read ${name}`, () => held(current().clusterKeys.get(name), name)),
+    clusterKey: (name) => call(`read ${name}`, () => held(keysIn(current()).get(name), name)),
     otherClusterKey: (name) => call(`read other ${name}`, () => otherIn(reconciled(current()).keyRotation, name)),
     beginKeyRotation: (next) =>
       call('begin key rotation', () => {
@@ -230,9 +230,12 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     moveKeyRotation: (to) => call(`key rotation ${to.pass}`, () => rotateKeys(movedRecord(current().keyRotation, to))),
     endKeyRotation: () =>
       call('end key rotation', () => {
-        const { keyRotation } = current();
+        const { keyRotation } = reconciled(current());
         conflictIf((keyRotation?.pass ?? 'drop') !== 'drop', 'both keys are trusted');
-        if (keyRotation) note(keyRotation, true);
+        if (keyRotation) {
+          rotateKeys(keyRotation);
+          note(keyRotation, true);
+        }
         current().keyRotation = null;
       }),
     recordTheft: (theft) =>
@@ -282,6 +285,12 @@ function reconciled({ identity, ca, clusterKeys, rotation = null, keyRotation = 
   return reconcile(identity?.history, { rotation, keyRotation, halves }, '.keelson/lab');
 }
 
+/** Returns Kubernetes' keys. During a rotation its record decides, as in the real vault: the keys' own files may be stale. */
+function keysIn(files: VaultStore): VaultStore['clusterKeys'] {
+  const { keyRotation } = reconciled(files);
+  return new Map([...files.clusterKeys, ...(keyRotation ? signersIn(keyRotation) : [])]);
+}
+
 function stateOf(files: VaultStore): VaultState {
   if (files.identity === null) return { is: 'absent' };
   const { history, ...running } = reconciled(files);
@@ -294,7 +303,7 @@ function stateOf(files: VaultStore): VaultState {
     is: 'open',
     identity: store.identity,
     hasCaKey: store.ca !== null,
-    clusterKeys: new Map([...store.clusterKeys].map(([name, pair]) => [name, pair.public])),
+    clusterKeys: new Map([...keysIn(files)].map(([name, pair]) => [name, pair.public])),
     reseal: store.reseal ?? null,
     recipients: ['age1simulated'],
     backupAccess: new Map(

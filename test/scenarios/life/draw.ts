@@ -10,6 +10,7 @@ import { backupFiles } from '../sim/restoring.ts';
 import type { CallEvent, UnderFire } from '../sim/under-fire.ts';
 import { type ConfigChange, type Shape, shapeOf } from '../sim/world.ts';
 import { takeovers } from './desks.ts';
+import { drawKeysShape, keyFeatures } from './draw-keys.ts';
 import { drawUse, useFeatures } from './draw-use.ts';
 import { allListed, listed, membersOf, mistakes } from './edits.ts';
 import { fits, type LifeEvent } from './events.ts';
@@ -145,11 +146,13 @@ const features = {
     return { is: 'run', intent, ...(r.chance(0.5) ? underFire(r, life) : { cuts: [], events: [] }) };
   },
 } satisfies Record<string, (r: Rng, life: Life) => LifeEvent | readonly LifeEvent[] | null>;
-const allFeatures = { ...features, ...useFeatures };
+const allFeatures = { ...features, ...useFeatures, ...keyFeatures };
 type Feature = keyof typeof allFeatures;
 
 /** The share of the lives whose cluster is in use. */
 const IN_USE = 0.25;
+/** The share of the other lives that are mostly about keys. */
+const OF_KEYS = 0.2;
 
 const commands = ['apply', 'apply under fire', 'apply under fire', 'two operators'] as const;
 const rescues = ['others in their place', 'restore', 'from member', 'apply'] as const;
@@ -181,6 +184,9 @@ const sequels: Readonly<Partial<Record<Feature, readonly [Feature, ...Feature[]]
   'workers stay behind': ['more workers', 'months', 'all machines reboot', 'apply'],
   'overloaded API servers': ['apply', 'all machines reboot'],
   'more workers': ['workers stay behind', 'apply'],
+  thefts: ['a member leaves', 'restore', 'rotations'],
+  'whole rotations': ['restore', 'a colleague restores'],
+  'etcd grows': ['a colleague restores'],
   clocks: ['months'],
   months: ['clocks', 'months', 'apply under fire'],
 };
@@ -224,16 +230,21 @@ export function fateOf(seed: number): Fate {
   const empty = r.chance(0.25) && plain.source !== 'bundle' ? { ...plain, changed: timerSettings } : plain;
   const ofUse = rng(Math.imul(seed, 2_246_822_519) ^ 0x510e527f);
   const use = ofUse.chance(IN_USE) ? drawUse(ofUse) : null;
-  const shape = use?.shape ?? empty;
+  const isOfKeys = use === null && ofUse.chance(OF_KEYS);
+  const shape = use?.shape ?? (isOfKeys ? drawKeysShape(ofUse) : empty);
   const names = Object.keys(features) as Feature[];
   // Swarm testing: what is rare among everything comes up often where most other things are absent.
-  const share = r.pick(use === null ? [0.2, 0.4, 0.6] : [0.05, 0.1, 0.3]);
+  const share = r.pick(use === null && !isOfKeys ? [0.2, 0.4, 0.6] : [0.05, 0.1, 0.3]);
   // Timers matter only where time passes, and can go wrong.
   const needed: readonly Feature[] = shape.changed !== timerSettings ? [] : ['months', 'clocks', 'drifts'];
   const on = names.filter(
     (name) => name.startsWith('apply') || needed.includes(name) || r.chance(name === 'months' ? 0.8 : share),
   );
   if (use !== null) on.push(...(Object.keys(useFeatures) as Feature[]).filter(() => r.chance(0.8)));
+  if (isOfKeys)
+    on.push(
+      ...([...Object.keys(keyFeatures), 'restore', 'backups', 'encryption'] as Feature[]).filter(() => r.chance(0.7)),
+    );
   const weighted = on.flatMap((name) => Array<Feature>(r.pick([1, 1, 2, 4])).fill(name));
   const chains = r.pick([0, 0.4, 0.7]);
   let last: Feature = 'apply';
@@ -259,7 +270,7 @@ export function fateOf(seed: number): Fate {
     }
     return { is: 'apply', cuts: [], events: [] };
   };
-  const isNew = use === null && rng(seed ^ 0x1f83d9ab).chance(0.2);
+  const isNew = use === null && !isOfKeys && rng(seed ^ 0x1f83d9ab).chance(0.2);
   return { seed, shape, isNew, length: coming.length + 3 + r.below(15), draw, on };
 }
 

@@ -8,6 +8,7 @@ import { runningCluster } from '../sim/founded.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 import { liveAgain } from './play.ts';
 import {
+  aMinute,
   applies,
   colleague,
   days,
@@ -274,6 +275,19 @@ const found: readonly Found[] = [
       { is: 'own-clock', aheadMs: -30 * 86_400_000 },
       applies,
       strikes({ is: 'kubectl', verb: 'delete node', host: 'cp-0' }),
+    ],
+  },
+  {
+    what: 'a colleague restores the first control plane, and does not know the two that have joined since',
+    shape: of('stacked-1+1'),
+    events: [
+      edits({ adds: 'cp' }),
+      edits({ adds: 'cp' }),
+      applies,
+      colleague('desk-2'),
+      wipe('cp-0'),
+      aMinute,
+      restores,
     ],
   },
 ];

@@ -11,6 +11,7 @@ export const wipe = (host: string): LifeEvent => strikes({ is: 'wipe', host });
 export const destroy = (host: string): LifeEvent => strikes({ is: 'destroy', host });
 export const givenAway = (host: string): LifeEvent => ({ is: 'given-away', host });
 export const days = (count: number): LifeEvent => ({ is: 'age', days: count });
+export const aMinute: LifeEvent = { is: 'wait', ms: 60_000 };
 export const reset = (host: string): LifeEvent => ({ is: 'kubeadm-reset', host });
 export const edits = (edit: Edit): LifeEvent => ({ is: 'edit', edit });
 /** The operator at this computer goes on with the checkout that is there. */
