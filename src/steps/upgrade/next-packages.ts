@@ -12,6 +12,8 @@ import { KUBERNETES, ownDnfSource, sourceFiles } from '../machine/packages.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { folderOf } from './new-manifests.ts';
 
+const UNITS = '/usr/lib/systemd/system';
+
 /** Downloads the packages of the version `to`, and unpacks their programs into that version's upgrade folder. The installed packages are not changed. */
 export async function fetchNextPackages(world: World, view: View, on: HostId, to: string): Promise<void> {
   await placeFiles(world, view, on, sourceFiles(view, on, to));
@@ -51,7 +53,12 @@ export const packagesUpgraded = defineStep<{ from: string; to: string }, StoredH
     const manager = packageManagerOf(view, on);
     return {
       is: 'needed',
-      changes: [{ summary: `let ${manager} install what the machine runs by then: nothing restarts` }],
+      changes: [
+        { summary: `let ${manager} install what the machine runs by then: nothing restarts` },
+        {
+          summary: `replace the packages’ other files: ${UNITS}/kubelet.service, ${UNITS}/kubelet.service.d/10-kubeadm.conf, and /usr/bin/kubectl if it is installed`,
+        },
+      ],
     };
   },
   apply: async ({ to }, world, view, on) => {

@@ -10,7 +10,9 @@ import { manifestCommand, manifestImage, manifestMounts } from '../../render/man
 import { factOf, isThere } from '../../state/fact.ts';
 import { hasReached, isControlPlaneAt, kubeletVersion, minorsOnTheWay } from '../../state/upgrade.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
+import { fileChanges } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';
+import { sourceFiles } from '../machine/packages.ts';
 import { importImages, missingImages } from '../machine/software.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnNode } from './kubeadm-trial.ts';
@@ -52,6 +54,9 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
       is: 'needed',
       changes: [
         ...images.map(({ name, sizeBytes }) => ({ summary: `import ${name} (${Math.ceil(sizeBytes / 1e6)} MB)` })),
+        ...(view.desired.software.source === 'packages' ? sourceFiles(view, on, hop.to) : []).flatMap((file) =>
+          fileChanges(factOf(view, on, 'files'), file),
+        ),
         ...(view.desired.software.source === 'preinstalled'
           ? []
           : [{ summary: `place kubeadm and kubelet ${hop.to} beside the present ones` }]),

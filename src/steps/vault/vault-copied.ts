@@ -102,7 +102,7 @@ function keysFile(view: View, on: HostId): readonly Marker[] {
   const access = Object.fromEntries(vault?.backupAccess ?? []);
   const digest = digestOf([
     passesOf(view),
-    desired.files.configuration ?? '',
+    desired.files.configuration ?? desired.config,
     machineIds.toSorted(),
     desired.cluster.etcdClusterId,
     vault?.recipients ?? [],

@@ -290,6 +290,11 @@ const found: readonly Found[] = [
       restores,
     ],
   },
+  {
+    what: 'scheduled backups get a target with an SSH key',
+    shape: { ...of('3'), changed: ['backups to a file server'] },
+    events: [edits({ changes: 'backups by the machines' })],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -141,9 +141,11 @@ async function followsAdvice(life: Life, action: string, host?: string): Promise
   // A machine that has never been part of the cluster needs no repair, so such advice would be wrong for it.
   if (action.startsWith('Write spec.kubernetesVersion'))
     return recordedIn(life.sim.vault).some(({ name }) => name === host) && takeBack(life);
-  if (action.includes('kubeadm reset on')) kubeadmReset(life.sim, host);
+  const machine = life.sim.machines.get(hostId(host));
+  if (machine !== undefined && action.includes(`${host} reach the registry`)) machine.registry = true;
+  else if (action.includes('kubeadm reset on')) kubeadmReset(life.sim, host);
   else if (action.includes('has missed an earlier restore')) {
-    if (!newestCheckout(life)) life.sim.machines.get(hostId(host))?.remove(paths.record);
+    if (!newestCheckout(life)) machine?.remove(paths.record);
   } else if (action.startsWith('Run kubeadm certs renew all')) await renewAll(life.sim, hostId(host));
   else if (!action.startsWith('Put the recorded machine back')) return false;
   else if (!newestCheckout(life)) newMachine(life, host);
@@ -252,6 +254,7 @@ async function restore(life: Life): Promise<boolean> {
   if (codeOf(ended) === 'load-balancer.unknown-peer') return withoutDeadPeers(life);
   const { action = '', host } = ended.is === 'failed' ? ended.error.toJSON() : {};
   if (codeOf(ended) === 'safety.vault-old' && (await followsAdvice(life, action, host))) return true;
+  if (action.startsWith('Put v1.36.3 back')) return newerVersion(life);
   // The message says to list the machines again, or to restore the old value.
   return /^(?:change\.|restore\.may-live)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
 }
