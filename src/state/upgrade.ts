@@ -43,8 +43,17 @@ function versionsOfSettings(view: View): readonly string[] {
   });
 }
 
+/** Returns the versions of the control planes. If one has lost its manifests, a kubelet that is ahead of the vault shows that it was upgraded. */
 export function versionsOfServers(view: View): readonly string[] {
-  return standingControlPlanes(view).flatMap(({ host }) => versionsOfManifests(view, host));
+  const recorded = inventoryIn(view)?.kubernetesVersion;
+  return standingControlPlanes(view).flatMap(({ host }) => {
+    const versions = versionsOfManifests(view, host);
+    // Users install a preinstalled kubelet before the upgrade.
+    if (versions.length > 0 || recorded === undefined || view.desired.software.source === 'preinstalled')
+      return versions;
+    const kubelet = kubeletVersion(view, host);
+    return kubelet !== null && minorOf(kubelet) > minorOf(recorded) ? [kubelet] : [];
+  });
 }
 
 /**
@@ -154,6 +163,7 @@ export function isControlPlaneAt(view: View, on: HostId, change: VersionChange):
  * the reason why a component is down, and only finishing the upgrade repairs that.
  */
 export function hasBegun(view: View, change: VersionChange): boolean {
+  if (versionsOfServers(view).includes(change.to)) return true;
   return view.desired.nodes.some(({ host, role }) => {
     const files = view.facts.hosts.get(host)?.files;
     const prepared = files?.is === 'known' ? files.value.text.get(paths.upgradePrepared) : undefined;

@@ -295,6 +295,16 @@ const found: readonly Found[] = [
     shape: { ...of('3'), changed: ['backups to a file server'] },
     events: [edits({ changes: 'backups by the machines' })],
   },
+  {
+    what: 'a colleague with the old version repairs an upgraded control plane that has lost its manifests',
+    shape: older('external-1+1+1'),
+    events: [
+      upgrade,
+      applies,
+      strikes({ is: 'drift', host: 'cp-0', drift: 'remove all component manifests' }),
+      colleague('desk-2'),
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -33,7 +33,7 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
   [/^safety\.(?:vault-old|vault-lost|cluster-id|machine-id|unknown-member|all-data-gone)$/, newestCheckout],
   [/^load-balancer\.unknown-peer$/, withoutDeadPeers],
   [
-    /^(?:change\.|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
+    /^(?:change\.|check\.cgroup-driver|load-balancer\.|backup\.program|upgrade\.(?:refused|setting)|etcd\.ends|kube\.component-down|leave\.last)/,
     takeBack,
   ],
   [/^change\.kubernetes-version$/, newerVersion],
