@@ -2,6 +2,7 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { refusal } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
 import { quote } from '../../model/shell-word.ts';
 import { compareVersions, isSameMinor, minorOf } from '../../model/version.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
@@ -18,8 +19,13 @@ import { versionOnTheWay } from '../../steps/upgrade/new-programs.ts';
 import { awaitedPrograms } from './awaited-programs.ts';
 
 function leavingServers(view: View): readonly string[] {
+  // A machine that was added with the new version, and is removed again, has never got an API server.
+  const hasNone = (host: HostId): boolean => {
+    const node = view.facts.hosts.get(host)?.node;
+    return node?.is === 'known' && node.value?.manifests.has('kube-apiserver') === false;
+  };
   return view.desired.leaving
-    .filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host))
+    .filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host) && !hasNone(host))
     .map(({ host }) => host);
 }
 

@@ -305,6 +305,11 @@ const found: readonly Found[] = [
       colleague('desk-2'),
     ],
   },
+  {
+    what: 'a control plane that was added with the new version is removed again before it has joined',
+    shape: older('stacked-3+1'),
+    events: [upgrade, edits({ adds: 'cp' }), { ...applies, except: ['cp-2'] }, edits({ removes: 'cp-3' })],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
