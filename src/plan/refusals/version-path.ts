@@ -1,3 +1,4 @@
+import { components } from '../../desired/components.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -19,10 +20,10 @@ import { versionOnTheWay } from '../../steps/upgrade/new-programs.ts';
 import { awaitedPrograms } from './awaited-programs.ts';
 
 function leavingServers(view: View): readonly string[] {
-  // A machine that was added with the new version, and is removed again, has never got an API server.
+  // A machine that was added with the new version, and is removed again, has never got a control plane.
   const hasNone = (host: HostId): boolean => {
     const node = view.facts.hosts.get(host)?.node;
-    return node?.is === 'known' && node.value?.manifests.has('kube-apiserver') === false;
+    return node?.is === 'known' && components.every((name) => node.value?.manifests.has(name) === false);
   };
   return view.desired.leaving
     .filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host) && !hasNone(host))
