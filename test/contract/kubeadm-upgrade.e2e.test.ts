@@ -34,8 +34,11 @@ beforeAll(async () => {
 afterAll(() => node.stop());
 
 const read = (path: string) => node.must(['cat', path]);
-const kubeadm = (part: KubeadmPart, patches: string | null = null, skipped: readonly string[] = []) =>
-  node.run(kubeadmUpgrade(part, programs, VERSION, IGNORED, patches, skipped));
+function kubeadm(part: KubeadmPart, patches: string | null = null, skipped: readonly string[] = []) {
+  // kubeadm names the directory of its backup after the current second, and fails if that directory exists.
+  node.must(['rm', '-rf', '/etc/kubernetes/tmp']);
+  return node.run(kubeadmUpgrade(part, programs, VERSION, IGNORED, patches, skipped));
+}
 const succeeds = ({ exitCode, stdout }: ReturnType<typeof kubeadm>) => expect(exitCode, stdout).toBe(0);
 
 describe('the trial of the kubelet', () => {
