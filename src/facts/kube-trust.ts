@@ -24,6 +24,12 @@ export const CLUSTER_INFO: KubeRef = {
   namespace: 'kube-public',
   name: 'cluster-info',
 };
+export const KUBEADM_CONFIG: KubeRef = {
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  namespace: 'kube-system',
+  name: 'kubeadm-config',
+};
 export const EXTENSION_TRUST: KubeRef = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -34,7 +40,10 @@ export const EXTENSION_TRUST: KubeRef = {
 export const RESTARTED_FOR = 'keelson.dev/rotation';
 /** The annotation of cluster-info with the time from which new pods trust both CAs. */
 export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
-/** The annotation of cluster-info that names the last rotation that has ended, by the time of its beginning. An older backup lacks it. */
+/**
+ * The annotation that names the last rotation that has ended, by the time of its beginning. An older backup lacks it. Both cluster-info and kubeadm-config have
+ * it: earlier versions of keelson know only the first, which `kubeadm init` replaces in a restore on new machines.
+ */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
 /** The line of a kubeconfig with the CAs, in base64. */
 export const AUTHORITY_LINE = /^( *certificate-authority-data: *)(\S+)/m;

@@ -12,7 +12,7 @@ import { AT_A_TIME, digestsOf, readApplied } from './kube-applied.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
 import { podsOn } from './kube-pods.ts';
 import { readRights } from './kube-rights.ts';
-import { CLUSTER_INFO, joinAuthorities, LAST_ROTATION, readTrust } from './kube-trust.ts';
+import { CLUSTER_INFO, joinAuthorities, KUBEADM_CONFIG, LAST_ROTATION, readTrust } from './kube-trust.ts';
 import { workloadFact } from './kube-workloads.ts';
 import type {
   KubeClusterFact,
@@ -42,7 +42,7 @@ export const JOIN_LABEL = 'keelson.dev/join';
 
 /** The objects that every `kubeadm init` creates in the cluster, in the order of its phases. While one of them is missing, init is not complete. */
 const MADE_BY_INIT: readonly KubeRef[] = [
-  { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubeadm-config' },
+  KUBEADM_CONFIG,
   { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubelet-config' },
   CLUSTER_INFO,
   { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', name: 'kubeadm:cluster-admins' },
@@ -127,7 +127,9 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     const own = [...there, ...network.map(({ found }) => found)];
     const clients = [...own, ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
-    const [joining, lastRotation] = [joinAuthorities(info), info?.metadata.annotations?.[LAST_ROTATION]];
+    const joining = joinAuthorities(info);
+    const marks = [info, kubeadmConfig].flatMap((map) => map?.metadata.annotations?.[LAST_ROTATION] ?? []);
+    const lastRotation = marks.toSorted().at(-1);
     const isSettled = desired.keyRotation === undefined && (lastRotation ?? '') >= replacedAt(desired, 'kubernetes-ca');
     const trust = isSettled ? undefined : await readTrust(desired, kube, call, clients);
     if (trust === null) return null;

@@ -78,7 +78,8 @@ describe('a cluster in use, with encrypted Secrets and scheduled backups, whose 
       'hosts trust --replace-all',
     );
     await cluster.keelsonEnds(0, ['hosts', 'trust', '--replace-all', '--yes']);
-    await survivesTotalLoss(cluster, () => cluster.keelsonEnds(0, restore('newer'), LONG));
+    const { stderr } = await survivesTotalLoss(cluster, () => cluster.keelsonEnds(0, restore('newer'), LONG));
+    expect(stderr).toContain('already right: take dropped keys out of the cluster’s objects');
     expect(await password()).toBe('there');
     await expectThiefLockedOut();
     await expectRotationOver(cluster);

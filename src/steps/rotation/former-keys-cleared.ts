@@ -1,5 +1,12 @@
 import { replacedAt, signerOf } from '../../desired/key-rotation.ts';
-import { CLUSTER_INFO, EXTENSION_TRUST, LAST_ROTATION, readOldTokens, runningPods } from '../../facts/kube-trust.ts';
+import {
+  CLUSTER_INFO,
+  EXTENSION_TRUST,
+  KUBEADM_CONFIG,
+  LAST_ROTATION,
+  readOldTokens,
+  runningPods,
+} from '../../facts/kube-trust.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { list } from '../../model/text.ts';
@@ -68,8 +75,9 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
   await awaitNamespaces(world, view, call);
   const published = world.clock.now().toISOString();
   const workloads = clusterOf(view)?.trust?.workloads.map(({ ref }) => ref) ?? [];
-  // The Deployments need the pod network and Services.
-  for (const ref of workloads.filter(({ kind }) => kind === 'DaemonSet')) await deletePods(world, call, ref);
+  // The Deployments need the pod network and Services. One DaemonSet may wait for a webhook that needs another, so they go at the same time.
+  const daemonSets = workloads.filter(({ kind }) => kind === 'DaemonSet');
+  await Promise.all(daemonSets.map((ref) => deletePods(world, call, ref)));
   for (const ref of workloads.filter(({ kind }) => kind !== 'DaemonSet'))
     await restartPods(world, call, ref, published).catch((error: unknown) => {
       // A restored cluster may have too few machines for all replicas.
@@ -94,5 +102,6 @@ export async function recordCleared(world: World, view: View, begunAt = ''): Pro
   if (cluster === null) return noApiServer(world, view);
   const last = [begunAt, lastRotationOf(view) ?? ''].toSorted().at(-1);
   const patch = { metadata: { annotations: { [LAST_ROTATION]: last } } };
-  await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, patch);
+  for (const ref of [KUBEADM_CONFIG, CLUSTER_INFO])
+    await mustPatch(world, { on: cluster.through, signal: world.signal }, ref, patch);
 }

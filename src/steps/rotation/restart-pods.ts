@@ -6,6 +6,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
+import { waitUntil } from '../lib/wait.ts';
 
 /** How long to wait for one more pod. */
 const ROLLED_MS = 300_000;
@@ -13,7 +14,7 @@ const POLL_MS = 1_000;
 
 interface Workload {
   metadata: { generation?: number };
-  spec?: { updateStrategy?: { type?: string } };
+  spec?: { updateStrategy?: { type?: string }; template?: { metadata?: object; spec?: object } };
   status?: Readonly<Record<string, number | undefined>>;
 }
 
@@ -39,8 +40,15 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
   await mustPatch(world, call, ref, { metadata: { annotations } });
 }
 
-/** Deletes all pods of a DaemonSet. A rolling update would stall at a Node of the backup whose machine is gone. */
-export async function deletePods({ kube }: World, call: KubeCall, { namespace = '', name }: KubeRef): Promise<void> {
+/**
+ * Deletes all pods of a DaemonSet. A rolling update would stall at a Node of the backup whose machine is gone. The pods stay while a webhook for their
+ * replacements does not answer: that webhook may need them, for its network or its Service.
+ */
+export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Promise<void> {
+  const [{ kube }, { namespace = '', name }] = [world, ref];
+  const wait = { withinMs: ROLLED_MS, everyMs: 2 * POLL_MS, mayStop: true, tells: true };
+  const silent = await waitUntil(world, wait, () => silentWebhook(world, call, ref));
+  if (silent !== null) return world.note(`the pods were not restarted: ${silent}`);
   const owned = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { namespace }, (pod) =>
     pod.metadata.ownerReferences?.some((owner) => owner.kind === 'DaemonSet' && owner.name === name)
       ? [refOf(pod)]
@@ -53,6 +61,20 @@ export async function deletePods({ kube }: World, call: KubeCall, { namespace = 
       `the API server does not delete the pods of DaemonSet ${namespace}/${name}`,
       { host: call.on },
     );
+}
+
+/** Tries a new pod of the workload in a dry run. Returns which webhook does not answer for it; null if all do. */
+async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Promise<string | null> {
+  const got = await kube.get(call, ref);
+  const template = got.is === 'ok' ? (got.object as KubeObject & Workload).spec?.template : undefined;
+  if (template === undefined) return null;
+  const { namespace = '', name } = ref;
+  const metadata = { ...template.metadata, namespace, name: `${name}-trial` };
+  const tried = await kube.create(call, { ...template, apiVersion: 'v1', kind: 'Pod', metadata }, { dryRun: true });
+  const hook = tried.is === 'refused' ? /failed calling webhook "([^"]+)"/.exec(tried.message)?.[1] : undefined;
+  return hook === undefined
+    ? null
+    : `the webhook ${hook} must admit new pods of ${ref.kind} ${namespace}/${name}, and does not answer`;
 }
 
 /** Returns the number of pods that have not restarted, or do not run yet. */

@@ -86,7 +86,10 @@ export function simKubeApi(own: InProcess): KubeApi {
       verb(`preview ${object.kind}`, call, (store) => store.copy().apply(object, { force: true })),
     mergePatch: (call, ref, patch) =>
       verb(`patch ${ref.kind} ${ref.name}`, call, (store) => store.mergePatch(ref, patch)),
-    create: (call, object) => verb(`create ${object.kind}`, call, (store) => store.create(object)),
+    create: (call, object, { dryRun = false } = {}) =>
+      dryRun
+        ? verb(`try ${object.kind}`, call, (store) => store.copy().create(object))
+        : verb(`create ${object.kind}`, call, (store) => store.create(object)),
     remove: (call, ref, options = {}) =>
       verb(`remove ${ref.kind}`, call, (store) =>
         ref.kind === 'Pod' ? removePod(store, ref, options, sim.clock.wallMs()) : store.remove(ref, options),

@@ -1,4 +1,5 @@
 import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { refOf } from '../../facts/kube-refs.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
@@ -41,6 +42,12 @@ export function madeByInit(config: KubeadmConfig, machine: SimMachine, wallMs: n
   ];
   const skips = own?.skipPhases?.includes('addon/kube-proxy') === true;
   return skips ? made.filter(({ metadata }) => metadata.name !== 'kube-proxy') : made;
+}
+
+/** `kubeadm init` replaces objects that exist, with their annotations. In kubeadm-config it changes only the data. */
+export function asWrittenByInit(store: KubeStore, object: KubeObject): KubeObject {
+  const old = object.metadata.name === 'kubeadm-config' ? store.find(refOf(object)) : undefined;
+  return old === undefined ? object : { ...old, data: object.data };
 }
 
 function tokenSecret({ token = 'kubead.m000000000000000', ttl = '24h' }, wallMs: number): KubeObject {

@@ -16,7 +16,7 @@ import {
   readKubeadmConfig,
 } from './kubeadm-config.ts';
 import { annotate, hasLocalSocket } from './kubeadm-kubelet.ts';
-import { clusterInfo, madeByInit } from './kubeadm-objects.ts';
+import { asWrittenByInit, clusterInfo, madeByInit } from './kubeadm-objects.ts';
 import {
   authorities,
   clusterConfigurationIn,
@@ -120,7 +120,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
     if (world.kube.reach(m, server) !== store)
       return said(1, `error: could not create ${object.kind} ${object.metadata.name}`);
     if (object.kind === 'Node') mark(store, object.metadata.name, registration);
-    else store.put(object, 'kubeadm');
+    else store.put(asWrittenByInit(store, object), 'kubeadm');
     if (object.kind === 'Node') noteSocket(m, store, object.metadata.name);
     if (m.kubeadmAt === 'api-server') yield after(at, 'first-object', 50);
   }

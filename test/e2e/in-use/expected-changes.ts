@@ -22,6 +22,8 @@ export const BY_ITSELF: readonly Expected[] = [
   { name: /^\/opt\/cni\/bin\/flannel$/, field: /^content$/ },
   // flannel publishes the address of its interface, which a boot creates again.
   { name: /^Node /, field: /^metadata > annotations > flannel\.alpha\.coreos\.com\/backend-data$/ },
+  // keelson records in the cluster when the last rotation began.
+  { name: /^ConfigMap kubeadm-config$/, field: / > keelson\.dev\/last-rotation$/ },
   // keelson records what it has done on a machine. No other program reads these files.
   { name: /^\/etc\/keelson\/(host|kubelet-keys|key-rotation)\.json$/ },
 ];
