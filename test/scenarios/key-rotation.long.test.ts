@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
+import { RESTARTED_FOR } from '../../src/facts/kube-trust.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { tokenKeyId } from '../../src/model/token-key.ts';
 import { certificatesIn } from '../../src/model/trusted.ts';
@@ -19,6 +20,7 @@ import { edited } from './life/edits.ts';
 import { apply, codeOf, describeApplied, planOf } from './sim/apply.ts';
 import { become } from './sim/changing.ts';
 import { runningCluster } from './sim/founded.ts';
+import { backUp, backups, restoreAnew } from './sim/restore.ts';
 import { Restores } from './sim/restoring.ts';
 import { onePass, rotate } from './sim/rotation.ts';
 import { targetOf } from './sim/target.ts';
@@ -286,6 +288,23 @@ describe('a rotation of Kubernetes’ keys', () => {
     become(sim, grown);
     expect(await keep(sim, grown)).toBe('done');
     await expectSettled(sim, grown);
+  });
+
+  it('is known to be over in a backup from after it, so a restore on new machines restarts no pods', async () => {
+    const sim = await runningCluster(stacked, 1);
+    await passes(sim, stacked, 3);
+    await using own = await backups();
+    const file = await backUp(sim, stacked, own);
+    sim.ending = true;
+    for (const host of sim.machines.keys()) {
+      sim.replace(host);
+      sim.powerOn(host);
+    }
+    expect((await restoreAnew(sim, stacked, file, own))?.plan.result.ok).toBe(true);
+    expect(await keep(sim, stacked)).toBe('done');
+    expect(sim.kube.staleClients()).toEqual([]);
+    // kubeadm init writes CoreDNS anew, so only a later restart would mark it.
+    expect(JSON.stringify(present(sim)?.all('Deployment'))).not.toContain(RESTARTED_FOR);
   });
 
   it('comes to its end although it is killed after each step', async () => {
