@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
@@ -67,6 +67,12 @@ describe('a stacked cluster in use, with a backup', () => {
     await first.writeFile('/root/keg.yaml', 'apiVersion: example.com/v1\nkind: Keg\nmetadata: { name: stout }\n');
     await kubectl(first, 'apply', '-f', '/root/keg.yaml');
     await kubectl(first, 'rollout', 'status', 'deployment/sleeper', '--timeout=180s');
+    // The token of kubeadm init expires after a minute. A backup with it would bring it back for a moment.
+    const secrets = () => kubectl(first, 'get', 'secrets', '--namespace=kube-system', '-o', 'name');
+    await vi.waitFor(async () => expect(await secrets()).not.toContain('bootstrap-token-'), {
+      timeout: 180_000,
+      interval: 1_000,
+    });
     await cluster.keelsonEnds(0, ['backup', 'create', '--out', backup]);
   });
   afterAll(() => cluster?.[Symbol.asyncDispose]());
