@@ -1,9 +1,11 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { applyStored } from '../released/apply-stored.ts';
+import { openStoredCluster } from '../released/stored-cluster.ts';
 import { parseEvent } from './events.ts';
 import type { TestCluster } from './harness.ts';
 import { KILLED } from './keelson-process.ts';
@@ -28,8 +30,28 @@ function released(commit: string): string {
   return join(folder, 'bin/keelson');
 }
 
-const programs = { c6ae39d: released('c6ae39d'), e65270f9: released('e65270f9') };
+const programs = { c6ae39d: released('c6ae39d'), e65270f9: released('e65270f9'), ae86eed2: released('ae86eed2') };
 const program = programs.c6ae39d;
+
+it('each released version refuses a vault that has a history of rotations', { timeout: 300_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'keelson-newer-vault-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  cpSync(join(root, 'test/released/ae86eed2/paused-etcd-ca'), folder, { recursive: true });
+  const stored = await openStoredCluster(folder, JSON.parse(readFileSync(join(folder, 'machines.json'), 'utf8')));
+  await stored.sim.clock.advance(15_000);
+  while (stored.sim.vault.rotation)
+    expect(await applyStored(stored, 'cluster.yaml', { intent: { kind: 'rotate' } })).toMatchObject({ is: 'done' });
+  for (const [commit, older] of Object.entries(programs)) {
+    // The recorded addresses belong to no machine, so the program gets no network.
+    const apply = ['--net', older, 'apply', '--yes', '--vault', 'vault', '--identity', 'identity.txt'];
+    const { status, stderr } = spawnSync('unshare', apply, { cwd: folder, encoding: 'utf8' });
+    expect({ commit, status, stderr }).toEqual({
+      commit,
+      status: 1,
+      stderr: expect.stringContaining('error[vault.version]'),
+    });
+  }
+});
 
 const clusters = [
   { title: 'a stacked cluster', name: 'older-stacked', machines: ['cp-0', 'cp-1', 'cp-2', 'worker-0'] },

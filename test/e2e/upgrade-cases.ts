@@ -42,36 +42,3 @@ export async function applyObjects(machine: Machine, manifests: string): Promise
   await machine.writeFile('/root/objects.yaml', manifests);
   await kubectl(machine, 'apply', '-f', '/root/objects.yaml');
 }
-
-/** Starts the Deployment `shop`, whose two replicas may run on any node. Its budget keeps this many of them running. */
-export async function startShop(machine: Machine, minAvailable: 1 | 2 = 1): Promise<void> {
-  await applyObjects(
-    machine,
-    `
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: shop }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: shop } }
-  template:
-    metadata: { labels: { app: shop } }
-    spec:
-      terminationGracePeriodSeconds: 1
-      tolerations: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
-      containers:
-        - { name: shop, image: "keelson.dev/lab/busybox:1.35.0", command: [sleep, "86400"] }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: shop }
-spec: { minAvailable: ${minAvailable}, selector: { matchLabels: { app: shop } } }
-`,
-  );
-  await shopIsWhole(machine);
-}
-
-/** Waits until both replicas of `shop` run. */
-export async function shopIsWhole(machine: Machine): Promise<void> {
-  await kubectl(machine, 'rollout', 'status', 'deployment/shop', '--timeout=180s');
-}

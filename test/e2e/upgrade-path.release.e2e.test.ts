@@ -5,7 +5,8 @@ import { ensureBundle, oldestKubernetesVersions } from '../../lab/bundle/index.t
 import { parseEvent } from './events.ts';
 import { testRarerFaults } from './ha-cases.ts';
 import { type HaCluster, seconds, tell } from './ha-cluster.ts';
-import { createOlderCluster, expectNewest, shopIsWhole, startShop, wantNewest } from './upgrade-cases.ts';
+import { configureForUse, putToUse, survives } from './in-use/index.ts';
+import { createOlderCluster, expectNewest, wantNewest } from './upgrade-cases.ts';
 
 const [FROM, ...BETWEEN] = oldestKubernetesVersions;
 
@@ -22,18 +23,20 @@ async function bundleOfPath(folder: string): Promise<string> {
   return folder;
 }
 
-describe('three control planes and a worker that are three minor versions behind', () => {
+describe('three control planes and a worker in use, three minor versions behind', () => {
   let ha: HaCluster;
   beforeAll(async () => {
-    ha = await createOlderCluster('upgrade-path', FROM);
-    await startShop(ha.machine('cp-0'));
+    ha = await createOlderCluster('upgrade-path', FROM, { config: configureForUse });
+    await putToUse(ha.cluster);
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
 
   it('get the newest one in one plan: control planes pass through each, and the worker changes once', async () => {
     await wantNewest(ha.cluster, await bundleOfPath(join(ha.cluster.folder, 'bundle')));
     ha.load.begin();
-    const ran = await ha.cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { timeoutMs: 1_500_000 });
+    const ran = await survives(ha.cluster, () =>
+      ha.cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { timeoutMs: 1_500_000 }),
+    );
     const { reads, writes } = ha.load.longest();
     tell(`apply took ${seconds(ran.ms)}; no answer to a read for ${seconds(reads)}, to a write for ${seconds(writes)}`);
     const [plan] = ran.stderr.split('\n').flatMap((line) => parseEvent(line)?.plan ?? []);
@@ -42,7 +45,6 @@ describe('three control planes and a worker that are three minor versions behind
     await expectNewest(ha.cluster);
     const members = await ha.cluster.gateways(['cp-0', 'cp-1', 'cp-2']);
     for (const member of members) expect((await member.status()).version).toBe('3.6.8');
-    await shopIsWhole(ha.machine('cp-0'));
   }, 1_600_000);
 
   testRarerFaults(() => ha);

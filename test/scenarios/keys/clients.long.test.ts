@@ -51,6 +51,37 @@ it('clients of the former CA accept the kubelets in the second pass', async () =
   expect([await rotate({ names: ['kubernetes-ca'] }), await apply()]).toEqual(['done', 'nothing-to-do']);
 });
 
+it.each([
+  ['restarts', { verifiesKubelets: true }, false],
+  ['goes on', {}, true],
+] as const)('an API server %s when kubelets get the new CA, with %o', async (_what, more, isSame) => {
+  const { sim, rotate } = await operatorOf('stacked-1+1', { ...MONITORED, ...more });
+  const startedAt = () => sim.kube.startOf(sim.machines.get(hostId('cp-0')) ?? expect.fail('no cp-0'));
+  const before = startedAt();
+  expect(await rotate({ names: ['kubernetes-ca'], passes: 2 })).toBe('waits');
+  expect(startedAt() === before).toBe(isSame);
+});
+
+it('a rotation with --yes pauses before its last pass while an extension API server does not answer', async () => {
+  const { sim, rotate } = await operatorOf('stacked-1+1');
+  for (const [name, status] of Object.entries({ 'v1.down.example.com': 'False', 'v1.up.example.com': 'True' }))
+    sim.kube.stores()[0]?.put(
+      {
+        apiVersion: 'apiregistration.k8s.io/v1',
+        kind: 'APIService',
+        metadata: { name },
+        status: { conditions: [{ type: 'Available', status }] },
+      },
+      'a user',
+    );
+  const notes: string[] = [];
+  await rotate({ names: ['front-proxy-ca'], note: (text) => notes.push(text) });
+  expect(notes.join('\n')).toMatch(
+    /waits before its last pass.*because of the new keys: v1\.down\.example\.com\b(?!,)/s,
+  );
+  expect(sim.vault.keyRotation?.pass).toBe('issue');
+});
+
 it('a kubelet gets a new serving key after a theft', async () => {
   const { rotate, textOn } = await operatorOf('stacked-1+1', MONITORED);
   const stolen = publicKeySha256(textOn('cp-0', SERVING));

@@ -46,6 +46,8 @@ export interface Shape {
   encryption?: readonly Encryptable[];
   /** Whether kubeadm gets a patch for the kubelet of each node. */
   patched?: true;
+  /** Whether the API servers verify the kubelets' serving certificates. */
+  verifiesKubelets?: true;
   /** The changes to the cluster.yaml that such a cluster is made with. */
   changed?: readonly ConfigChange[];
 }
@@ -281,6 +283,10 @@ export function configOf(shape: Shape): ClusterConfig {
     hosts: hostsOf(shape),
   };
   for (const name of shape.changed ?? []) configChanges[name](spec);
+  if (shape.verifiesKubelets)
+    spec.controlPlane.apiServer = {
+      extraArgs: [{ name: 'kubelet-certificate-authority', value: '/etc/kubernetes/pki/ca.crt' }],
+    };
   if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };
   return ClusterConfig.parse({
@@ -327,6 +333,7 @@ export function subjectOf(shape: Shape): Subject {
     shape.containerd,
     shape.sandbox,
     shape.patched,
+    shape.verifiesKubelets,
     ...(shape.through ?? []),
     ...(shape.changed ?? []),
     ...(shape.encryption ?? []),
