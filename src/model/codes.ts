@@ -1833,7 +1833,8 @@ export const errorCodes = {
   'backup.program': {
     exit: 5,
     when: 'A machine is configured to make backups, but the program age, which encrypts them, is not installed there.',
-    action: 'Install the package age on the machine, or add age to the bundle.',
+    action:
+      'Install the package age on the machine, or add age to the bundle. Or take spec.backup out of cluster.yaml for now.',
   },
   'backup.late': {
     exit: 0,

@@ -310,6 +310,11 @@ const found: readonly Found[] = [
     shape: older('stacked-3+1'),
     events: [upgrade, edits({ adds: 'cp' }), { ...applies, except: ['cp-2'] }, edits({ removes: 'cp-3' })],
   },
+  {
+    what: 'age is missing on the new machine of a restore',
+    shape: { ...of('stacked-1+1'), source: 'bundle' },
+    events: [wipe('cp-0'), edits({ changes: 'backups by the machines' })],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -256,7 +256,7 @@ async function restore(life: Life): Promise<boolean> {
   if (codeOf(ended) === 'safety.vault-old' && (await followsAdvice(life, action, host))) return true;
   if (action.startsWith('Put v1.36.3 back')) return newerVersion(life);
   // The message says to list the machines again, or to restore the old value.
-  return /^(?:change\.|restore\.may-live)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
+  return /^(?:change\.|restore\.may-live|backup\.program)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
 }
 
 /** A backup brings back the Nodes of machines that have left since, and a machine that was taken for dead registers its own. People remove them with kubectl. Returns whether there were any. */
