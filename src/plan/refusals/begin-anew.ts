@@ -2,10 +2,11 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { minorOf } from '../../model/version.ts';
+import { compareVersions, minorOf } from '../../model/version.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { holdsData } from '../../state/new-member.ts';
+import { versionsOfManifests } from '../../state/upgrade.ts';
 import type { IntentOf } from '../types.ts';
 import { backupRefusals } from './backup.ts';
 import { oldCluster } from './old-cluster.ts';
@@ -56,11 +57,23 @@ const olderVersion: RestoreRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', message), action }];
 };
 
+/** Refuses an upgrade of control planes that have outlived their etcd. The restore would run `kubeadm init` there, and skip the upgrade's checks and order. */
+const newerVersion: RestoreRefusal = (view) => {
+  const { controlPlanes, config } = view.desired;
+  const now = config.spec.kubernetesVersion;
+  const [before, ...others] = new Set([...controlPlanes.keys()].flatMap((host) => versionsOfManifests(view, host)));
+  if (before === undefined || others.length > 0 || compareVersions(before, now) >= 0) return [];
+  const message = `the control planes run Kubernetes ${before}, and cluster.yaml says ${now}`;
+  const action = `Write ${before} into spec.kubernetesVersion, with its software, and run the same command again. Afterwards keelson apply can upgrade.`;
+  return [{ ...refusal('change.kubernetes-version', message), action }];
+};
+
 /** The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. Those of `apply` are checked when its plan is made. */
 export const beginAnewRefusals: readonly RestoreRefusal[] = [
   heldElsewhere,
   oldVault,
   ...backupRefusals,
   olderVersion,
+  newerVersion,
   oldCluster,
 ];

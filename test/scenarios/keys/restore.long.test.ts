@@ -153,6 +153,17 @@ describe('a restore does not leave the API down', () => {
     expect(serves()).toBe(true);
   });
 
+  it('when the external etcd is lost, and cluster.yaml has the next version', async () => {
+    const { shape, backUp, restore, apply, lose } = await operatorOf('external-1+1+1', {
+      source: 'bundle',
+      version: 'v1.35.4',
+    });
+    const [backup, next] = [await backUp(), { ...shape, version: 'v1.36.3' }];
+    lose('etcd');
+    expect(await restore(backup, next)).toMatch(/^change\.kubernetes-version: .*Write v1\.35\.4 into/);
+    expect([await restore(backup), await apply(next), await apply(next)]).toEqual(['done', 'done', 'nothing-to-do']);
+  });
+
   it.each([
     ['stacked-3+1', 'cp-2'],
     ['external-3+2+1', 'etcd-2'],
