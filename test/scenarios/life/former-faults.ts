@@ -13,7 +13,12 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'a restore makes the cluster anew while its former machines serve': {
     lives: 'life',
     file: 'plan/refusals/begin-anew.ts',
-    edits: [['  heldElsewhere,\n  oldVault,\n  ...backupRefusals,\n  olderVersion,\n  oldCluster,\n', 'olderVersion']],
+    edits: [
+      [
+        '  heldElsewhere,\n  oldVault,\n  ...backupRefusals,\n  olderVersion,\n  newerVersion,\n  oldCluster,\n',
+        'olderVersion, newerVersion',
+      ],
+    ],
   },
   'a vault from before the last restore is accepted': {
     lives: 'life',
