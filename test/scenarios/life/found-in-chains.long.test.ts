@@ -315,6 +315,17 @@ const found: readonly Found[] = [
     shape: { ...of('stacked-1+1'), source: 'bundle' },
     events: [wipe('cp-0'), edits({ changes: 'backups by the machines' })],
   },
+  {
+    what: 'a reset worker joins before another worker is drained',
+    shape: { ...older('stacked-3+2'), source: 'packages' },
+    events: [
+      { is: 'deploy', app: 'policy' },
+      upgrade,
+      { ...applies, except: ['worker-0'] },
+      reset('worker-1'),
+      days(1),
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
