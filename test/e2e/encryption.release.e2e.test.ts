@@ -79,6 +79,8 @@ describe('a control plane with Secrets in clear', () => {
     await run('rotate', 'encryption-key');
     second = await expectEncrypted();
     expect(second).not.toBe(first);
+    // The only API server has restarted three times within a minute.
+    expect(await kubectl(cp(), 'get', 'events', '--field-selector=reason=NodeNotReady', '-o', 'name')).toBe('');
     expect((await cluster.document(0, ['rotate', '--status'])).encryption).toMatchObject({ key: second, missing: [] });
     expect(await backUp('second')).toBe(false);
   });

@@ -29,6 +29,7 @@ import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { wordsOf } from '../kubeadm/kubeadm.ts';
 import { balancerNotices } from './balancer-notices.ts';
+import { kubeletsHeard } from './kubelets-heard.ts';
 import { mustAccept } from './must-accept.ts';
 
 /** How long to wait for a component. This is enough for a slow machine to start a container, and for an API server to become ready. */
@@ -135,6 +136,7 @@ async function restart(
   { path, content }: ReturnType<typeof manifestFile>,
 ): Promise<void> {
   const delayMs = component === 'kube-apiserver' ? longShutdownDelayMs(view, on) : null;
+  if (component === 'kube-apiserver') await kubeletsHeard(world, view, on);
   await must(world, exchangeComponent(component, nextManifest(component), path, undefined, delayMs));
   await started(world, view, on, component, argumentsDigest(content));
   if (component === 'kube-apiserver') await balancerNotices(world, view, on);

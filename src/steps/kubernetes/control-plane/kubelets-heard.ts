@@ -1,0 +1,31 @@
+import type { View } from '../../../facts/types.ts';
+import { isMap } from '../../../model/fields.ts';
+import type { HostId } from '../../../model/ids.ts';
+import type { World } from '../../../ports/world.ts';
+import { componentProblem } from '../../../state/components-at-work.ts';
+import { waitUntil } from '../../lib/wait.ts';
+
+const LEASE = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };
+/** A kubelet renews its Lease every 10 s, and tries again within 7 s after a failure. */
+const LATE_MS = 12_000;
+/** The node controller marks a node and its pods as not ready after this time without a renewal. */
+const LOST_MS = 50_000;
+
+/**
+ * Waits until the kubelets that are late have renewed their Leases, before the only API server stops. A rotation restarts
+ * it several times within a minute. Without this wait, all nodes become NotReady, and Services lose their endpoints.
+ */
+export async function kubeletsHeard(world: World, view: View, on: HostId): Promise<void> {
+  if (view.desired.controlPlanes.size > 1 || componentProblem(view, on, 'kube-apiserver') !== null) return;
+  const machine = view.facts.hosts.get(on)?.machine;
+  const now = world.clock.now().getTime() + (machine?.is === 'known' ? machine.value.clockSkewMs : 0);
+  const query = { namespace: 'kube-node-lease', limit: 5_000 };
+  // The restart goes on after the deadline, because it may be what a silent kubelet needs.
+  await waitUntil(world, { withinMs: LATE_MS, everyMs: 500, mayStop: false, tells: true }, async () => {
+    const page = await world.kube.list({ on, signal: world.signal }, LEASE, query).catch(() => null);
+    const ages = (page?.is === 'ok' ? page.objects : []).map(
+      ({ spec }) => now - Date.parse(String(isMap(spec) ? spec.renewTime : '')),
+    );
+    return ages.some((age) => age > LATE_MS && age < LOST_MS) ? 'waiting for the kubelets to report' : null;
+  });
+}
