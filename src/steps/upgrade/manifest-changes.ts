@@ -27,6 +27,7 @@ export function manifestChanges(view: View, on: HostId, to: string): readonly Ch
     }),
     ...lostFlexVolume(view, on, to),
     ...(isStacked ? [replaced(view, on, paths.manifest, member?.is === 'made' ? member.text : undefined)] : []),
+    ...(isStacked ? renamedEtcdFlags(view, on, to) : []),
     ...memberConfigChanges(view, on).map(({ summary }) => ({ summary })),
     { summary: 'point /etc/kubernetes/kubelet.conf at the machine’s own API server' },
   ];
@@ -39,6 +40,14 @@ function lostFlexVolume(view: View, on: HostId, to: string): readonly Change[] {
   const isMounted = factOf(view, on, 'files').text.get(path)?.includes(`name: ${name}\n`) === true;
   if (minorOf(to) < 36 || !isMounted || isKept === true) return [];
   return [{ summary: `remove the volume ${name} from ${path}: FlexVolume drivers now need it in extraVolumes` }];
+}
+
+/** kubeadm 1.34 brings etcd 3.6, in which two of kubeadm's flags are no longer experimental. */
+function renamedEtcdFlags(view: View, on: HostId, to: string): readonly Change[] {
+  const [check, interval] = ['--experimental-initial-corrupt-check', 'watch-progress-notify-interval'];
+  if (minorOf(to) < 34 || factOf(view, on, 'files').text.get(paths.manifest)?.includes(check) !== true) return [];
+  const flags = `${check} to --feature-gates, and --experimental-${interval} to --${interval}`;
+  return [{ summary: `rename flags in ${paths.manifest} for etcd 3.6: ${flags}` }];
 }
 
 function replaced(view: View, on: HostId, path: string, next: string | undefined): Change {

@@ -28,6 +28,9 @@ export const BY_ITSELF: readonly Expected[] = [
   { name: /^\/etc\/keelson\/(host|kubelet-keys|key-rotation)\.json$/ },
 ];
 
+/** The steps in which the new kubeadm updates the kubelet's files. */
+const SETTLING = ['cluster-settings-upgraded', 'node-settings-upgraded', 'worker-upgraded'];
+
 /**
  * These changes are shown in other words by a step of one of the kinds in `by`: "v1.35.4 -> v1.36.3" need not name
  * each image. An entry must never hide the loss of a user's setting.
@@ -39,6 +42,18 @@ export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[]
   { by: ['control-plane-upgraded'], name: /^\/etc\/kubernetes\/manifests\//, field: / > image$/ },
   { by: ['cluster-settings-upgraded'], name: /^(DaemonSet kube-proxy|Deployment coredns)$/, field: / > image$/ },
   { by: ['cluster-settings-upgraded'], name: /^ConfigMap kubeadm-config$/, field: / > kubernetesVersion$/ },
+  // kubeadm 1.34 gives the ports of probes a name. They keep their numbers.
+  {
+    by: ['control-plane-upgraded', 'cluster-settings-upgraded'],
+    name: /^(\/etc\/kubernetes\/manifests\/|Deployment coredns$)/,
+    field: /Probe > httpGet > port$| > ports > (probe-port|liveness-probe|readiness-probe) > /,
+  },
+  // The plan says that the runtime's socket moves. kubeadm keeps a copy of each file that it changes for that.
+  { by: SETTLING, name: /^Node /, field: /\/cri-socket$/ },
+  { by: SETTLING, name: /^\/var\/lib\/kubelet\//, field: /^(containerRuntimeEndpoint|--container-runtime-endpoint)$/ },
+  { by: SETTLING, name: /\/instance-config\.yaml$|^\/etc\/kubernetes\/tmp\/kubeadm-kubelet-/, field: /^created$/ },
+  // The kubelet 1.35 no longer knows this flag of kubeadm.
+  { by: SETTLING, name: /\/kubeadm-flags\.env$/, field: /^--pod-infra-container-image$/ },
   // A rotation says that it makes these kubeconfigs again. It has no diff for them, because they hold keys.
   { by: ['control-plane-kubeconfigs'], name: /^\/etc\/kubernetes\/[\w-]+\.conf$/, field: /-data$/ },
   { by: ['kubelet-keys'], name: /^\/etc\/kubernetes\/kubelet\.conf$/ },

@@ -37,8 +37,10 @@ function splitItem(item: unknown, index: number, path: readonly string[]): reado
   return split(item, [...path, 'name' in item ? String(item.name) : String(index)]);
 }
 
-/** Splits YAML and JSON into fields, and any other text into lines. */
+/** Splits YAML and JSON into fields, kubeadm-flags.env into flags, and any other text into lines. */
 function splitText(text: string, path: readonly string[]): readonly Field[] {
+  const flags = /^KUBELET_KUBEADM_ARGS="(.*)"\n$/.exec(text)?.[1];
+  if (flags !== undefined) return split(flags.split(' ').filter(Boolean), path);
   const documents = [...parseAllDocuments(text)];
   const values: unknown[] = documents.map((one) => (one.errors.length === 0 ? one.toJS() : null));
   if (values.length > 0 && values.every((value) => typeof value === 'object' && value !== null))

@@ -71,6 +71,15 @@ it('finds flags that a manifest gains or loses, but accepts its new image and an
   expect(unshownChanges(before, after, [...upgrade, shown])).toEqual([]);
 });
 
+it('finds a flag that the kubelet loses while kubeadm moves the socket', () => {
+  const path = '/var/lib/kubelet/kubeadm-flags.env';
+  const flags = (text: string): Item => file(path, `KUBELET_KUBEADM_ARGS="${text}"\n`);
+  const before = flags('--container-runtime-endpoint=unix:///a.sock --max-pods=250 --node-ip=10.0.0.1');
+  expect(unshownChanges([before], [flags('--node-ip=10.0.0.1')], upgrade)).toEqual([
+    `cp-0 ${path}: --max-pods: 250 -> (absent)`,
+  ]);
+});
+
 it('accepts the removal of a volume for all its fields, but not for another volume', () => {
   const before = [file(MANIFEST, 'volumes:\n- { name: flex, path: /a }\n- { name: audit }\n')];
   const shown = step('any', `remove the volume flex from ${MANIFEST}`);
