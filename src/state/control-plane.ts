@@ -1,5 +1,5 @@
 import { components } from '../desired/components.ts';
-import type { View } from '../facts/types.ts';
+import type { NodeFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { isMade, kubeadmBegan } from './cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
@@ -57,8 +57,7 @@ export function wasCleared(view: View, host: HostId): boolean {
   const { node, etcdData } = view.facts.hosts.get(host) ?? {};
   if (!view.desired.controlPlanes.has(host) || node?.is !== 'known' || etcdData?.is !== 'known') return false;
   const { is, kept = [], restored = [] } = etcdData.value;
-  const isBare = node.value === null || !(node.value.kubeletConfigured || kubeadmBegan(node.value));
-  return isBare && is !== 'data' && kept.length + restored.length === 0;
+  return isBare(node.value) && is !== 'data' && kept.length + restored.length === 0;
 }
 
 /**
@@ -81,7 +80,17 @@ export function hasNoServer(view: View): boolean {
   });
 }
 
-/** Returns the control planes that cluster.yaml no longer lists, and whose machines were not replaced. */
-export function formerServers({ desired }: View): readonly HostId[] {
-  return desired.leaving.flatMap(({ host, role, replaced }) => (role === 'control-plane' && !replaced ? [host] : []));
+/** Returns the control planes that cluster.yaml no longer lists, and whose machines were neither replaced nor reset. */
+export function formerServers({ desired, facts }: View): readonly HostId[] {
+  const isReset = (host: HostId): boolean => {
+    const node = facts.hosts.get(host)?.node;
+    return node?.is === 'known' && isBare(node.value);
+  };
+  return desired.leaving.flatMap(({ host, role, replaced }) =>
+    role === 'control-plane' && !replaced && !isReset(host) ? [host] : [],
+  );
+}
+
+function isBare(node: NodeFact | null): boolean {
+  return node === null || !(node.kubeletConfigured || kubeadmBegan(node));
 }

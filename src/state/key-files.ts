@@ -1,5 +1,5 @@
 import { clusterKeyFiles } from '../desired/cluster-keys.ts';
-import { type Component, componentKubeconfigs } from '../desired/components.ts';
+import { type Component, componentKubeconfigs, components } from '../desired/components.ts';
 import { chainOf, hasTwoCas, ownHalves, signerOf } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
@@ -60,12 +60,17 @@ export function keepsOneCa(view: View, on: HostId): boolean {
   return view.desired.keyRotation?.pass === 'trust' && present === signerOf(view.desired, 'kubernetes-ca');
 }
 
-/** Returns the kubeconfigs that were made for other CAs than those of the present pass. The order of the CAs also tells which of them has signed the client. */
+/** Returns the kubeconfigs that were made for other CAs than those of the present pass. The order of the CAs also tells which of them has signed the client. During a rotation a missing one counts, too, because its component still uses what it has read. */
 export function oldKubeconfigs(view: View, on: HostId): readonly (typeof componentKubeconfigs)[number][] {
-  const authorities = factOf(view, on, 'node')?.kubeconfigAuthorities;
-  if (!isRotated(view, on)) return [];
+  const node = factOf(view, on, 'node');
+  if (node === null || !isRotated(view, on)) return [];
   const wanted = view.desired.clusterKeys.get('kubernetes-ca');
-  return componentKubeconfigs.filter((name) => authorities?.has(name) === true && authorities.get(name) !== wanted);
+  const isInUse = (name: string): boolean =>
+    view.desired.keyRotation !== undefined &&
+    components.some((one) => one === `kube-${name}` && (node.componentArguments.get(one) ?? []).length > 0);
+  return componentKubeconfigs.filter((name) =>
+    node.kubeconfigs.has(name) ? (node.kubeconfigAuthorities?.get(name) ?? wanted) !== wanted : isInUse(name),
+  );
 }
 
 /** Returns the components that have to restart when the machine gets other keys, because they read them only when they start. */

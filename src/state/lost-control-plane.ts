@@ -23,8 +23,8 @@ export function replacements(view: View): readonly HostId[] {
 
 /** Whether machines join or leave in the plan after the control planes' upgrade. Workers are upgraded only after that. */
 export function joinsOrLeaves(view: View): boolean {
-  const { nodes, leaving } = view.desired;
+  const { nodes, leaving, away } = view.desired;
   const first = replacements(view);
   const joins = nodes.some(({ host }) => !first.includes(host) && (!isKnown(view, host) || hasToJoinAgain(view, host)));
-  return joins || leaving.some(({ host }) => !isSilent(view, host));
+  return joins || away.some(({ id }) => hasToJoinAgain(view, id)) || leaving.some(({ host }) => !isSilent(view, host));
 }

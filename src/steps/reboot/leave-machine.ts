@@ -58,15 +58,27 @@ export async function lookAgain(world: World, view: View, on: HostId): Promise<V
 
 /** Returns why the machine must not be stopped now: another etcd member or API server is unhealthy. Returns null when it can be stopped. */
 export function whyNeeded(view: View, on: HostId): string | null {
-  const { members, controlPlanes } = view.desired;
-  // Nothing depends on a machine that is new in cluster.yaml: it joins after the upgrade.
-  const ignored = [on, ...notJoined(view)];
-  const counts = ({ host }: { host: HostId }): boolean => !ignored.includes(host);
-  if (members.some(({ host }) => host === on))
-    for (const { host } of members.filter(counts)) {
-      const ill = memberHealth(view, host);
-      if (ill !== null) return `the member of etcd on ${host} is not healthy: ${ill}`;
-    }
-  const [down] = controlPlanes.has(on) ? notAtWork(view, 'kube-apiserver').filter(counts) : [];
+  return whyMemberNeeded(view, on) ?? whyServerNeeded(view, on);
+}
+
+/** Returns why etcd cannot spare the machine's member now; null when it can. */
+export function whyMemberNeeded(view: View, on: HostId): string | null {
+  const { members } = view.desired;
+  if (!members.some(({ host }) => host === on)) return null;
+  for (const { host } of besides(view, on, members)) {
+    const ill = memberHealth(view, host);
+    if (ill !== null) return `the member of etcd on ${host} is not healthy: ${ill}`;
+  }
+  return null;
+}
+
+function whyServerNeeded(view: View, on: HostId): string | null {
+  const [down] = view.desired.controlPlanes.has(on) ? besides(view, on, notAtWork(view, 'kube-apiserver')) : [];
   return down === undefined ? null : `the API server on ${down.host} is not ready: ${down.why}`;
+}
+
+/** Leaves out `on`, and the machines that are new in cluster.yaml. Nothing depends on those: they join after the upgrade. */
+function besides<T extends { host: HostId }>(view: View, on: HostId, all: readonly T[]): readonly T[] {
+  const ignored = [on, ...notJoined(view)];
+  return all.filter(({ host }) => !ignored.includes(host));
 }

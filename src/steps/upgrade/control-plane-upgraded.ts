@@ -28,7 +28,7 @@ import { letAnotherLead } from '../etcd/leadership.ts';
 import { started } from '../kubernetes/control-plane/control-plane-component.ts';
 import { must } from '../lib/must.ts';
 import { defineStep } from '../lib/types.ts';
-import { lookAgain, whyNeeded } from '../reboot/leave-machine.ts';
+import { lookAgain, whyMemberNeeded, whyNeeded } from '../reboot/leave-machine.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnCluster } from './kubeadm-trial.ts';
 import { manifestChanges } from './manifest-changes.ts';
@@ -116,8 +116,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     let now = view;
     const check = async (): Promise<void> => {
       now = await lookAgain(world, view, on);
-      const serves = memberHealth(now, on) === null || componentProblem(now, on, 'kube-apiserver') === null;
-      const why = serves ? whyNeeded(now, on) : null;
+      const why = whyNotNow(now, on);
       if (why !== null)
         throw new KeelsonError('safety.others-unhealthy', `${on} cannot be upgraded now: ${why}`, { host: on });
     };
@@ -160,6 +159,12 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     await returnNode(world, view, on);
   },
 });
+
+/** Returns why the others cannot take over. Only what works is missed: after a restore, no API server runs. */
+function whyNotNow(view: View, on: HostId): string | null {
+  if (componentProblem(view, on, 'kube-apiserver') === null) return whyNeeded(view, on);
+  return memberHealth(view, on) === null ? whyMemberNeeded(view, on) : null;
+}
 
 /** Whether the control plane has the programs and manifests of the hop, and needs no further restart. */
 function isExchanged(view: View, on: HostId, hop: VersionChange): boolean {

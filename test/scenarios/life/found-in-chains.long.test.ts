@@ -326,6 +326,58 @@ const found: readonly Found[] = [
       days(1),
     ],
   },
+  {
+    what: 'a worker that was reset before the upgrade joins before another worker is drained',
+    shape: older('stacked-1+2'),
+    events: [{ is: 'deploy', app: 'policy' }, reset('worker-0'), days(1), upgrade],
+  },
+  {
+    what: 'a majority loses its data while an upgrade has stopped at the first control plane',
+    shape: older('stacked-3+2'),
+    events: [{ is: 'deploy', app: 'mesh' }, upgrade, applies, wipe('cp-1'), wipe('cp-2')],
+  },
+  {
+    what: 'an upgrade that has stopped is taken back after a restore',
+    shape: older('stacked-3+2'),
+    events: [{ is: 'deploy', app: 'mesh' }, upgrade, applies, restores, { is: 'take-back' }],
+  },
+  {
+    what: 'a control plane has lost kubelet.conf before an upgrade',
+    shape: older('stacked-3+2'),
+    events: [upgrade, strikes({ is: 'drift', host: 'cp-2', drift: 'remove kubelet.conf' }), applies],
+  },
+  {
+    what: 'a controller manager has lost its kubeconfig before a rotation',
+    shape: of('stacked-1+1'),
+    events: [
+      strikes({ is: 'drift', host: 'cp-0', drift: 'remove controller-manager.conf' }),
+      { ...rotates, intent: { ...rotates.intent, keys: ['kubernetes-ca'] } },
+    ],
+  },
+  {
+    what: 'the last control plane is lost, and an old vault still lists one that was removed',
+    shape: of('external-3+2+1'),
+    events: [
+      edits({ removes: 'cp-0' }),
+      applies,
+      { is: 'colleague', at: 'desk-2', takes: 'cluster.yaml' },
+      givenAway('cp-1'),
+    ],
+  },
+  {
+    what: 'a restore meets a control plane whose join was interrupted',
+    shape: of('stacked-1+1'),
+    events: [
+      edits({ replaces: ['cp-0'] }),
+      { ...applies, cuts: [{ at: 192, form: 'reply-lost' }] },
+      { ...restores, file: 'latest', whole: true },
+    ],
+  },
+  {
+    what: 'two control planes are replaced while they still boot after a power cut',
+    shape: of('stacked-3+1@services'),
+    events: [{ is: 'power-cut', backMs: 4883 }, { is: 'back-up' }, edits({ replaces: ['cp-1', 'cp-2'] }), applies],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

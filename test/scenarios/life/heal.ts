@@ -57,11 +57,12 @@ export async function heal(life: Life): Promise<void> {
   sim.note('the faults end');
   life.watch.seeForgotten();
   setRight(life);
-  // keelson cannot tell that an empty vault is an old copy, nor one that only lacks a node without a member of etcd. `status` names such a node, and the
-  // colleague goes on.
+  // keelson cannot tell that an empty vault is an old copy, nor one that only lacks a machine without a member of etcd. The colleague goes on.
   const { shape: newest } = life.newest;
-  const lacksNode = [...listed(newest, 'worker'), ...listed(newest, 'cp')].some(
-    (host) => !membersOf(newest).includes(host) && !recordedIn(sim.vault).some(({ name }) => name === host),
+  const isMember = (host: string): boolean =>
+    membersOf(newest).includes(host) && sim.etcd.data(hostId(host)) !== undefined;
+  const lacksNode = [...listed(newest, 'worker'), ...listed(newest, 'cp'), ...listed(newest, 'etcd')].some(
+    (host) => !isMember(host) && !recordedIn(sim.vault).some(({ name }) => name === host),
   );
   if (sim.vault.identity === null || lacksNode) newestCheckout(life);
   life.applied = corrected(life.applied);

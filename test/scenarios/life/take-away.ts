@@ -40,7 +40,7 @@ export async function takeAway(life: Life): Promise<void> {
   let last = await resetAll(life);
   // An old checkout does not know of a restore, and cannot reach the machines that were added since. The colleague with the newest one goes on.
   if (
-    codeOf(last)?.startsWith('safety.') === true ||
+    /^(?:safety|vault)\./.test(codeOf(last) ?? '') ||
     knownMachines(newest).some((id) => !life.knownAtReset?.includes(id))
   ) {
     life.take(newest);

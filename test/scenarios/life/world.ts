@@ -114,6 +114,7 @@ function giveAway(sim: Life['sim'], host: string): void {
   machine.foreign = new Map([...machine.foreign, ...theirs]);
   // For this cluster the machine is gone for good, although it answers.
   sim.destroyed.add(id);
+  sim.watch.gone(id);
   sim.note(`${host} belongs to payments`);
 }
 

@@ -4,6 +4,8 @@ import type { HostId } from '../../../model/ids.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { appliedLast, isKnown } from '../../../state/last-applied.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
+import { situationOf } from '../../../state/situation.ts';
+import { standingControlPlanes } from '../../../state/upgrade.ts';
 import { controlPlaneEndpoint } from '../../../steps/kubernetes/control-plane/control-plane-endpoint.ts';
 import { kubeVip } from '../../../steps/load-balancer/kube-vip.ts';
 import { loadBalancer } from '../../../steps/load-balancer/load-balancer.ts';
@@ -99,9 +101,15 @@ function deadOnes(view: View): { dead?: string } {
   return dead.length === 0 ? {} : { dead: dead.map(({ host }) => host).join(',') };
 }
 
-/** Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The others must keep it as a peer. */
+/**
+ * Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The others must keep it as a peer. Only
+ * an API server can tell that a silent control plane is dead: after a power cut it may still be booting.
+ */
 export function hasLeavingPeer(view: View): boolean {
-  return view.desired.leaving.some(({ host, role }) => mayBalance(role) && !isSilent(view, host));
+  const awaitsApi = situationOf(view).api === 'silent' && standingControlPlanes(view).length > 0;
+  return view.desired.leaving.some(({ host, role }) =>
+    isSilent(view, host) ? awaitsApi && role === 'control-plane' : mayBalance(role),
+  );
 }
 
 function mayBalance(role: string): boolean {

@@ -9,6 +9,7 @@ import { situationOf } from '../../../state/situation.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { kubeletCertificate } from '../../../steps/kubernetes/kubelet/kubelet-certificate.ts';
+import { nodeKubeconfig } from '../../../steps/kubernetes/kubelet/node-kubeconfig.ts';
 import { rightsGiven } from '../../../steps/objects/rights-given.ts';
 import type { Add } from '../../candidate.ts';
 import { letWrite } from './etcd-space.ts';
@@ -41,7 +42,11 @@ export function careFirst(view: View, add: Add): Care | null {
   const place = placing(view, [], () => [], add);
   const upkeep = controlPlaneUpkeep(view, able, place, add);
   const issued = upkeep.issue([...mended.values()]);
-  const kubelets = able.map(({ host }) => add(kubeletCertificate, host, issued, 'a kubelet needs it to start'));
+  const why = 'a kubelet needs it to start';
+  const kubelets = able.flatMap(({ host }) => [
+    add(nodeKubeconfig, host, issued, why),
+    add(kubeletCertificate, host, issued, why),
+  ]);
   const cleared = [...forgotten, ...issued, ...kubelets];
   if (api === 'silent' && able.some(({ host }) => hasExpired(view, host))) {
     add(apiServersBack, OPERATOR, upkeep.renew(cleared), 'the checks of an upgrade need an API server');

@@ -8,6 +8,7 @@ import { isKnown } from '../../../state/last-applied.ts';
 import { joinsOrLeaves } from '../../../state/lost-control-plane.ts';
 import { memberHealth } from '../../../state/member-health.ts';
 import { leaderOf } from '../../../state/quorum.ts';
+import { situationOf } from '../../../state/situation.ts';
 import {
   hasToJoinAgain,
   isControlPlaneAt,
@@ -70,13 +71,15 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   // The preparation of workers is left out here: with a thousand workers, each later step would need all of them.
   let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready]), add);
   last = restartComponents(view, hop, last, add);
-  const back = isWayBack(hop) ? upgradeWorkers(view, hop, unheld, last, add) : null;
+  // No worker can be drained while no API server answers, as after a restore.
+  const workersFirst = isWayBack(hop) && situationOf(view).api !== 'silent';
+  const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
   last = [...last, ...(back?.values() ?? [])];
   const upgraded = new Map<HostId, string>();
   for (const one of hops) {
     const exchange = (after: readonly string[], on: HostId): readonly string[] => {
       // Each control plane gets containerd in its own turn. In a downgrade, containerd changes in the next plan.
-      const begin = one === hops[0] && back === null ? renewRuntime(view, on, after, add) : after;
+      const begin = one === hops[0] && !isWayBack(hop) ? renewRuntime(view, on, after, add) : after;
       const key = add(controlPlaneUpgraded, on, begin, 'one control plane at a time', one);
       upgraded.set(on, key);
       return [key];

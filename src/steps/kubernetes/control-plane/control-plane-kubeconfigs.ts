@@ -84,7 +84,7 @@ export function kubeconfigPath(name: string): string {
 function missing(view: View, on: HostId): readonly string[] {
   if (!isControlPlane(view, on)) return [];
   const there = factOf(view, on, 'node')?.kubeconfigs;
-  return componentKubeconfigs.filter((name) => there?.has(name) !== true);
+  return componentKubeconfigs.filter((name) => there?.has(name) !== true && !old(view, on).includes(name));
 }
 
 function old(view: View, on: HostId): readonly string[] {

@@ -139,8 +139,8 @@ function unmarked(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
   return (
     nodeFactOf(view, nodeOf(view, on).name)?.ready === true &&
-    state?.manifests.has('kube-scheduler') === true &&
-    state.kubeletConfigured &&
+    state?.kubeletConfigured === true &&
+    components.some((component) => state.manifests.has(component)) &&
     memberProblem(view, on) === null
   );
 }
