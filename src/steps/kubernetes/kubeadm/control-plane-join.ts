@@ -9,6 +9,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { makeDirectory } from '../../../ports/commands/files.ts';
 import { isFounded } from '../../../ports/vault.ts';
+import type { World } from '../../../ports/world.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
@@ -20,9 +21,11 @@ import { joinMember } from '../../etcd/join-member.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { waitParam } from '../../lib/params.ts';
+import { placeFiles } from '../../lib/place-files.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { issueCertificates } from '../control-plane/api-server-certificate.ts';
+import { makeComponents, manifestFile } from '../control-plane/control-plane-component.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
@@ -65,7 +68,10 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     if (joined(view, on)) return;
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    if (unmarked(view, on)) return mark(world, cluster.through, nodeOf(view, on).name);
+    if (unmarked(view, on)) {
+      await placeMissingManifests(world, view, on);
+      return mark(world, cluster.through, nodeOf(view, on).name);
+    }
     const { config, criSocket, clusterKeys } = view.desired;
     const { controlPlane } = config.spec;
     const sha256 = publicKeySha256(clusterKeys.get('kubernetes-ca') ?? '');
@@ -111,6 +117,19 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     });
   },
 });
+
+/** A restore removes the manifests, also of a control plane whose join was interrupted. */
+async function placeMissingManifests(world: World, view: View, on: HostId): Promise<void> {
+  const missing = components.filter((name) => factOf(view, on, 'node')?.manifests.has(name) !== true);
+  if (missing.length === 0) return;
+  const { texts } = await makeComponents(world, view, on);
+  await placeFiles(
+    world,
+    view,
+    on,
+    missing.map((name) => manifestFile(name, texts[name])),
+  );
+}
 
 /** Describes what the join changes in etcd. In a new cluster the members exist before the join. */
 function memberChanges(view: View, on: HostId): readonly string[] {
