@@ -271,7 +271,9 @@ function removeReturnedNodes({ sim, shape, hasRestored, watch }: Life): boolean 
 
 /** `status` names the nodes that no checkout knows any more. People switch their machines off for good, and delete the Nodes. Returns whether there were any. */
 function removeOverlooked({ sim, overlooked }: Life): boolean {
-  const strangers = [...overlooked].filter((host) => !sim.knows(host) && !sim.destroyed.has(host));
+  const isNode = (host: string): boolean =>
+    (present(sim)?.all('Node') ?? []).some(({ metadata }) => metadata.name === host);
+  const strangers = [...overlooked].filter((host) => !sim.knows(host) && (!sim.destroyed.has(host) || isNode(host)));
   for (const host of strangers) {
     sim.destroy(host);
     deleteNode(sim, host);
