@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, runBound } from './command.ts';
-import { isMounted } from './mounts.ts';
+import { isMounted, unmountBelow } from './mounts.ts';
 import { labPaths, type MachinePaths } from './paths.ts';
 import { makeHostKeys } from './ssh.ts';
 import type { LabState, MachineRecord } from './state.ts';
@@ -44,6 +44,19 @@ export async function mountMachine(state: LabState, record: MachineRecord): Prom
   }
 }
 
+/** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_LOGFLUSH: the journal is written, and the files' data is not. New files are then empty. */
+const SHUT_DOWN = 'open my $d, "<", $ARGV[0] or die $!; my $flag = pack "L", 1; ioctl $d, 0x8004587D, $flag or die $!';
+
+/** Stops the machine's disk as a power cut does, ends the machine with `end`, and mounts what has remained. */
+export async function cutDisk(state: LabState, record: MachineRecord, end: () => Promise<void>): Promise<void> {
+  const paths = labPaths(state.name).machine(record.name);
+  await run(['perl', '-e', SHUT_DOWN, paths.diskMount]);
+  await end();
+  await unmountBelow(paths.root);
+  await unmountBelow(paths.diskMount);
+  await mountMachine(state, record);
+}
+
 function baseOf(state: LabState, record: MachineRecord): string {
   return record.base ?? state.base;
 }
@@ -67,6 +80,7 @@ export async function prepareMachine(state: LabState, record: MachineRecord, pub
   }
   await mountMachine(state, record);
   await writeIdentity(state, record, paths.root, publicKey);
+  if (record.disk?.holds === 'root') await run(['sync', '-f', paths.diskMount]);
 }
 
 async function makeDisk(paths: MachinePaths, sizeMiB: number): Promise<void> {

@@ -17,7 +17,7 @@ import {
 } from './cgroups.ts';
 import { attempt, type CommandOutput, commandEnvironment } from './command.ts';
 import { LabError } from './errors.ts';
-import { mountMachine } from './machine-disk.ts';
+import { cutDisk, mountMachine } from './machine-disk.ts';
 import { type ExecOptions, execute, writeFileScript } from './machine-exec.ts';
 import { loopDevicesBelow } from './mounts.ts';
 import { cutOff, ensureBridge, heal, isCutFromOperator, type Partition } from './network.ts';
@@ -49,7 +49,7 @@ export interface Machine {
   readonly condition: () => MachineCondition;
   /** Starts the machine and waits until sshd answers. It is the same machine as before, with its disk. */
   readonly boot: () => Promise<void>;
-  /** Cuts the power: the machine's first process gets SIGKILL, without a warning. */
+  /** Cuts the power: the machine's first process gets SIGKILL, without a warning. A machine whose own disk holds its root loses what was not synced. */
   readonly powerOff: () => Promise<void>;
   /** Reboots the machine in order, and waits until sshd answers. */
   readonly reboot: () => Promise<void>;
@@ -100,7 +100,10 @@ export function createMachine(state: LabState, record: MachineRecord): Machine {
       return isFrozen(trees, lab, name) ? 'frozen' : 'running';
     },
     boot: () => boot(trees, state, record),
-    powerOff: () => powerOff(trees, lab, name),
+    powerOff: async () => {
+      if (record.disk?.holds !== 'root' || machine.condition() === 'off') return powerOff(trees, lab, name);
+      await cutDisk(state, record, () => powerOff(trees, lab, name));
+    },
     reboot: () => reboot(trees, state, record, exec),
     freeze: async () => {
       setFrozen(trees, lab, name, true);

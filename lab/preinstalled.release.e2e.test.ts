@@ -76,6 +76,7 @@ describe('preinstalled machines', () => {
     await machine.writeFile('/etc/systemd/system/kubelet.service.d/20-test.conf', dropIn);
     await machine.exec(['systemctl', 'enable', '--now', 'kubelet']);
     await expect.poll(() => runningContainers(machine), { timeout: 60_000, interval: 500 }).toBe(2);
+    await machine.exec(['sync', '-f', '/var/lib']);
     await machine.powerOff();
     await machine.boot();
     await expect.poll(() => runningContainers(machine), { timeout: 60_000, interval: 500 }).toBe(2);

@@ -347,9 +347,14 @@ const wait = duration({ min: '1s', max: '24h' });
 
 const Timeouts = z
   .strictObject({
-    connect: wait.default('10s').meta({ description: 'For one SSH connect.', examples: ['10s'] }),
+    connect: wait.default('10s').meta({
+      description:
+        'For one SSH connect. A value above 10s also multiplies the time that a login, a command on a machine, and a request to etcd or to an API server may take.',
+      examples: ['10s'],
+    }),
     hostReturn: wait.default('5m').meta({
-      description: 'How long a machine that went away during a run is waited for.',
+      description:
+        'How long a machine that went away during a run, or that is too slow to confirm the lock, is waited for.',
       examples: ['5m'],
     }),
     lostCommand: wait.default('2m').meta({
@@ -361,7 +366,8 @@ const Timeouts = z
       examples: ['2m'],
     }),
     nodeReady: wait.default('5m').meta({
-      description: 'How long a node may take to become Ready after it joined, and an API server to answer.',
+      description:
+        'How long a node may take to become Ready after it joined, and an API server to answer. A value above 5m also multiplies the time that kubeadm and keelson wait for programs to start.',
       examples: ['5m'],
     }),
     drain: wait.default('10m').meta({

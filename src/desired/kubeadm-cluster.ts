@@ -1,5 +1,6 @@
 import { parseEndpoint } from '../config/fields/address.ts';
 import { goDurationSeconds } from '../config/fields/duration.ts';
+import { patienceOf } from '../config/patience.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm-cluster.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
@@ -156,11 +157,13 @@ function tuning(etcd: ClusterConfig['spec']['etcd']): NameValue[] {
 
 /** Returns the part of kubeadm's init or join configuration that is specific to one machine. */
 export function kubeadmNodeOf(
-  { spec }: ClusterConfig,
+  config: ClusterConfig,
   node: Node,
   criSocket: string,
   { patches }: OperatorFiles,
 ): KubeadmNode {
+  const { spec } = config;
+  const { starts } = patienceOf(config);
   return {
     nodeName: node.name,
     criSocket,
@@ -174,6 +177,7 @@ export function kubeadmNodeOf(
       ...(spec.monitoring !== undefined && node.role === 'control-plane' ? ['Port-10257', 'Port-10259'] : []),
     ],
     ...(patches[node.host] === undefined ? {} : { patchesDirectory: paths.patchDirectory }),
+    ...(starts === 1 ? {} : { patience: starts }),
   };
 }
 

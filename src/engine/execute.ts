@@ -44,7 +44,7 @@ export async function executePlan<V>(plan: Plan, deps: EngineDeps<V>, signals: R
     turns: turns(),
     fenced,
     lost: new Set(),
-    kept: lockKept(deps, fenced),
+    kept: lockKept(deps, fenced, hard.signal),
   };
   const steps = bindSteps(plan, ctx);
 

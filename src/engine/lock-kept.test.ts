@@ -12,6 +12,7 @@ import { stealLock } from './steal-lock.ts';
 const signal = new AbortController().signal;
 const alive = { isDead: () => false };
 const clock = manualClock();
+const limits = { steps: 1, stepsPerHost: 1, hostReturnMs: 300_000, leftoverMs: 0 };
 
 function owner(run: string): Omit<LockHolder, 'fence'> {
   return {
@@ -47,7 +48,7 @@ describe('lockKept', () => {
     const silent = memoryLockHost(memoryLockMachine('h3'), { before: () => new Promise(() => undefined) });
     const [one, two] = hosts;
     if (one === undefined || two === undefined) throw new Error('no such machine');
-    await lockKept({ locks: [one, two, silent], holder, clock }, new Set())();
+    await lockKept({ locks: [one, two, silent], holder, clock, limits }, new Set(), signal)();
     expect(all.map((m) => m.calls.includes('mark'))).toEqual([true, true, false]);
   });
 
@@ -55,7 +56,7 @@ describe('lockKept', () => {
     const { hosts } = locks();
     const { holder } = await acquireLock(hosts, owner('r1'), alive, signal);
     await stealLock(hosts, 'r1' as RunId, { except: [] }, signal);
-    const kept = lockKept({ locks: hosts, holder, clock }, new Set());
+    const kept = lockKept({ locks: hosts, holder, clock, limits }, new Set(), signal);
     await expect(kept()).rejects.toMatchObject({ code: 'lock.lost' });
     await acquireLock(hosts, owner('r2'), alive, signal);
     await expect(kept()).rejects.toMatchObject({ code: 'lock.lost', message: expect.stringContaining('(r2)') });
@@ -82,17 +83,39 @@ describe('lockKept', () => {
           return host.state(s);
         },
       }));
-      const kept = lockKept({ locks: slow, holder, clock }, new Set());
+      const kept = lockKept({ locks: slow, holder, clock, limits }, new Set(), signal);
       await expect(kept()).rejects.toMatchObject({ code: 'lock.lost' });
     },
   );
+
+  it.each([
+    [20, 'confirms the lock'],
+    [100, 'host.timeout'],
+  ])('asks machines that are slow %i times in a row until hostReturn has passed: %s', async (times, end) => {
+    const { hosts } = locks();
+    const { holder } = await acquireLock(hosts, owner('run-a'), alive, signal);
+    let asked = 0;
+    const slow = hosts.slice(0, 1).map((host) => ({
+      ...host,
+      mark: async (s: AbortSignal) => {
+        asked += 1;
+        if (asked <= times) await clock.advance(5_000);
+        return host.mark(s);
+      },
+    }));
+    const ended = await lockKept({ locks: slow, holder, clock, limits }, new Set(), signal)().then(
+      () => 'confirms the lock',
+      (error) => error.code,
+    );
+    expect(ended).toBe(end);
+  });
 
   it('names a machine that it had, when too few of them answer', async () => {
     const down = ['h1'];
     const { hosts } = locks(down);
     const { holder, taken } = await acquireLock(hosts, owner('r1'), alive, signal);
     down.push('h3');
-    const kept = lockKept({ locks: hosts, holder, clock }, new Set(taken));
+    const kept = lockKept({ locks: hosts, holder, clock, limits }, new Set(taken), signal);
     await expect(kept()).rejects.toMatchObject({ code: 'host.unreachable', details: { host: 'h3' } });
     down.pop();
     await expect(kept()).resolves.toBeUndefined();
@@ -112,7 +135,9 @@ describe('lockKept', () => {
         return mark;
       },
     }));
-    await expect(lockKept({ locks: asleep, holder, clock }, new Set())()).rejects.toMatchObject({ code: 'lock.lost' });
+    await expect(lockKept({ locks: asleep, holder, clock, limits }, new Set(), signal)()).rejects.toMatchObject({
+      code: 'lock.lost',
+    });
   });
 
   it('asks once for all that wait, and again for who comes later', async () => {
@@ -121,7 +146,7 @@ describe('lockKept', () => {
       if (call === 'mark') marks += 1;
     });
     const { holder } = await acquireLock(hosts, owner('r1'), alive, signal);
-    const kept = lockKept({ locks: hosts, holder, clock }, new Set());
+    const kept = lockKept({ locks: hosts, holder, clock, limits }, new Set(), signal);
     await Promise.all(Array.from({ length: 50 }, kept));
     expect(marks).toBe(3);
     await kept();

@@ -1,12 +1,13 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
-import type { Clock } from '../ports/clock.ts';
 import { type LockHolder, type LockHost, MARK_HOLDS_MS } from '../ports/host.ts';
 import { countingOf, lockLost } from './lock.ts';
 import type { EngineDeps } from './types.ts';
 
-const MOST_TRIES = 5;
+type Deps = Pick<EngineDeps, 'locks' | 'holder' | 'clock' | 'limits'>;
+
+const LEAST_TRIES = 5;
 
 /**
  * Returns a function that checks whether this run still holds the lock. The function queries the machines that count for the lock, and resolves when a majority
@@ -16,17 +17,14 @@ const MOST_TRIES = 5;
  * Machines refuse the writes of a run that has lost its lock, but etcd, the API servers and the vault cannot. So a run calls the function right before each
  * write to these three. Calls that arrive during a check share the next check.
  */
-export function lockKept(
-  { locks, holder, clock }: Pick<EngineDeps, 'locks' | 'holder' | 'clock'>,
-  fenced: ReadonlySet<HostId>,
-): () => Promise<void> {
+export function lockKept(deps: Deps, fenced: ReadonlySet<HostId>, signal: AbortSignal): () => Promise<void> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<void> | null = null;
 
   async function askAfter(before: Promise<unknown>): Promise<void> {
     await before.catch(() => undefined);
     next = null;
-    const asked = askInTime(countingOf(locks), holder, fenced, clock);
+    const asked = askInTime(deps, fenced, signal);
     running = asked;
     return asked;
   }
@@ -39,17 +37,17 @@ export function lockKept(
 
 /**
  * Checks the lock on a majority of the machines. Repeats the check when the answers took so long that they may be outdated. That happens when this computer was
- * asleep, or the machines are slow.
+ * asleep, or the machines are slow, as under the run's own transfers. It waits for them as long as for a machine that is away.
  */
 async function askInTime(
-  hosts: readonly LockHost[],
-  holder: LockHolder,
+  { locks, holder, clock, limits }: Deps,
   fenced: ReadonlySet<HostId>,
-  clock: Clock,
+  signal: AbortSignal,
 ): Promise<void> {
-  for (let tries = 1; tries <= MOST_TRIES; tries += 1) {
+  const end = clock.monotonicMs() + limits.hostReturnMs;
+  for (let tries = 1; tries <= LEAST_TRIES || (clock.monotonicMs() < end && !signal.aborted); tries += 1) {
     const [began, at] = [clock.monotonicMs(), clock.now().getTime()];
-    await askMajority(hosts, holder, fenced);
+    await askMajority(countingOf(locks), holder, fenced);
     // Both clocks are needed: the monotonic clock stands still while the computer sleeps, and the wall clock may be set back.
     const tookMs = Math.max(clock.monotonicMs() - began, clock.now().getTime() - at);
     if (tookMs < MARK_HOLDS_MS) return;
@@ -57,6 +55,10 @@ async function askInTime(
   throw new KeelsonError(
     'host.timeout',
     `the machines take more than ${MARK_HOLDS_MS / 1000} s to say whether this run still has the lock`,
+    {
+      action:
+        'Check the load of the machines and of the network, or raise spec.timeouts.hostReturn. Then run keelson again.',
+    },
   );
 }
 

@@ -63,7 +63,23 @@ export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World
   const waits = ({ shares }: Turn): void =>
     note(`waiting until another node is done${shares.length === 0 ? '' : `: it has pods of ${list(shares)}`}`);
   const takeTurn: World['takeTurn'] = (read) => ctx.turns.take(step, read, waits, idle);
-  return { host, etcd, kube, pki, vault, clock, random, runLocally, takeTurn, signal: ctx.hard, idle, note, output };
+  const { patience = 1 } = ctx.deps.limits;
+  return {
+    host,
+    etcd,
+    kube,
+    pki,
+    vault,
+    clock,
+    patience,
+    random,
+    runLocally,
+    takeTurn,
+    signal: ctx.hard,
+    idle,
+    note,
+    output,
+  };
 }
 
 /** Runs `call`, and aborts the whole run if it fails with `lock.lost`. So a step cannot continue by ignoring that error. */

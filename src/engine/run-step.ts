@@ -5,7 +5,7 @@ import { traitsOf } from '../steps/registry.ts';
 import { goneOf, isLoss } from './connection.ts';
 import { prepare } from './prepare.ts';
 import { type RunContext, worldFor } from './run-context.ts';
-import { settle } from './settle.ts';
+import { settle, settleLimitMs } from './settle.ts';
 import { awaitHosts, inStep, noteOf, type StepRun } from './step-run.ts';
 import type { StepEnd } from './types.ts';
 
@@ -71,7 +71,7 @@ async function attempt<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<StepEnd
   const settled = await settle(step, ctx, ready.view);
   if (settled === 'settled') return { outcome: 'changed' };
   if (settled === 'again') return 'again';
-  const seconds = Math.round(step.bound.settleMs / 1000);
+  const seconds = Math.round(settleLimitMs(step, ctx) / 1000);
   return giveUp(
     step,
     new KeelsonError('step.not-settled', `applied, but not finished after ${seconds} s: ${settled.late}`),

@@ -18,6 +18,11 @@ const PATIENCE_MS = 10_000;
  */
 export type Settled = 'settled' | 'again' | { late: string };
 
+/** Returns how long the step may take to settle. */
+export function settleLimitMs<V>({ bound }: StepRun<V>, { deps }: RunContext<V>): number {
+  return bound.settleMs * (bound.isSettleSet === true ? 1 : (deps.limits.patience ?? 1));
+}
+
 /**
  * Reads the step's facts and judges the step again, until it is satisfied or the timeout expires. Rejects when a machine stays unreachable. Also rejects when
  * no API server answers any more, although one did in the view `before`.
@@ -48,7 +53,7 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
         return { is: 'waiting', state };
       },
       everyMs: SETTLE_POLL,
-      deadlineMs: bound.settleMs,
+      deadlineMs: settleLimitMs(step, ctx),
       clock: ctx.deps.clock,
       signal: ctx.hard,
     });

@@ -27,6 +27,8 @@ export interface EngineLimits {
   hostReturnMs: number;
   /** How long commands of a lost connection may still run on a machine before they are stopped. */
   leftoverMs: number;
+  /** The factor by which the steps' own limits for waits grow; 1 if absent. */
+  patience?: number;
 }
 
 /** The ports that an operation needs: adapters in a real run, the simulation in a test. */

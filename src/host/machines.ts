@@ -19,7 +19,7 @@ import { configText, type SshSettings } from './ssh-config.ts';
 import { checkTarget, type SshTarget } from './ssh-target.ts';
 import { sudoPasswords } from './sudo-passwords.ts';
 import { createWatcher } from './watcher.ts';
-import { createWriteHost, one } from './write-host.ts';
+import { createWriteHost, one, withPatience } from './write-host.ts';
 
 export interface MachinesOptions {
   hosts: readonly SshTarget[];
@@ -38,6 +38,8 @@ export interface MachinesOptions {
     /** The timeout for a login shell to start a command, and for sudo. */
     shellMs?: number;
   };
+  /** The factor by which the timeouts of all commands grow; 1 if absent. */
+  patience?: number;
   /** Asks the user for a sudo password, at most once for each user name. */
   askPassword?: (prompt: string) => Promise<Secret>;
   clock: Clock;
@@ -65,14 +67,17 @@ export interface Machines {
 /** The default number of idle connections that stay open. Each connection has its own ssh process, which takes about 4 MB of memory. */
 const MOST_IDLE = 48;
 
-const DEFAULTS = { connectMs: 10_000, aliveMs: 15_000, shellMs: 15_000 };
+const DEFAULTS = { connectMs: 10_000, aliveMs: 15_000 };
+/** A login shell may take this many times as long as a connect. The first login after a boot also starts the user's systemd. */
+const SHELL_PER_CONNECT = 1.5;
 
 export async function openMachines(options: MachinesOptions): Promise<Machines> {
   const program = options.program ?? 'ssh';
   for (const target of options.hosts) checkTarget(target);
   const version = await checkProgram(program);
   const folder = await makePrivateFolder();
-  const timeouts = { ...DEFAULTS, ...options.timeouts };
+  const shellMs = SHELL_PER_CONNECT * Math.max(DEFAULTS.connectMs, options.timeouts?.connectMs ?? 0);
+  const timeouts = { ...DEFAULTS, shellMs, ...options.timeouts };
   const knownHostsFile = await knownHostsForSsh(options.knownHostsFile, folder);
   const settings: SshSettings = { knownHostsFile, ...timeouts };
   const traffic: Traffic = { connects: 0, commands: 0, roundTrips: 0, bytesSent: 0, bytesReceived: 0 };
@@ -108,7 +113,7 @@ export async function openMachines(options: MachinesOptions): Promise<Machines> 
     return connection;
   }
 
-  const get = (id: HostId): ConnectedMachine => machineOver(id, connectionOf(id), options.clock);
+  const get = (id: HostId): ConnectedMachine => machineOver(id, connectionOf(id), options.clock, options.patience ?? 1);
   return {
     get,
     connect: async (id, signal) => {
@@ -168,7 +173,16 @@ function counted(
   };
 }
 
-function machineOver(id: HostId, connection: Connection, clock: Clock): ConnectedMachine {
+function machineOver(id: HostId, plain: Connection, clock: Clock, patience: number): ConnectedMachine {
+  const connection: Connection = {
+    ...plain,
+    run: (use, requests, signal) =>
+      plain.run(
+        use,
+        requests.map((request) => withPatience(request, patience)),
+        signal,
+      ),
+  };
   const read: ReadHost = {
     id,
     runAll: async (commands, signal) => {
@@ -194,7 +208,7 @@ function machineOver(id: HostId, connection: Connection, clock: Clock): Connecte
       },
       clock,
     ),
-    bind: (binding) => createWriteHost(read, connection, binding, STATE_DIRECTORY, clock),
+    bind: (binding) => createWriteHost(read, connection, binding, STATE_DIRECTORY, clock, patience),
     dial: connection.dial,
   };
 }

@@ -18,6 +18,8 @@ import type { ShellRequest } from './remote-shell.ts';
 const POLL_MS = { first: 25, growth: 1.3, longest: 500 };
 /** How long a unit may take after its timeout: ten seconds to be killed, and a little more to report that. */
 const OVERDUE_MS = 20_000;
+/** A week. Node's timers cannot be much longer. */
+const LONGEST_MS = 7 * 86_400_000;
 
 export function createWriteHost(
   read: ReadHost,
@@ -25,6 +27,7 @@ export function createWriteHost(
   binding: WriteBinding,
   stateDirectory: string,
   clock: Clock,
+  patience = 1,
 ): WriteHost {
   const { id } = read;
   let longCommands = 0;
@@ -92,7 +95,9 @@ export function createWriteHost(
   return {
     ...read,
     run: async (command, signal) => {
-      const result = await (command.mayBeLong ? runLong(command, signal) : act(command, signal));
+      const result = await (command.mayBeLong
+        ? runLong(withPatience(command, patience), signal)
+        : act(command, signal));
       const full = metFullDisk(id, command.builder, result);
       if (full !== null) throw full;
       return result;
@@ -108,6 +113,10 @@ export function createWriteHost(
         act: (request) => act(request, signal),
       }),
   };
+}
+
+export function withPatience<T extends { timeoutMs: number }>(command: T, patience: number): T {
+  return patience === 1 ? command : { ...command, timeoutMs: Math.min(command.timeoutMs * patience, LONGEST_MS) };
 }
 
 export function one(results: readonly CommandResult[]): CommandResult {

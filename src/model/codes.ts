@@ -277,13 +277,15 @@ export const errorCodes = {
   },
   'host.shell': {
     exit: 1,
-    when: 'The login shell on a machine does not run commands, for example because a start-up file exits or waits for input.',
-    action: 'Run ssh HOST true by hand, and correct the start-up files of the shell until this works.',
+    when: 'The login shell on a machine does not run commands, for example because a start-up file exits or waits for input, or because the machine is very slow.',
+    action:
+      'Run ssh HOST true by hand. If that fails, correct the start-up files of the shell. If it is only slow, raise spec.timeouts.connect.',
   },
   'host.timeout': {
     exit: 1,
     when: 'A machine did not respond in time. Either a command ran too long, or an earlier command of keelson kept the machine busy. keelson tries to stop a command that runs too long; the message says if that failed.',
-    action: 'Check the load and the disks of the machine, then run keelson again.',
+    action:
+      'Check the load and the disks of the machine, then run keelson again. If the machine is always this slow, raise spec.timeouts.connect.',
   },
   'host.command-late': {
     exit: 1,
@@ -891,6 +893,11 @@ export const errorCodes = {
     exit: 3,
     when: 'A machine lacks a program that keelson needs there.',
     action: 'Install the packages that contain the programs in the message.',
+  },
+  'check.kernel': {
+    exit: 3,
+    when: 'The kernel of a node lacks a cgroup controller, or cannot load the module overlay or br_netfilter.',
+    action: 'Boot the machine with a kernel that has them. On a Raspberry Pi, add cgroup_enable=memory to cmdline.txt.',
   },
   'check.cgroup': {
     exit: 3,

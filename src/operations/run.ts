@@ -1,4 +1,5 @@
 import { goDurationSeconds } from '../config/fields/duration.ts';
+import { patienceOf } from '../config/patience.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { OperatorFiles } from '../desired/operator-files.ts';
 import type { Renewal, Software } from '../desired/types.ts';
@@ -222,5 +223,6 @@ function limitsOf(config: ClusterConfig) {
     stepsPerHost: 2,
     hostReturnMs: goDurationSeconds(config.spec.timeouts.hostReturn) * 1000,
     leftoverMs: goDurationSeconds(config.spec.timeouts.lostCommand) * 1000,
+    patience: patienceOf(config).starts,
   };
 }

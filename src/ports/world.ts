@@ -30,6 +30,8 @@ export interface World {
   readonly pki: Issuer;
   readonly vault: Vault;
   readonly clock: Clock;
+  /** The factor by which keelson's own limits for waits grow on slow machines; 1 if absent. `waitUntil` applies it. */
+  readonly patience?: number;
   readonly random: Random;
   readonly runLocally: RunLocally;
   /**

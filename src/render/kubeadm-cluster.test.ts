@@ -59,6 +59,7 @@ const full: KubeadmInit = {
     kubeletExtraArgs: [{ name: 'node-ip', value: '10.77.0.20' }],
     ignorePreflightErrors: ['SystemVerification', 'NumCPU'],
     patchesDirectory: '/etc/keelson/patches',
+    patience: 2.5,
   },
   certificateKey: CERTIFICATE_KEY,
   bootstrapToken: { token: TOKEN, ttlSeconds: 7200 },

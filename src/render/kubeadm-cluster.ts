@@ -22,6 +22,8 @@ export interface KubeadmNode {
   ignorePreflightErrors: readonly string[];
   /** The folder on the machine with patches such as `kube-apiserver0+merge.yaml`. */
   patchesDirectory?: string;
+  /** The factor by which kubeadm's timeouts grow. If it is absent, kubeadm has its defaults. */
+  patience?: number;
 }
 
 export interface HostPathMount {
@@ -147,7 +149,22 @@ export interface KubeadmJoin {
  * How long `kubeadm join` waits for the cluster-info ConfigMap to be signed with its token. The time is longer than a leader election of the controller
  * managers. kubeadm's default is 5 minutes, even for a token that no longer exists, so keelson gives up earlier and retries with a new token.
  */
-const DISCOVERY = '20s';
+const DISCOVERY_SECONDS = 20;
+
+/** kubeadm's default timeouts for init and join, in seconds. Source: app/constants/constants.go of kubeadm. */
+const TIMEOUT_SECONDS = {
+  controlPlaneComponentHealthCheck: 240,
+  kubeletHealthCheck: 240,
+  kubernetesAPICall: 60,
+  etcdAPICall: 120,
+  tlsBootstrap: 300,
+};
+
+function timeouts({ patience }: KubeadmNode, own: Readonly<Record<string, number>> = {}): { timeouts?: unknown } {
+  const all = Object.entries({ ...(patience === undefined ? {} : TIMEOUT_SECONDS), ...own });
+  const texts = all.map(([name, value]) => [name, `${Math.round(value * (patience ?? 1))}s`]);
+  return all.length === 0 ? {} : { timeouts: Object.fromEntries(texts) };
+}
 
 /**
  * Returns the file for `kubeadm join --config`. It contains a token, and sometimes the certificate key, so it must have mode 0600, or be passed on stdin.
@@ -170,7 +187,7 @@ export function kubeadmJoinConfig({ node, endpoint, token, caCertHashes, control
             },
           }),
       ...patches(node),
-      timeouts: { discovery: DISCOVERY },
+      ...timeouts(node, { discovery: DISCOVERY_SECONDS }),
     },
   ]);
 }
@@ -188,6 +205,7 @@ function initConfiguration(config: KubeadmInit): unknown {
     nodeRegistration: nodeRegistration(config.node),
     ...(config.kubeProxy === null ? { skipPhases: ['addon/kube-proxy'] } : {}),
     ...patches(config.node),
+    ...timeouts(config.node),
   };
 }
 

@@ -81,6 +81,6 @@ describe('the references', () => {
       'memberHealthy',
     ];
     for (const field of fields) expect(text).toMatch(new RegExp(`^\\| \`${field}\` \\| .* \\| \\S.* \\|$`, 'm'));
-    expect(text).toMatch(/^\| `connect` \| text \| `10s` \| `10s` \| For one SSH connect\. \|$/m);
+    expect(text).toMatch(/^\| `connect` \| text \| `10s` \| `10s` \| For one SSH connect\. .* \|$/m);
   });
 });

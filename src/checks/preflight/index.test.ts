@@ -45,6 +45,7 @@ const listener = (address: string, port: number, process: string | null = 'nginx
 const ofNodes: readonly ErrorCode[] = [
   'check.processors',
   'check.memory',
+  'check.kernel',
   'check.networks',
   'check.cni',
   'check.kubelet-arguments',

@@ -1,5 +1,6 @@
 import type { Finding } from '../../model/finding.ts';
 import { diskSpace, fileSystem, fsync } from './disk.ts';
+import { kernel } from './kernel.ts';
 import { testedVersion } from './kubernetes-version.ts';
 import { endpoint, routerId } from './load-balancer.ts';
 import { address, foreignEtcd, foreignNode, forwarding, hostKeys, peers, ports } from './network.ts';
@@ -38,6 +39,7 @@ export const checks: readonly Check[] = [
   operatingSystem,
   tools,
   cgroupVersion,
+  kernel,
   cgroupDriver,
   swap,
   afterNextBoot,

@@ -198,6 +198,27 @@ const cases: readonly Case[] = [
     good: brings('worker-0', {}),
   },
   {
+    code: 'check.tools',
+    when: 'a node has no iptables, and no package will bring it',
+    bad: brings('worker-0', { lacks: ['iptables'] }),
+    says: ['warning worker-0: worker-0 lacks iptables: keelson reset cannot remove the rules for Services there'],
+    good: brings('worker-0', { lacks: ['iptables'] }, { software: packages }),
+  },
+  {
+    code: 'check.kernel',
+    when: 'the memory controller is switched off',
+    bad: brings('worker-0', { cgroupControllers: ['cpuset', 'cpu', 'io', 'pids'] }),
+    says: ['error worker-0: the kernel of worker-0 lacks cgroup controllers that Kubernetes needs: memory'],
+    good: brings('worker-0', { cgroupControllers: ['cpuset', 'cpu', 'memory', 'pids'] }),
+  },
+  {
+    code: 'check.kernel',
+    when: 'flannel’s module cannot be loaded',
+    bad: brings('worker-0', { missingModules: ['br_netfilter'] }),
+    says: ['error worker-0: the kernel of worker-0 cannot load br_netfilter'],
+    good: brings('worker-0', {}),
+  },
+  {
     code: 'check.address',
     when: 'a machine has another address',
     bad: brings('worker-0', { addresses: [{ interface: 'eth0', cidr: '10.77.0.99/24' }] }),

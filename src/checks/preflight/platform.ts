@@ -76,15 +76,20 @@ export const operatingSystem = ofEachHost('check.os', ({ id, view, facts }, say)
 /** Programs that only the checks use. keelson can manage a machine without them. */
 const ONLY_FOR_CHECKS = ['ss', 'systemd-socket-activate'];
 
-export const tools = ofEachHost('check.tools', ({ id, facts, preflight }, say) => {
+export const tools = ofEachHost('check.tools', ({ id, view, facts, preflight }, say) => {
   const lacks = [...(facts.machine?.missingTools ?? []), ...(preflight.fitness?.lacks ?? [])];
-  const missing = lacks.filter((tool) => !ONLY_FOR_PACKAGES.includes(tool));
+  const missing = lacks.filter((tool) => !ONLY_FOR_PACKAGES.includes(tool) && tool !== 'iptables');
+  // The kubelet's package depends on iptables.
+  const lacksIptables = lacks.includes('iptables') && view.desired.software.source !== 'packages';
   const needed = missing.filter((tool) => !ONLY_FOR_CHECKS.includes(tool));
   const helpful = missing.filter((tool) => ONLY_FOR_CHECKS.includes(tool));
   return [
     needed.length > 0 ? say('error', `${id} lacks ${list(needed, 20)}`) : null,
     helpful.length > 0
       ? say('warning', `${id} lacks ${list(helpful)}: ports, or connections between machines, are not checked there`)
+      : null,
+    lacksIptables
+      ? say('warning', `${id} lacks iptables: keelson reset cannot remove the rules for Services there`)
       : null,
   ];
 });

@@ -15,6 +15,8 @@ export const fitnessProbe = defineProbe<FitnessFact>({
       cpus,
       memoryKiB,
       lacks: found.get('lacks') ?? [],
+      ...(found.has('controllers') ? { cgroupControllers: found.get('controllers')?.[0]?.split(' ') ?? [] } : {}),
+      ...(found.has('module') ? { missingModules: found.get('module') ?? [] } : {}),
       addresses: pairs('address').map(([name, cidr]) => ({ interface: name, cidr })),
       routes: pairs('route').map(([destination, name]) => ({ destination, interface: name })),
       // The default routes are unknown if the machine lacks the program `ip`.

@@ -38,8 +38,12 @@ export interface PeersFact {
 export interface FitnessFact {
   cpus: number;
   memoryKiB: number;
-  /** The programs that kubeadm needs, but that are missing on the machine. */
+  /** The programs that kubeadm or a reset needs, but that are missing on the machine. */
   lacks: readonly string[];
+  /** Absent with cgroup v1. */
+  cgroupControllers?: readonly string[];
+  /** The kernel modules of a node that are not built in, and cannot be loaded. */
+  missingModules?: readonly string[];
   addresses: readonly { interface: string; cidr: string }[];
   /** All routes but the default one. */
   routes: readonly { destination: string; interface: string }[];

@@ -2,6 +2,7 @@ import { dirname, join, resolve } from 'node:path';
 import { configDigest } from '../../config/digest.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { isEtcdCluster } from '../../config/parse.ts';
+import { patienceOf } from '../../config/patience.ts';
 import { type ClusterConfig, completeSsh } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import type { Renewal, Software } from '../../desired/types.ts';
@@ -159,6 +160,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     knownHostsFile,
     concurrency: { connects: config.spec.concurrency.connects },
     timeouts: { connectMs: goDurationSeconds(config.spec.timeouts.connect) * 1000 },
+    patience: patienceOf(config).commands,
     clock: systemClock,
     ...(options.askPassword === undefined ? {} : { askPassword: options.askPassword }),
   });

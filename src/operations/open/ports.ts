@@ -1,3 +1,4 @@
+import { patienceOf } from '../../config/patience.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Software } from '../../desired/types.ts';
 import type { Ports } from '../../engine/types.ts';
@@ -54,6 +55,7 @@ export async function openPorts(
   machines: Machines,
 ): Promise<{ ports: Ports; close: () => void }> {
   const { folder, vaultFolder } = located;
+  const { answers } = patienceOf(located.config);
   const ids = [...reached.keys()];
   const clock = systemClock;
   const vault = openVault(located);
@@ -78,8 +80,8 @@ export async function openPorts(
         lent?.signs === false ? lent.client : await ephemeralClientCertificate(etcdClient, other, clock);
       return { ca: other.certificate, cert: certificate, key };
     },
-    timeoutMs: ETCD_TIMEOUT_MS,
-    wayMs: WAY_MS,
+    timeoutMs: ETCD_TIMEOUT_MS * answers,
+    wayMs: WAY_MS * answers,
   });
   const kube = createKubeApi({
     dial: async (host, signal, port) => {
@@ -94,8 +96,8 @@ export async function openPorts(
       return { ca: certificate, cert: made.certificate, key: made.key };
     },
     clock,
-    timeoutMs: KUBE_TIMEOUT_MS,
-    wayMs: WAY_MS,
+    timeoutMs: KUBE_TIMEOUT_MS * answers,
+    wayMs: WAY_MS * answers,
   });
   const ports: Ports = {
     machines: new Map(

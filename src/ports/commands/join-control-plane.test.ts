@@ -24,6 +24,7 @@ beforeEach(() => {
   );
   program('systemctl', `echo "systemctl $*" >>${log}`);
   program('sleep', ':');
+  program('sync', ':');
   // The API server refuses the first connection, is not ready at the second, and is ready at the third.
   program(
     'openssl',

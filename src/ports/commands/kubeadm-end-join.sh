@@ -2,6 +2,7 @@
 # Runs the second part of a control plane's `kubeadm join`.
 # Arguments: three for kubeadm, then the address of the machine's API server.
 . ./lib/kubeadm-config.sh
+. ./lib/kubeadm-files.sh
 
 # Restarts the kubelet as soon as the machine's API server is ready. The kubelet requests its certificate from that server, and backs off for 2, 4, 8 and 16 s
 # while the server starts. The restart resets the back-off, so the kubelet sends its request at once. Containers keep running.
@@ -25,4 +26,5 @@ end_by_signals
 kubeadm "$1" "$2" "$3" --config "$config" 2>&1
 code=$?
 kill "$watcher" 2>/dev/null
+sync_kubeadm_files
 exit $code

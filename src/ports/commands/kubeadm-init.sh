@@ -2,6 +2,8 @@
 # Runs `kubeadm init` with the configuration on stdin, and stops it early if the API server is in a crash loop.
 # Arguments: passed on to kubeadm.
 . ./lib/kubeadm-config.sh
+. ./lib/kubeadm-files.sh
+remove_empty_files || exit 1
 kubeadm "$@" --config "$config" 2>&1 &
 init=$!
 
@@ -37,4 +39,5 @@ end_by_signals
 wait "$init"
 code=$?
 kill "$watcher" 2>/dev/null
+sync_kubeadm_files
 exit $code

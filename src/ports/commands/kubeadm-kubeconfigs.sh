@@ -8,7 +8,6 @@ for name do
   # An empty file counts as missing, because a container's mount creates an empty file where none exists.
   [ -s "/etc/kubernetes/$name.conf" ] || rm -f -- "/etc/kubernetes/$name.conf"
   kubeadm init phase kubeconfig "$name" --config "$config" 2>&1 || exit $?
-  [ -n "$trusted" ] || continue
-  sed -i "s|^\( *certificate-authority-data: \).*|\1$trusted|" "/etc/kubernetes/$name.conf" &&
-    sync -- "/etc/kubernetes/$name.conf" || exit 1
+  [ -z "$trusted" ] || sed -i "s|^\( *certificate-authority-data: \).*|\1$trusted|" "/etc/kubernetes/$name.conf" || exit 1
+  sync -- "/etc/kubernetes/$name.conf" /etc/kubernetes || exit 1
 done

@@ -2,6 +2,7 @@
 # Arguments: FOLDER ARGUMENT...
 # Runs `kubeadm upgrade` with the kubeadm in FOLDER. A machine that already has the new version has no such folder, and uses its installed kubeadm.
 . ./lib/proxy.sh
+. ./lib/kubeadm-files.sh
 # kubeadm connects to the cluster directly, as in kubeadm-config.sh.
 [ ! -e "$proxy_variables" ] && manifest_has_proxy || forget_proxy
 PATH=$1:$PATH
@@ -16,4 +17,5 @@ code=$?
 if [ -e "$config.keelson" ]; then
   if cmp -s -- "$config.keelson" "$config"; then sync -- "$config.keelson" && mv -fT -- "$config.keelson" "$config"; else rm -f -- "$config.keelson"; fi
 fi
+sync_kubeadm_files
 exit $code

@@ -3,9 +3,15 @@ export LC_ALL=C
 processors=$(nproc) || exit 74
 echo "cpus=$processors"
 sed -n 's/^MemTotal: *\([0-9]*\) kB/memoryKiB=\1/p' /proc/meminfo || exit 74
+PATH=$PATH:/usr/sbin:/sbin
 for program in losetup mount cp; do
   command -v "$program" >/dev/null || echo "lacks=$program"
 done
+command -v iptables-save >/dev/null || echo lacks=iptables
+[ ! -r /sys/fs/cgroup/cgroup.controllers ] || sed 's/^/controllers=/' /sys/fs/cgroup/cgroup.controllers
+# A module may be built into the kernel.
+grep -qw overlay /proc/filesystems || modprobe -n overlay 2>/dev/null || echo module=overlay
+[ -d /proc/sys/net/bridge ] || modprobe -n br_netfilter 2>/dev/null || echo module=br_netfilter
 . ./lib/cni-files.sh
 for file in /etc/default/kubelet /etc/sysconfig/kubelet; do
   [ ! -f "$file" ] || sed -n "s,^[[:space:]]*KUBELET_EXTRA_ARGS=,kubelet=$file|,p" "$file"

@@ -77,7 +77,8 @@ function searchArgs(address: string, { port, listen, self, callers, others }: Se
 /**
  * Prints the facts that decide whether a machine can be a node:
  * - `cpus=N` and `memoryKiB=N`
- * - `lacks=PROGRAM` for each missing program that kubeadm needs
+ * - `lacks=PROGRAM` for each missing program that kubeadm or a reset needs
+ * - `controllers=NAMES` with those of cgroup v2, and `module=NAME` for each kernel module that cannot be loaded
  * - `address=INTERFACE|CIDR`, `route=DESTINATION|INTERFACE`, and `default=4` or `default=6` for a default route
  * - `cni=NAME` for each configuration file of a pod network
  * - `kubelet=FILE|ARGUMENTS`, `resolver=FILE|ADDRESS`, `proxy=FILE|VARIABLE` and `noproxy=LIST`

@@ -63,7 +63,14 @@ remove_flannel() {
   rm -f -- /var/lib/cni/results/cbr0-* || exit 1
 }
 
+# kube-proxy and flannel bring their own iptables. Without nft, nothing on the machine can tell whether they have left rules.
+has_unseen_rules() {
+  ! command -v iptables-save >/dev/null && ! command -v iptables-nft-save >/dev/null || return 1
+  ! command -v nft >/dev/null || nft list chains 2>/dev/null | grep -q 'chain \(KUBE\|FLANNEL\)-'
+}
+
 remove_rules all "$flannel"
+! has_unseen_rules || echo 'left|iptables rules of Kubernetes, because the machine has no iptables'
 ! command -v nft >/dev/null || remove_tables
 [ "$only" = no ] || remove_namespaces
 [ "$flannel" = no ] || remove_flannel

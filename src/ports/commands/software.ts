@@ -3,12 +3,24 @@ import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand 
 
 /**
  * Imports a docker archive into the kubelet's namespace of containerd. `--local` (since containerd 1.7) avoids the newer transfer service, which needs 2.5
- * times as much CPU time, and takes twice as long.
+ * times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an image of empty files, which containerd calls complete.
  */
 export function importImage(socket: string, archive: string): WriteCommand {
   return writeCommand(
     'import-image',
-    ['ctr', '--address', socket, '-n', 'k8s.io', 'images', 'import', '--local', '--digests=false', archive],
+    [
+      'ctr',
+      '--address',
+      socket,
+      '-n',
+      'k8s.io',
+      'images',
+      'import',
+      '--local',
+      '--sync-fs',
+      '--digests=false',
+      archive,
+    ],
     {
       mayBeLong: true,
       timeoutMs: 300_000,

@@ -1,5 +1,4 @@
 import pLimit from 'p-limit';
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { mustGet, type Replicas, readNodePods, readReplicas } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { World } from '../../ports/world.ts';
@@ -114,7 +113,7 @@ async function awaitOrStop(
   { within, advice, everyMs }: Pick<Wait, 'everyMs'> & { within: string; advice: string },
   look: () => Promise<string | null>,
 ): Promise<void> {
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs, mayStop: false, tells: true };
+  const wait = { within, everyMs, mayStop: false, tells: true };
   const late = await waitUntil({ ...world, note: (text) => world.note(`waiting: ${text}`) }, wait, look);
   if (late === null) return;
   const action = [

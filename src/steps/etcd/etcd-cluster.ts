@@ -1,4 +1,3 @@
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import type { Desired } from '../../desired/types.ts';
 import { clientEndpoint, readEtcd } from '../../facts/etcd.ts';
 import type { EtcdFacts, View } from '../../facts/types.ts';
@@ -74,7 +73,7 @@ export const etcdHandover = defineStep({
 
 async function waitForMembers(world: World, desired: Desired): Promise<string> {
   const within = desired.config.spec.timeouts.memberHealthy;
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: false, tells: true };
+  const wait = { within, everyMs: POLL_MS, mayStop: false, tells: true };
   let clusterId = '';
   const late = await waitUntil(world, wait, async () => {
     const state = verdict(desired, await readEtcd(desired, world.etcd, world.signal));

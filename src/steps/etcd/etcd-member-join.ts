@@ -1,4 +1,3 @@
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { lastWords } from '../../diagnosis/last-words.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { FactRef, View } from '../../facts/types.ts';
@@ -129,7 +128,7 @@ async function answers(world: World, { desired }: View, on: HostId): Promise<voi
   const member = desired.members.find(({ host }) => host === on);
   if (member === undefined) return;
   const within = desired.config.spec.timeouts.memberHealthy;
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: true };
+  const wait = { within, everyMs: POLL_MS, mayStop: true };
   const late = await waitUntil(world, wait, async () => {
     const read = await world.etcd.get(clientEndpoint(desired, member), 'keelson/probe', world.signal, {
       linearizable: true,

@@ -1,4 +1,3 @@
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Member } from '../../desired/types.ts';
 import { lastWords } from '../../diagnosis/last-words.ts';
@@ -170,7 +169,7 @@ async function promote(joining: Joining, id: string): Promise<void> {
 /** Polls `look` until it returns null, and rejects after the timeout `memberHealthy`. Any other result of `look` is the reason why the wait continues. */
 async function until({ world, view, on }: Joining, fails: string, look: () => Promise<string | null>): Promise<void> {
   const within = view.desired.config.spec.timeouts.memberHealthy;
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: false };
+  const wait = { within, everyMs: POLL_MS, mayStop: false };
   const why = await waitUntil(world, wait, look);
   if (why === null) return;
   throw new KeelsonError('etcd.not-healthy', `the new member of etcd on ${on} ${fails} within ${within}: ${why}`, {

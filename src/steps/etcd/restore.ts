@@ -1,4 +1,3 @@
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { paths } from '../../desired/paths.ts';
 import { clientEndpoint } from '../../facts/etcd.ts';
 import type { View } from '../../facts/types.ts';
@@ -139,7 +138,7 @@ async function leads(world: World, { desired }: View, on: HostId): Promise<strin
   if (member === undefined) throw new Error(`${on} has no member of etcd`);
   const within = desired.config.spec.timeouts.memberHealthy;
   let clusterId = '';
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: true };
+  const wait = { within, everyMs: POLL_MS, mayStop: true };
   const late = await waitUntil(world, wait, async () => {
     const status = await world.etcd.status(clientEndpoint(desired, member), world.signal);
     if (status.is === 'failed') return status.message;

@@ -101,6 +101,8 @@ export interface BoundStep<V = View> extends StepLimits {
   title: string;
   reads: readonly FactRef[];
   stops: (view: V) => readonly Service[];
+  /** Whether `settleMs` comes from cluster.yaml, and so does not grow on slow machines. */
+  isSettleSet?: boolean;
   judge: (view: V) => Check;
   apply: (world: World, view: V) => Promise<void>;
 }
@@ -134,6 +136,7 @@ export function defineStep<P, S extends StoredParams = Readonly<Record<string, n
         risk: kind.risk,
         attempts: kind.attempts,
         settleMs: typeof kind.settleMs === 'number' ? kind.settleMs : kind.settleMs(params),
+        isSettleSet: typeof kind.settleMs !== 'number',
         title: kind.title(params, on),
         reads: kind.reads(params, on),
         stops: (view) => kind.stops?.(params, view, on) ?? [],

@@ -21,3 +21,17 @@ it('tells what was missing when the first signal ends the wait', async () => {
     cause: cancel.signal.reason,
   });
 });
+
+it.each([
+  ['a limit of its own', { withinMs: 60_000 }, 240_000],
+  ['a duration of cluster.yaml', { within: '1m' }, 60_000],
+])('waits for slow machines with %s', async (_name, limit, waitedMs) => {
+  const clock = manualClock();
+  const { signal } = new AbortController();
+  const world = { clock, signal, idle: signal, note: () => undefined, patience: 4 };
+  const began = clock.monotonicMs();
+  const waiting = waitUntil(world, { ...limit, everyMs: 1000, mayStop: true }, async () => 'not yet');
+  const ended = waiting.then(() => clock.monotonicMs() - began);
+  await clock.advance(600_000);
+  expect(await ended).toBe(waitedMs);
+});

@@ -1,24 +1,27 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { waitFor } from '../../ports/wait.ts';
 import type { World } from '../../ports/world.ts';
 
-export interface Wait {
-  withinMs: number;
+/** A limit of keelson's own, which grows on slow machines, or a duration of cluster.yaml, which holds as it is written. */
+export type Limit = { withinMs: number } | { within: string };
+
+export type Wait = Limit & {
   /** The pause between two looks, or the range within which it grows. */
   everyMs: number | { from: number; to: number };
   /** Whether the first Ctrl-C ends the wait. Set this only if no change is half done, and if the next run can resume the wait. */
   mayStop: boolean;
   /** Whether to log the reason for waiting each time the reason changes. */
   tells?: boolean;
-}
+};
 
 /**
  * Polls `look` until it returns null. Any other result of `look` is the reason why the wait continues. Returns null on success, or the last reason after a
  * timeout. `look` is always called once more at the deadline.
  */
 export async function waitUntil(
-  { clock, signal, idle, note }: Pick<World, 'clock' | 'signal' | 'idle' | 'note'>,
-  { withinMs, everyMs, mayStop, tells = false }: Wait,
+  { clock, signal, idle, note, patience = 1 }: Pick<World, 'clock' | 'signal' | 'idle' | 'note' | 'patience'>,
+  { everyMs, mayStop, tells = false, ...limit }: Wait,
   look: () => Promise<string | null>,
 ): Promise<string | null> {
   let missing = '';
@@ -30,7 +33,7 @@ export async function waitUntil(
       return { is: 'waiting', state };
     },
     everyMs,
-    deadlineMs: withinMs,
+    deadlineMs: 'within' in limit ? goDurationSeconds(limit.within) * 1000 : limit.withinMs * patience,
     clock,
     signal,
     ...(mayStop ? { pausesEndWith: idle } : {}),

@@ -1,4 +1,3 @@
-import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { components } from '../../desired/components.ts';
 import { machineProbe } from '../../facts/machine.ts';
 import { askFact } from '../../facts/probe.ts';
@@ -138,13 +137,14 @@ async function tell(world: World, from: string): Promise<void> {
 async function hasBooted(world: World, view: View, on: HostId, from: string): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
   const begin = world.clock.monotonicMs();
+  const goesDownMs = GOES_DOWN_MS * (world.patience ?? 1);
   let stays = false;
-  const wait = { withinMs: goDurationSeconds(hostReturn) * 1000, everyMs: POLL_MS, mayStop: false, tells: true };
+  const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
   const late = await waitUntil(world, wait, async () => {
     try {
       const { bootId } = await askFact(world.host, machineProbe, view.desired, world.signal);
       if (bootId !== from) return null;
-      stays = world.clock.monotonicMs() - begin > GOES_DOWN_MS;
+      stays = world.clock.monotonicMs() - begin > goesDownMs;
       return stays ? null : 'waiting: it goes down';
     } catch (error) {
       world.signal.throwIfAborted();
@@ -152,13 +152,14 @@ async function hasBooted(world: World, view: View, on: HostId, from: string): Pr
       return 'waiting: it boots';
     }
   });
-  if (stays) throw notReturned(on, `it still runs ${GOES_DOWN_MS / 60_000} minutes after it was told to reboot`);
+  if (stays)
+    throw notReturned(on, `it still runs ${Math.round(goesDownMs / 60_000)} minutes after it was told to reboot`);
   if (late !== null) throw notReturned(on, `it does not answer ${hostReturn} after it was told to reboot`);
 }
 
 async function works(world: World, view: View, on: HostId): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
-  const wait = { withinMs: goDurationSeconds(hostReturn) * 1000, everyMs: POLL_MS, mayStop: false, tells: true };
+  const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
   const late = await waitUntil(world, wait, async () => {
     const why = notBack(await lookAgain(world, view, on), on);
     return why === null ? null : `waiting: ${why}`;

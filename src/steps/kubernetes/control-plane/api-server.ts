@@ -1,10 +1,8 @@
-import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import type { Node } from '../../../desired/nodes.ts';
-import type { Desired } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { World } from '../../../ports/world.ts';
-import { waitUntil } from '../../lib/wait.ts';
+import { type Limit, waitUntil } from '../../lib/wait.ts';
 
 const POLL_MS = 1_000;
 
@@ -24,11 +22,11 @@ export async function noApiServer(world: World, view: View): Promise<never> {
 export async function apiServerBack(
   world: World,
   { desired }: View,
-  withinMs = waitMs(desired),
+  limit: Limit = { within: desired.config.spec.timeouts.nodeReady },
   among: readonly Pick<Node, 'host'>[] = desired.nodes.filter((node) => node.role === 'control-plane'),
 ): Promise<boolean> {
   world.note('waiting for an API server');
-  const late = await waitUntil(world, { withinMs, everyMs: POLL_MS, mayStop: true }, async () => {
+  const late = await waitUntil(world, { ...limit, everyMs: POLL_MS, mayStop: true }, async () => {
     for (const { host } of among) {
       const readiness = await world.kube.readyz({ on: host, signal: world.signal }).catch(() => null);
       world.signal.throwIfAborted();
@@ -37,8 +35,4 @@ export async function apiServerBack(
     return 'none is ready';
   });
   return late === null;
-}
-
-function waitMs({ config }: Desired): number {
-  return goDurationSeconds(config.spec.timeouts.nodeReady) * 1000;
 }

@@ -81,7 +81,7 @@ export const kubeadmInit = defineStep({
     // The init may have finished, and the API server may only be restarting.
     const mayBeWhole = state?.kubeletConfigured === true && state.manifests.has('kube-scheduler');
     const silent = mayBeWhole && lackingOf(view) === null && !(await needsInit(world));
-    if (silent && (await apiServerBack(world, view, RESTART_MS)))
+    if (silent && (await apiServerBack(world, view, { withinMs: RESTART_MS })))
       throw new KeelsonError('kube.unreachable', 'the API server was not ready, and is now', { host: on });
     const { config, criSocket } = view.desired;
     const node = nodeOf(view, on);

@@ -1,4 +1,3 @@
-import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { readEtcd } from '../../../facts/etcd.ts';
 import { etcdProcessProbe } from '../../../facts/manifests.ts';
 import { askFact } from '../../../facts/probe.ts';
@@ -54,7 +53,7 @@ async function runs(world: World, { desired }: View, pid: number): Promise<boole
 
 async function serves(world: World, view: View, on: HostId): Promise<void> {
   const within = view.desired.config.spec.timeouts.memberHealthy;
-  const wait = { withinMs: goDurationSeconds(within) * 1000, everyMs: POLL_MS, mayStop: false };
+  const wait = { within, everyMs: POLL_MS, mayStop: false };
   const why = await waitUntil(world, wait, async () => {
     const value = await readEtcd(view.desired, world.etcd, world.signal);
     const etcd = { is: 'known', value, at: world.clock.now().toISOString() } as const;

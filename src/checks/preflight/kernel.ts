@@ -1,0 +1,27 @@
+import { list } from '../../model/text.ts';
+import { hasJoined, isIgnored, ofEachHost } from './types.ts';
+
+/** The controllers of cgroup v2 that kubeadm demands. Source: validators/types_unix.go of k8s.io/system-validators. */
+const CONTROLLERS = ['cpu', 'cpuset', 'memory', 'pids'];
+
+/** Finds what kubeadm, or the first pod, would find only after the machine was changed. */
+export const kernel = ofEachHost('check.kernel', (subject, say) => {
+  const { id, view, preflight } = subject;
+  const { cgroupControllers = CONTROLLERS, missingModules = [] } = preflight.fitness ?? {};
+  const missing = CONTROLLERS.filter((name) => !cgroupControllers.includes(name));
+  const isNew = !hasJoined(subject);
+  const controllers = say(
+    isNew && !isIgnored(subject, 'SystemVerification') ? 'error' : 'warning',
+    `the kernel of ${id} lacks cgroup controllers that Kubernetes needs: ${list(missing)}`,
+    `Boot it with the kernel parameters ${missing.map((name) => `cgroup_enable=${name}`).join(' ')}, or with a kernel that has these controllers.`,
+  );
+  // flannel does not start without br_netfilter. Other pod networks, and other snapshotters of containerd, may need neither module.
+  const stopsFlannel =
+    view.desired.config.spec.network.cni.kind === 'flannel' && missingModules.includes('br_netfilter');
+  const modules = say(
+    isNew && stopsFlannel ? 'error' : 'warning',
+    `the kernel of ${id} cannot load ${list(missingModules)}`,
+    'Install the modules of the running kernel. If an update has removed them, reboot the machine.',
+  );
+  return [missing.length === 0 ? null : controllers, missingModules.length === 0 ? null : modules];
+});
