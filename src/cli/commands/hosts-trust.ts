@@ -93,7 +93,8 @@ async function mayReplace(
   const question = `${which} ${names.join(', ')} gone for good? What it held is given up, and the one that answers now takes its place.`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'nothing was recorded', {
-      action: 'Leave --replace out as long as the machine may come back.',
+      action:
+        'Replace no machine that may come back. When it is gone for good, run keelson hosts trust --replace NAME, or --replace-all for all machines.',
     });
 }
 

@@ -26,11 +26,18 @@ export function versionText({ kubernetesVersion: wanted, kubernetes }: StatusRep
 /** Returns the advice of the most serious finding. Findings of severity `info` are ignored, unless they concern a machine that has not joined yet. */
 export function nextLines({ findings, notJoined }: StatusReport, columns: number): readonly string[] {
   const waits = (host: string | undefined): boolean => notJoined.some((name) => name === host);
-  const first = findings.find(({ severity }) => severity !== 'info') ?? findings.find(({ host }) => waits(host));
+  const first =
+    findings.find(isOldVault) ??
+    findings.find(({ severity }) => severity !== 'info') ??
+    findings.find(({ host }) => waits(host));
   if (first === undefined) return [];
   const { host, action } = first;
   const whom = host === undefined || action.includes(host) ? '' : ` for ${host}`;
   return wrap(`next${whom}: ${action}`, columns, '  ');
+}
+
+function isOldVault({ code }: { code: string }): boolean {
+  return code === 'safety.vault-old';
 }
 
 /** Matches the codes of findings that say that a state could not be read. These findings do not prove that the cluster is unhealthy. */
@@ -45,6 +52,8 @@ export function verdictText(report: StatusReport, style: Style): string {
   if (etcd.phase === 'new' && !errors) return style.yellow('not founded');
   if ((etcd.phase === 'founding' || etcd.phase === 'founded') && !errors) return style.yellow('founding not finished');
   if (kubernetes?.made === false && !errors) return style.yellow('Kubernetes not made yet');
+  // Machines refuse the keys of an old vault, so that a healthy cluster seems to be down.
+  if (held !== true && findings.some(isOldVault)) return style.yellow('not known: the vault is an old copy');
   if (held === false && etcd.phase === 'handed-over') return style.red('down: etcd has no quorum, and takes no writes');
   if (held === true && well < voters) {
     const next = tolerates === 0 ? 'one more failure stops it' : `it tolerates ${count(tolerates, 'more failure')}`;
