@@ -259,6 +259,16 @@ describe('status', () => {
     expect(shown).toContain('quorum lost: 1 of 3 voters healthy, 2 needed');
     expect(shown).toContain('Cluster lab: down: etcd has no quorum, and takes no writes');
   });
+  it('names an old vault first, and does not take it for an outage', () => {
+    const { etcd } = statusReport;
+    const findings = [
+      { ...refusal, code: 'safety.quorum' as const, action: 'Restore a backup.' },
+      { ...refusal, code: 'safety.vault-old' as const, action: 'Use the newest copy.' },
+    ];
+    const old = { ...statusReport, findings, etcd: { ...etcd, quorum: { ...etcd.quorum, healthy: 0, held: false } } };
+    const shown = text(statusLines(old, { ...at, verbose: false }));
+    expect(shown).toMatch(/Cluster lab: not known: the vault is an old copy .*\n {2}next.*: Use the newest copy\./);
+  });
   it('speaks of no lost quorum while the cluster is being founded', () => {
     const { etcd } = statusReport;
     const shown = (phase: typeof etcd.phase): string => {
