@@ -7,9 +7,8 @@ import { isAwaited } from '../state/awaited-programs.ts';
 import { nodeFactOf } from '../state/cluster-view.ts';
 import { isClosed } from '../state/cordoned.ts';
 import { isKnown } from '../state/last-applied.ts';
-import { isRepairedFirst } from '../state/lost-control-plane.ts';
 import { situationOf } from '../state/situation.ts';
-import { isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
+import { hasToJoinAgain, isControlPlaneAt, standingControlPlanes } from '../state/upgrade.ts';
 import { isUnfinished, workersBehind } from '../state/workers-behind.ts';
 import type { Intent } from './types.ts';
 
@@ -57,8 +56,8 @@ export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
  * them may fail, and would then keep the others back. The next plan repairs and upgrades them.
  *
  * A worker that has not come back from its own upgrade is not left out unless it is held, because the next worker
- * would probably not come back either. Nor is a worker that was reset, or whose kubelet was stopped, once the
- * control planes have the new version.
+ * would probably not come back either. Nor is a worker that was reset, once the control planes have the new version:
+ * it joins first, and makes room for the pods of the others.
  */
 export function postponedWorkers(view: View, intent: Intent): readonly HostId[] {
   if (intent.kind !== 'apply') return [];
@@ -71,7 +70,7 @@ export function postponedWorkers(view: View, intent: Intent): readonly HostId[] 
     .filter((on) => held.has(on) || !isUnfinished(view, on));
   const isUpgraded = (on: HostId): boolean => !held.has(on) && !ill.includes(on) && !isAwaited(view, on, 'kubelet');
   if (situationOf(view).goal === 'upgrade') return ill;
-  return [...workersBehind(view).keys()].some(isUpgraded) ? ill.filter((on) => !isRepairedFirst(view, on)) : [];
+  return [...workersBehind(view).keys()].some(isUpgraded) ? ill.filter((on) => !hasToJoinAgain(view, on)) : [];
 }
 
 /** Returns the warning about a worker of {@link postponedWorkers}. */

@@ -1,4 +1,3 @@
-import { KUBELET } from '../desired/units.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { clusterOf } from './cluster-view.ts';
@@ -22,16 +21,10 @@ export function replacements(view: View): readonly HostId[] {
   return isOneLost || votersLeft(view) === 2 ? hosts : [];
 }
 
-/** Whether a worker that is not Ready only has to join again, or to have its kubelet started. It then makes room for the pods of the others. */
-export function isRepairedFirst(view: View, on: HostId): boolean {
-  const units = view.facts.hosts.get(on)?.units;
-  return hasToJoinAgain(view, on) || (units?.is === 'known' && units.value.get(KUBELET)?.active === 'inactive');
-}
-
 /** Whether machines join or leave in the plan after the control planes' upgrade. Workers are upgraded only after that. */
 export function joinsOrLeaves(view: View): boolean {
   const { nodes, leaving, away } = view.desired;
   const first = replacements(view);
   const joins = nodes.some(({ host }) => !first.includes(host) && (!isKnown(view, host) || hasToJoinAgain(view, host)));
-  return joins || away.some(({ id }) => isRepairedFirst(view, id)) || leaving.some(({ host }) => !isSilent(view, host));
+  return joins || away.some(({ id }) => hasToJoinAgain(view, id)) || leaving.some(({ host }) => !isSilent(view, host));
 }

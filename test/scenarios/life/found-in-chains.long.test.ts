@@ -332,16 +332,6 @@ const found: readonly Found[] = [
     events: [{ is: 'deploy', app: 'policy' }, reset('worker-0'), days(1), upgrade],
   },
   {
-    what: 'a stopped kubelet is started before other workers are drained',
-    shape: older('stacked-1+3'),
-    events: [
-      { is: 'deploy', app: 'mesh' },
-      upgrade,
-      strikes({ is: 'drift', host: 'worker-0', drift: 'stop kubelet' }),
-      { is: 'deploy', app: 'shop' },
-    ],
-  },
-  {
     what: 'a majority loses its data while an upgrade has stopped at the first control plane',
     shape: older('stacked-3+2'),
     events: [{ is: 'deploy', app: 'mesh' }, upgrade, applies, wipe('cp-1'), wipe('cp-2')],
