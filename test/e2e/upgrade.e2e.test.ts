@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
 import type { Gaps } from './api-load.ts';
 import { testHighAvailability } from './ha-cases.ts';
@@ -21,6 +21,9 @@ describe('three control planes and two workers of an older version, in use', () 
     const addFlag = 'umask 077; sed "/- kube-scheduler$/a\\    - --v=1" "$0" >/root/edited && mv /root/edited "$0"';
     await ha.machine('cp-1').exec(['sh', '-c', addFlag, '/etc/kubernetes/manifests/kube-scheduler.yaml']);
     await putToUse(ha.cluster);
+    // The kubelet restarts the scheduler for that flag, and an upgrade is refused while it does not run.
+    const hasFlag = () => ha.machine('cp-1').exec(['pgrep', '-f', 'kube-scheduler --v=1']);
+    await vi.waitFor(hasFlag, { timeout: 300_000, interval: 500 });
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
 

@@ -105,8 +105,6 @@ function refusalOf(stage: keyof typeof stages, trouble: keyof typeof troubles, w
   const lacksQuorum = trouble.endsWith('damaged certificates') && work === 'a leaving control plane';
   if (stages[stage].goal !== 'upgrade') return lacksQuorum ? 'safety.quorum' : null;
   if (work === 'a paused rotation' || work === 'a leaving control plane') return 'change.kubernetes-version';
-  // A control plane with the old version is repaired only by its upgrade, which needs the other API servers.
-  if (stage === 'a control plane ahead' && trouble === 'no API server') return 'safety.others-unhealthy';
   // An upgrade begins only in a cluster that works. It renews certificates by itself.
   const isBroken = trouble === 'no API server' || trouble.startsWith('a lost member');
   return stage === 'a new version' && isBroken ? 'upgrade.unhealthy' : null;
