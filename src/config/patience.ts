@@ -3,7 +3,7 @@ import type { ClusterConfig } from './schema.ts';
 
 /**
  * The factors by which the time limits grow that have no field in `spec.timeouts`. They are made for ordinary machines.
- * Whoever has slower ones raises `connect` or `nodeReady`, and the other limits follow. No limit ever shrinks.
+ * Users with slower machines raise `connect` or `nodeReady`, and the other limits follow. No limit ever shrinks.
  */
 export interface Patience {
   /** For a login shell, and for one request to etcd or to an API server. */

@@ -94,7 +94,7 @@ async function mayReplace(
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'nothing was recorded', {
       action:
-        'Replace no machine that may come back. When it is gone for good, run keelson hosts trust --replace NAME, or --replace-all for all machines.',
+        'Do not replace a machine that may come back. If it is permanently lost, run keelson hosts trust --replace NAME, or --replace-all for all machines.',
     });
 }
 
