@@ -12,7 +12,7 @@ import { keysLacking } from '../state/key-rotation.ts';
 import { lacking } from '../state/rotation.ts';
 import { type EncryptionReport, encryptionReport } from './encryption-status.ts';
 import { findLeftBehind } from './left-behind.ts';
-import { makePlan, type Subject } from './run.ts';
+import { makePlan, refused, type Subject } from './run.ts';
 
 /** The progress of a CA rotation. */
 export interface RotationReport {
@@ -54,15 +54,17 @@ export interface RotationReport {
   };
 }
 
-/** Reads the progress of a CA rotation. Changes nothing. */
+/** Reads the progress of a CA rotation. Changes nothing. Rejects if the vault is an old copy. */
 export async function readRotation(
   { subject, ports }: { subject: Subject; ports: Ports },
   signal: AbortSignal,
 ): Promise<RotationReport> {
-  const { planned: view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
+  const { result, planned: view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const { vault } = view.facts;
   if (vault.is === 'unknown') throw new KeelsonError(vault.code ?? 'vault.unreadable', vault.because);
   if (vault.value.is === 'sealed') throw new KeelsonError(vault.value.code, vault.value.because);
+  const old = result.ok ? [] : result.refusals.filter(({ code }) => code === 'safety.vault-old');
+  if (old.length > 0) throw refused(old);
   const { cluster, caCertificate, rotation } = view.desired;
   if (caCertificate === null) throw new KeelsonError('vault.absent', `${cluster.name} has no CA of etcd yet`);
   const report = {

@@ -239,6 +239,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     sim.vault = old;
     const shown = await planOf(sim, stacked);
     expect('refusals' in shown && shown.refusals.map(({ code }) => code)).toEqual(['safety.vault-old']);
+    await expect(status(sim, stacked)).rejects.toMatchObject({ code: 'safety.vault-old' });
   });
 
   it('is the only rotation while it lasts, allows no upgrade, and cannot be undone in its last pass', async () => {
