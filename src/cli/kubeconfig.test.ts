@@ -7,12 +7,14 @@ import { interruption } from './interruption.ts';
 import { type Io, recorder } from './io.ts';
 import { main } from './main.ts';
 
-const fake = vi.hoisted(() => ({ requests: [] as unknown[], current: true, mode: '600' }));
+const fake = vi.hoisted(() => ({ requests: [] as unknown[], current: true, mode: '600', isOld: false }));
 
 vi.mock('../operations/kubeconfig.ts', () => ({
   kubectlFiles: () => ['/home/me/.kube/config'],
   openKubeconfig: async (_options: unknown, request: KubeconfigRequest): Promise<KubeconfigReport> => {
-    fake.requests.push(request);
+    const { warn, ...asked } = request;
+    fake.requests.push(asked);
+    if (fake.isOld) warn?.('Warning: an old copy');
     const { to } = request;
     if (to.is === 'output') to.write('the whole file\n');
     return {
@@ -32,6 +34,7 @@ beforeEach(() => {
   fake.requests = [];
   fake.current = true;
   fake.mode = '600';
+  fake.isOld = false;
 });
 
 async function keelson(...argv: string[]): Promise<{ code: number; out: string; err: string }> {
@@ -130,4 +133,13 @@ it.each([
 ])('refuses %s', async (_what, argv) => {
   expect((await keelson(...argv)).code).toBe(1);
   expect(fake.requests).toEqual([]);
+});
+
+it('warns of an old vault on standard error, and still writes the kubeconfig', async () => {
+  fake.isOld = true;
+  expect(await keelson('--out', '-')).toEqual({
+    code: 0,
+    out: 'the whole file\n',
+    err: expect.stringContaining('Warning: an old copy'),
+  });
 });

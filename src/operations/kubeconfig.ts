@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ClusterConfig } from '../config/schema.ts';
 import { controlPlaneEndpoint } from '../desired/kubeadm-cluster.ts';
 import { nodesOf } from '../desired/nodes.ts';
+import { endpointRefuses } from '../kube/endpoint-refuses.ts';
 import {
   type KubeconfigEntry,
   type KubeconfigFile,
@@ -32,6 +33,8 @@ export interface KubeconfigRequest {
   superAdmin: boolean;
   /** The certificate's validity, as a Go duration. By default `spec.pki.leafValidity`, or one day for a super-admin. */
   validity?: string;
+  /** If set, keelson asks the cluster's endpoint afterwards, and calls this if it refuses the vault's CA. An unreachable endpoint is ignored. */
+  warn?: (text: string) => void;
   to:
     | { is: 'output'; write: (text: string) => void }
     /** Writes a separate file, by default CLUSTER.kubeconfig in the working directory. */
@@ -69,7 +72,24 @@ export async function openKubeconfig(options: OpenOptions, request: KubeconfigRe
   const located = await locate(options);
   const clock = systemClock;
   const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock };
-  return makeKubeconfig(sources, request);
+  const report = await makeKubeconfig(sources, request);
+  // The kubeconfig is written, so a failure of this check must not fail the command.
+  if (request.warn !== undefined && (await refusesVault(report.server, sources).catch(() => false)))
+    request.warn(
+      `Warning: ${report.server} refuses certificates of this vault’s Kubernetes CA, so this kubeconfig will not work. The vault may be an old copy: run keelson status.`,
+    );
+  return report;
+}
+
+/** Whether the API server refuses the vault's Kubernetes CA. Asks with a short-lived certificate that has no permissions. */
+async function refusesVault(server: string, { config, vault, issuer }: KubeconfigSources): Promise<boolean> {
+  const ca = await vault.clusterKey('kubernetes-ca');
+  const { algorithm } = config.spec.pki;
+  const client = await issuer.issue(
+    { commonName: 'keelson:probe', ekus: ['clientAuth'], dns: [], ips: [], algorithm, validitySeconds: 3_600 },
+    { certificate: ca.public, key: ca.key },
+  );
+  return endpointRefuses(server, client);
 }
 
 /** The group of kubeadm's admin.conf. RBAC binds this group to cluster-admin, and the binding can be removed. */

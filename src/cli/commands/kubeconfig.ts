@@ -17,6 +17,7 @@ export const kubeconfig: Handler = async (session, _args, given) => {
     ...(given.login === true ? { login: true } : {}),
     superAdmin: given.superAdmin === true,
     to,
+    warn: (text) => session.tell(text),
   });
   const isLogin = given.login === true;
   if (to.is === 'output') session.tell(ending(report, isLogin));
