@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../config/schema.ts';
+import { readKnownHosts, recordHostKeys } from '../host/known-hosts.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Inventory, InventoryHost, Vault } from '../ports/vault.ts';
 import { locate, type OpenOptions } from './open/context.ts';
@@ -20,6 +21,26 @@ export async function replaceable(options: OpenOptions, names: readonly string[]
 export async function forgetMachines(options: OpenOptions): Promise<void> {
   const { config, vault } = await opened(options);
   await vault.forgetHostKeys(config.spec.hosts.map(({ address }) => address));
+}
+
+/**
+ * Calls {@link forgetMachines}, and then `trust`. If that fails before it has recorded a key, the old keys are put back, so
+ * that the next command also notices the new machines.
+ */
+export async function withMachinesForgotten<T>(options: OpenOptions, trust: () => Promise<T>): Promise<T> {
+  const { knownHostsFile } = await locate(options);
+  const before = await readKnownHosts(knownHostsFile);
+  await forgetMachines(options);
+  const left = await readKnownHosts(knownHostsFile);
+  try {
+    return await trust();
+  } catch (error) {
+    const kept = new Set(left.split('\n'));
+    const removed = before.split('\n').filter((line) => !kept.has(line));
+    if (removed.length > 0 && (await readKnownHosts(knownHostsFile)) === left)
+      await recordHostKeys(knownHostsFile, removed);
+    throw error;
+  }
 }
 
 /** Records in the vault that the machines with these names are gone for good, and that other machines replace them. */

@@ -1,4 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
+import type { OpenOptions } from '../../operations/open/context.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { HostKeyScan, ScannedHost, TrustRequest } from '../../operations/trust.ts';
 import type { Handler } from '../define.ts';
@@ -15,21 +16,41 @@ import { hostKeyLines } from '../views/human/trust.ts';
 const ROUNDS = 4;
 
 export const hostsTrust: Handler = async (session, [hosts], options) => {
-  const { recordScanned, refuseChangedKeys, scanCluster, unrecorded } = await import('../../operations/trust.ts');
   const open = await openOptions(session);
   const request: TrustRequest = {
     hosts: hosts as readonly string[],
     fingerprints: parseFingerprints(options.fingerprint),
     replace: (options.replace ?? []) as readonly string[],
   };
+  const replaceAll = options.replaceAll === true;
+  const trusted = await trustHosts(session, open, request, replaceAll);
+  return finish(session, trusted, replaceAll ? 'restore latest' : nextOf(request, trusted.replaced));
+};
+
+interface Trusted {
+  scan: HostKeyScan;
+  /** The addresses whose keys were recorded now. */
+  recorded: ReadonlySet<string>;
+  replaced: ReadonlySet<string>;
+}
+
+/** Shows the machines' host keys, asks the user, and records the new ones. */
+export async function trustHosts(
+  session: Session,
+  open: OpenOptions,
+  request: TrustRequest,
+  replaceAll: boolean,
+): Promise<Trusted> {
+  if (!replaceAll) return scanAndRecord(session, open, request);
+  const { withMachinesForgotten } = await import('../../operations/replacement.ts');
+  await mayReplace(session, ['in the cluster'], 'Is every machine that was');
+  return withMachinesForgotten(open, () => scanAndRecord(session, open, request));
+}
+
+async function scanAndRecord(session: Session, open: OpenOptions, request: TrustRequest): Promise<Trusted> {
+  const { recordScanned, refuseChangedKeys, scanCluster, unrecorded } = await import('../../operations/trust.ts');
   const { replace } = request;
-  const { forgetMachines, keepMachines, recordReplacements, replaceable } = await import(
-    '../../operations/replacement.ts'
-  );
-  if (options.replaceAll === true) {
-    await mayReplace(session, ['in the cluster'], 'Is every machine that was');
-    await forgetMachines(open);
-  }
+  const { keepMachines, recordReplacements, replaceable } = await import('../../operations/replacement.ts');
   const gone = await replaceable(open, replace);
   const recorded = new Set<string>();
   const replaced = new Set<string>();
@@ -51,15 +72,9 @@ export const hostsTrust: Handler = async (session, [hosts], options) => {
     if (fresh.some((f) => f.host === null) && behindJumpHost(scan) && round < ROUNDS) continue;
     const same = request.hosts.filter((name) => !replaced.has(name) && isSeen(scan, name));
     for (const name of await keepMachines(open, same)) session.tell(`${name} is not replaced any more.`);
-    return finish(
-      session,
-      scan,
-      recorded,
-      replaced,
-      options.replaceAll === true ? 'restore latest' : nextOf(request, replaced),
-    );
+    return { scan, recorded, replaced };
   }
-};
+}
 
 function isSeen({ scanned }: HostKeyScan, name: string): boolean {
   return scanned.some(({ host, result }) => host === name && result.is === 'seen');
@@ -78,7 +93,7 @@ async function mayRecord(session: Session, fresh: readonly ScannedHost[]): Promi
   const question = `Have you compared? Record ${count(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'nothing was recorded', {
-      action: 'Compare the fingerprints with those that the machines’ consoles show.',
+      action: 'Compare the fingerprints with those that the machines’ consoles show. Then run the same command again.',
     });
 }
 
@@ -105,13 +120,7 @@ function nextOf({ hosts }: TrustRequest, replaced: ReadonlySet<string>): string 
   return replaced.size > 0 ? 'plan' : 'check';
 }
 
-async function finish(
-  session: Session,
-  scan: HostKeyScan,
-  recorded: ReadonlySet<string>,
-  replaced: ReadonlySet<string>,
-  next: string,
-): Promise<number> {
+async function finish(session: Session, { scan, recorded, replaced }: Trusted, next: string): Promise<number> {
   const hosts = scan.scanned.map(({ host, place, result }) => ({
     host,
     place,

@@ -7,11 +7,11 @@ import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
-import { harmlessReport, list } from '../views/human/text.ts';
+import { count, harmlessReport, list } from '../views/human/text.ts';
 import { namesTyped } from './apply.ts';
 import { progressOf, vaultLine } from './backup.ts';
 import { tellDoubt } from './backup-targets.ts';
-import { hostsTrust } from './hosts-trust.ts';
+import { trustHosts } from './hosts-trust.ts';
 import { askName, checkName } from './reset.ts';
 
 /** Restores a backup, either to a cluster of machines or to an etcd on Kubernetes. */
@@ -39,7 +39,7 @@ export const restore: Handler = async (session, [named], options) => {
   checkName(confirmed, cluster);
   const fetched =
     which.file === undefined ? {} : { file: await localFile(session, open, which.file, confirmed === null) };
-  if (set === null && isUnpacked) await trustMachines(session, open);
+  if (set === null && which.file !== undefined) await trustMachines(session, open, isUnpacked);
   await using target = await openTarget(open);
   const report = await operation.restore(target, {
     ...which,
@@ -78,23 +78,27 @@ async function unpack(session: Session, open: TargetOptions, file: string): Prom
   return vault !== undefined;
 }
 
-/** Asks for the host keys of new machines, because a backup has those of the lost ones. `--yes` never stands for that. */
-async function trustMachines(session: Session, open: TargetOptions): Promise<void> {
+/**
+ * Asks for the host keys of new machines, because the vault has those of the lost ones. `--yes` never stands for that.
+ * Unless the vault has just come from the backup, asks only if no machine answers with its recorded key.
+ */
+async function trustMachines(session: Session, open: TargetOptions, isUnpacked: boolean): Promise<void> {
   const { scanCluster } = await import('../../operations/trust.ts');
-  const { scanned } = await scanCluster(
-    open,
-    { hosts: [], fingerprints: new Map(), replace: [] },
-    session.interruption.cancel,
-  );
-  const changed = scanned.filter(({ result }) => result.is === 'seen' && result.recorded === 'changed');
-  if (changed.length === 0) return;
+  const all = { hosts: [], fingerprints: new Map(), replace: [] };
+  const { scanned } = await scanCluster(open, all, session.interruption.cancel);
+  const having = (key: 'same' | 'changed') =>
+    scanned.filter(({ result }) => result.is === 'seen' && result.recorded === key);
+  const changed = having('changed');
+  if (changed.length === 0 || (!isUnpacked && having('same').some(({ host }) => host !== null))) return;
   if (session.options.yes)
     throw new KeelsonError(
       'host.key-changed',
-      `the backup has other host keys for ${list(changed.map(({ host, place }) => host ?? place))}`,
+      `the vault has other host keys for ${list(changed.map(({ host, place }) => host ?? place))}`,
       {
         action: `If the former machines are permanently lost, run ${nextCommand(session.options, 'hosts trust --replace-all')}. Then run the same command again.`,
       },
     );
-  await hostsTrust(session, [[]], { replaceAll: true });
+  const { scan, recorded } = await trustHosts(session, open, all, true);
+  session.tell(`${count(recorded.size, 'key')} recorded in ${scan.knownHostsFile}.`);
+  for (const { result } of scan.scanned) if (result.is === 'failed') throw result.error;
 }
