@@ -19,3 +19,15 @@ it('calls no node missing while no API server answers, and says when a machine h
   const missing = kubeFacts({ nodes: { 'worker-0': null } });
   expect(waitingNow(scene(runningCluster({ kube: missing })).view)).toMatchObject([{ why: 'worker-0 has not joined' }]);
 });
+
+it('does not count a Ready Node from a backup until the kubelet of the new machine has reported', () => {
+  const machine = machineFacts({ machineId: 'new', bootId: 'new-1', hostname: 'cp-0' });
+  const said = (machineId: string, bootId: string): string[] => {
+    const kube = kubeFacts({ nodes: { 'cp-0': { machineId, bootId } } });
+    return waitingNow(scene(runningCluster({ kube, facts: { 'cp-0': { machine } } })).view).map(({ why }) => why);
+  };
+  expect(said('lost', 'lost-1')).toEqual([
+    'the kubelet of cp-0 has not reported yet: its Node still describes a former machine',
+  ]);
+  expect([said('new', 'new-1'), said('new', 'new-2')]).toEqual([[], []]);
+});

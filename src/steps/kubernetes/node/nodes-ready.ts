@@ -2,12 +2,13 @@ import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { isNodeRole } from '../../../desired/nodes.ts';
 import type { PodTrouble } from '../../../diagnosis/pod-trouble.ts';
 import { readKube } from '../../../facts/kube.ts';
-import type { View } from '../../../facts/types.ts';
+import type { KubeNodeFact, MachineFacts, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
 import { isNodeGone } from '../../../state/known-machine.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import { becauseOfLoad } from '../../../state/overload.ts';
+import { machineFacts } from '../../../state/reboot.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
 import { waitParam } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
@@ -83,6 +84,10 @@ export function waitingIn(view: View): Waiting[] {
     const node = nodeFactOf(view, name);
     if (node === undefined)
       return [{ node: name, why: isNodeGone(view, host) ? `the Node ${name} was deleted` : `${name} has not joined` }];
+    if (isOfFormerMachine(node, machineFacts(view, host)))
+      return [
+        { node: name, why: `the kubelet of ${name} has not reported yet: its Node still describes a former machine` },
+      ];
     // A worker that is behind may need its upgrade to become Ready, and that step waits for it.
     if (joined || workersBehind(view).has(host)) return [];
     if (!node.ready)
@@ -94,6 +99,13 @@ export function waitingIn(view: View): Waiting[] {
       ? [{ node: name, why: `${name} still has the taint ${NOT_READY}` }]
       : [];
   });
+}
+
+/** Whether another machine's kubelet has written the Node's status. A Node from a backup stays Ready for almost a minute without any kubelet. */
+function isOfFormerMachine(node: KubeNodeFact, machine: MachineFacts | null): boolean {
+  if (machine === null || node.machineId === '') return false;
+  // The boot id alone is not enough: the machine may have rebooted since its facts were read.
+  return node.machineId !== machine.machineId && node.bootId !== machine.bootId;
 }
 
 function isOthersNetwork({ desired }: View): boolean {
