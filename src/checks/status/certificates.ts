@@ -269,15 +269,16 @@ export const certificatesServed: StatusCheck = ({ view, certificates }) => {
     certificates.filter((c) => c.served === false && !damaged(c)),
     (c) => c.host,
   );
-  return [...wrong].map(([host, files]) => {
-    const byKubeadm = view.desired.nodes.some((node) => node.host === host);
-    return finding(
-      'status.certificate-served',
-      'error',
-      `${host} serves another certificate than ${list(files.map((f) => said(f.path)))}`,
-      { host, ...(byKubeadm ? { action: READ_AGAIN } : {}) },
-    );
-  });
+  return [...wrong].flatMap(([host, all]) =>
+    [...Map.groupBy(all, ({ path }) => path === API_SERVER_CERTIFICATE)].map(([isOfApiServer, files]) =>
+      finding(
+        'status.certificate-served',
+        'error',
+        `${host} serves another certificate than ${list(files.map((f) => said(f.path)))}`,
+        { host, ...(isOfApiServer ? { action: READ_AGAIN } : {}) },
+      ),
+    ),
+  );
 };
 
 const READ_AGAIN =

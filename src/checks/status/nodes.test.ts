@@ -524,6 +524,18 @@ describe('certificates of nodes', () => {
       `error status.certificate-served cp-0: cp-0 serves another certificate than ${API_SERVER_CERTIFICATE}`,
     ]);
   });
+  it('that are not served get the advice for their own server: etcd, or the API server', () => {
+    const { view, preflight } = scene(runningCluster());
+    const other = { is: 'ok', value: 'ab', tookMs: 1 } as const;
+    const { findings } = statusReport({ view, result: none }, preflight, new Date(AT), {
+      nodeCertificates: on('cp-0', { [API_SERVER_CERTIFICATE]: goodLeaf }, 'ab'),
+      served: new Map([[hostId('cp-0'), { client: other, peer: other }]]),
+    });
+    expect(findings.map(({ message, action }) => `${message}: ${action}`)).toEqual([
+      expect.stringMatching(/etcd\/peer\.crt: Run keelson apply: it restarts the etcd members/),
+      expect.stringMatching(/than \S+apiserver\.crt: The API server loads/),
+    ]);
+  });
   it('that expire within thirty days are a warning, and apply renews them', async () => {
     const leaf = await leafOf(365);
     const certificates = on('cp-0', { [API_SERVER_CERTIFICATE]: leaf, '/etc/kubernetes/scheduler.conf': leaf });
