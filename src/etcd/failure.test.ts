@@ -58,6 +58,15 @@ describe('failures of the connection', () => {
     expect(handshakeFailure('10.0.0.1:2379', nodeError(code)).reason).toBe(reason);
   });
 
+  it('leaves out the advice of Node.js to use the system’s CAs', () => {
+    const said = 'unable to verify the first certificate';
+    const error = nodeError(
+      'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+      `${said}; if the root CA is installed locally, try running Node.js with --use-system-ca`,
+    );
+    expect(handshakeFailure('10.0.0.1:2379', error).message).toBe(`no trusted connection to 10.0.0.1:2379: ${said}`);
+  });
+
   it('says that nothing listens where that is so, and only there', () => {
     expect(handshakeFailure('10.0.0.1:2379', nodeError('ECONNREFUSED')).message).toBe(
       'nothing listens at 10.0.0.1:2379',

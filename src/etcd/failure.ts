@@ -1,3 +1,4 @@
+import { errorText } from '../net/error-text.ts';
 import type { EtcdFailure } from '../ports/etcd-admin.ts';
 
 export interface Failed {
@@ -103,10 +104,4 @@ export function unreadableFailure(place: string, why: string): Failed {
 
 function errorCode(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
-/** Returns the text of an error. For an OpenSSL error, returns only the short `reason`, because the full message also contains source lines and thread ids. */
-function errorText(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
 }

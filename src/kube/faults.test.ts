@@ -340,3 +340,11 @@ function dialTo(port: number): () => Promise<Duplex> {
     return socket;
   };
 }
+
+it('does not advise the system’s CAs when another CA has signed the server’s certificate', async () => {
+  const foreign = await another({ serving: await servingCertificate(otherCa, 'kubernetes') });
+  await expect(open({ dial: foreign.dial }).get(call, node)).rejects.toMatchObject({
+    code: 'kube.tls',
+    message: expect.stringMatching(/: unable to verify the first certificate$/),
+  });
+});

@@ -1,6 +1,6 @@
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
-import { plainText } from '../model/text.ts';
+import { errorText } from '../net/error-text.ts';
 
 function serverOn(host: HostId): string {
   return `the API server on ${host}`;
@@ -94,10 +94,4 @@ export function answerFault(host: HostId, why: string): KeelsonError {
 
 function errorCode(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
-/** Returns the text of an error. For an OpenSSL error, returns only the short `reason`, because the full message also contains source lines and thread ids. */
-function errorText(error: unknown): string {
-  if (!(error instanceof Error)) return plainText(String(error), 500);
-  return plainText('reason' in error && typeof error.reason === 'string' ? error.reason : error.message, 500);
 }
