@@ -3,6 +3,7 @@ import { isMap } from '../../../model/fields.ts';
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
 import { componentProblem } from '../../../state/components-at-work.ts';
+import { machineFacts } from '../../../state/reboot.ts';
 import { waitUntil } from '../../lib/wait.ts';
 
 const LEASE = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };
@@ -17,8 +18,7 @@ const LOST_MS = 50_000;
  */
 export async function kubeletsHeard(world: World, view: View, on: HostId): Promise<void> {
   if (view.desired.controlPlanes.size > 1 || componentProblem(view, on, 'kube-apiserver') !== null) return;
-  const machine = view.facts.hosts.get(on)?.machine;
-  const now = world.clock.now().getTime() + (machine?.is === 'known' ? machine.value.clockSkewMs : 0);
+  const now = world.clock.now().getTime() + (machineFacts(view, on)?.clockSkewMs ?? 0);
   const query = { namespace: 'kube-node-lease', limit: 5_000 };
   // The restart goes on after the deadline, because it may be what a silent kubelet needs.
   await waitUntil(world, { withinMs: LATE_MS, everyMs: 500, mayStop: false, tells: true }, async () => {
