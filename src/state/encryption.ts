@@ -145,7 +145,8 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
   const isRebuilt = cluster.seed !== null && !isFounded(cluster.phase) && config.spec.etcd.topology === 'external';
-  return isRebuilt && encryption !== undefined && possibleServers(view).length > 0;
+  // The answer must be the same before and after the first pass has begun: the steps are listed after it, and the further plan is announced before it.
+  return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }
 
 /** Returns the state in which API servers get none of the vault's keys. The vault keeps the keys for later backups. */
