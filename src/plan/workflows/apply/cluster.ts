@@ -2,12 +2,14 @@ import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { lacksControlPlanes, wasCleared } from '../../../state/control-plane.ts';
+import { possibleServers } from '../../../state/encrypting-servers.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { etcdHandover } from '../../../steps/etcd/etcd-cluster.ts';
 import { apiServersBack } from '../../../steps/kubernetes/control-plane/api-servers-back.ts';
 import { superAdminRemoved } from '../../../steps/kubernetes/control-plane/super-admin.ts';
 import { kubeadmConfigExisting } from '../../../steps/kubernetes/kubeadm/kubeadm-config-existing.ts';
+import { kubeadmConfigSettings } from '../../../steps/kubernetes/kubeadm/kubeadm-config-settings.ts';
 import { kubeadmInit } from '../../../steps/kubernetes/kubeadm/kubeadm-init.ts';
 import { dnsSpread } from '../../../steps/kubernetes/node/dns-spread.ts';
 import { podNetwork } from '../../../steps/objects/pod-network.ts';
@@ -131,12 +133,24 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
   const { view, add, made, stacked } = site;
   const replaced = isReplaced(site, first);
   const upkept = made || situationOf(view).api === 'answers';
-  const told = upkept ? [...tellKubeadm(begun, add), add(clusterInfo, OPERATOR, begun, 'kubeadm join reads it')] : [];
+  const told = upkept
+    ? [...tellKubeadm(begun, add), add(clusterInfo, OPERATOR, begun, 'kubeadm join reads it')]
+    : replaceRestoredSettings(view, begun, add);
   const why = 'a wiped control plane would found a cluster of its own';
   const safe = stacked ? [add(kubeadmConfigExisting, OPERATOR, begun, why)] : [];
   const network = add(podNetwork, OPERATOR, [...begun, ...safe, ...told], 'nodes are Ready only with it');
   const answers = replaced ? [] : endpointAnswers(view, first.host, [...begun, ...safe], add);
   return { reached: [network, ...answers], upkept, replaced };
+}
+
+/**
+ * Lists the step that updates kubeadm's ConfigMap of a backup, if control planes have outlived their etcd. `kubeadm init` does not run again there, so the
+ * other control planes would join with the version and the settings of the backup.
+ */
+function replaceRestoredSettings(view: View, after: readonly string[], add: Add): readonly string[] {
+  const { cluster, controlPlanes } = view.desired;
+  if (cluster.seed === null || controlPlanes.size < 2 || possibleServers(view).length === 0) return [];
+  return [add(kubeadmConfigSettings, OPERATOR, after, 'control planes that the backup does not know join with it')];
 }
 
 function spreadDns({ view, add }: Site, after: readonly string[]): readonly string[] {

@@ -23,6 +23,9 @@ export const kubeadmConfigSettings = defineStep({
   title: () => 'write the control plane’s settings to kubeadm’s ConfigMap',
   reads: () => ['kube'],
   judge: (_params, view) => {
+    // The ConfigMap of a backup cannot be read before the restored cluster answers.
+    if (clusterOf(view) === null && view.desired.cluster.seed !== null)
+      return needed([{ summary: 'change ConfigMap kube-system/kubeadm-config, if the backup has other settings' }]);
     const text = clusterOf(view)?.kubeadmConfig ?? null;
     const wanted = text === null ? null : wantedText(view, text);
     if (text === null || wanted === null || wanted === text) return { is: 'satisfied' };
