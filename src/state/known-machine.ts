@@ -19,6 +19,14 @@ export function isKnownMachine(view: View, host: HostId): boolean {
   return facts.machine.value.machineId === before.machineId && !trustsAnother(view, host);
 }
 
+/** Whether the machine answers, and has the cluster's record. */
+export function hasOurRecord({ desired, facts }: View, host: HostId): boolean {
+  const record = facts.hosts.get(host)?.record;
+  return (
+    record?.is === 'known' && record.value.is === 'record' && record.value.record.clusterUid === desired.cluster.uid
+  );
+}
+
 /**
  * Whether somebody has deleted the record of a machine that is still this cluster's. The machine must have a file that keelson has written, and a CA certificate
  * of the cluster. The CA alone proves nothing, because a company's CA may serve several clusters. A reset removes both, so the result is false afterwards.

@@ -84,7 +84,12 @@ export function isHalfRestored(view: View, host: HostId): boolean {
 
 /** Whether a machine has restored data that no etcd has used yet. */
 export function isUnused(view: View): boolean {
-  return view.desired.members.some(({ host }) => dataOn(view, host)?.restored !== undefined);
+  return view.desired.members.some(({ host }) => hasUnused(view, host));
+}
+
+/** Whether an interrupted restore has left data on the machine that was never used. */
+export function hasUnused(view: View, host: HostId): boolean {
+  return dataOn(view, host)?.restored !== undefined;
 }
 
 /**

@@ -1,9 +1,8 @@
 import { inventoryIn } from '../../facts/inventory.ts';
-import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
-import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { hasOurRecord } from '../../state/known-machine.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { holdsData } from '../../state/new-member.ts';
 import { versionsOfManifests } from '../../state/upgrade.ts';
@@ -21,7 +20,9 @@ type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
  */
 const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
   const { cluster, leaving, nodes } = view.desired;
-  const held = leaving.filter(({ host, replaced }) => !replaced && !destroyed.includes(host) && isOurs(view, host));
+  const held = leaving.filter(
+    ({ host, replaced }) => !replaced && !destroyed.includes(host) && hasOurRecord(view, host),
+  );
   if (held.length === 0) return [];
   const works = held.some(({ host, member }) => member !== null && memberHealth(view, host) === null);
   const names = held.map(({ host }) => host).join(', ');
@@ -36,14 +37,6 @@ const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
     return { ...refusal('restore.may-live', message, host), action };
   });
 };
-
-/** Whether the machine answers, and has the cluster's record. */
-function isOurs({ desired, facts }: View, host: HostId): boolean {
-  const record = facts.hosts.get(host)?.record;
-  return (
-    record?.is === 'known' && record.value.is === 'record' && record.value.record.clusterUid === desired.cluster.uid
-  );
-}
 
 /** Refuses a minor version that is older than the lost cluster's. The cluster's workers still run, and a kubelet must not be newer than an API server. */
 const olderVersion: RestoreRefusal = (view) => {

@@ -1,9 +1,12 @@
 import type { View } from '../../facts/types.ts';
-import { refusal } from '../../model/finding.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { list } from '../../model/text.ts';
+import { BEFORE_RESTORE } from '../../ports/commands/restore.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { hasOurRecord } from '../../state/known-machine.ts';
 import { restoredOn } from '../../state/restored-on.ts';
-import { clustersAside } from '../../state/set-aside-data.ts';
+import { clustersAside, hasUnused, isBetween } from '../../state/set-aside-data.ts';
 import { oldEncryption } from './encryption.ts';
 import { oldAuthority } from './old-authority.ts';
 import { oldHistory } from './old-history.ts';
@@ -20,9 +23,15 @@ export const oldVault: PlanRefusal = (view) => {
   if (!isFounded(phase) || present === null) return [];
   const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view), ...oldHistory(view)].slice(0, 1);
   if (rotated.length > 0) return rotated;
-  // If cluster.yaml lists only new machines, only the leaving ones show a restore.
-  const restored = leaving.map(({ host }) => host).filter((host) => clustersAside(view, host).includes(present));
-  const hosts = [...machines.map(({ id }) => id), ...restored];
+  const isEnded = (host: HostId): boolean => clustersAside(view, host).includes(present);
+  const listed = machines.map(({ id }) => id);
+  const all = [
+    ...listed,
+    ...leaving.map(({ host }) => host).filter((host) => isEnded(host) || hasOurRecord(view, host)),
+  ];
+  // The old data and the restored data may be on different machines, and cluster.yaml may list neither. Without a sign of a restore, leaving machines are left
+  // out: they may have missed an earlier one.
+  const hosts = all.some(isEnded) ? all : listed;
   const recorded = hosts.flatMap((host) => {
     const fact = view.facts.hosts.get(host)?.record;
     const record = fact?.is === 'known' && fact.value.is === 'record' ? fact.value.record : undefined;
@@ -34,10 +43,26 @@ export const oldVault: PlanRefusal = (view) => {
   // After a restore the machines get the new id one by one. A machine that was unreachable during the restore has the old id until it joins again.
   const isOld = ended.has(present) || (restoredOn(view) === undefined && !recorded.some(({ id }) => id === present));
   const [first] = isOld ? later : servedInstead(view, present, ended);
-  if (first === undefined) return [];
+  if (first === undefined) return restoredElsewhere(view, present);
   const message = `${first.host} belongs to etcd cluster ${first.id}, but the vault knows only ${present}: a backup was restored after this copy of the vault was made`;
   return [refusal('safety.vault-old', message, first.host)];
 };
+
+/**
+ * Refuses when a restore has stopped all known members, and none of them has the restored data. A restore brings the data before it stops anything, so that
+ * data is on a machine that has joined after this copy of the vault was made.
+ */
+function restoredElsewhere(view: View, present: string): Finding[] {
+  const { members, leaving, config } = view.desired;
+  const known = [...members, ...leaving.filter(({ member }) => member !== null)].map(({ host }) => host);
+  const [first] = known;
+  if (first === undefined || restoredOn(view) !== undefined) return [];
+  if (!known.every((host) => isBetween(view, host) && !hasUnused(view, host))) return [];
+  const { dataDir } = config.spec.etcd;
+  const message = `a restore has stopped etcd on ${list(known)}, and the restored data is on no machine that cluster.yaml or this copy of the vault knows`;
+  const action = `Take the newest cluster.yaml and vault folder. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
+  return [{ ...refusal('safety.vault-old', message), action }];
+}
 
 /**
  * Returns the members that have a quorum, but serve a different etcd cluster than the vault records. Members that an unfinished restore has started are left

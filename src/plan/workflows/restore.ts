@@ -9,7 +9,7 @@ import { wasCleared } from '../../state/control-plane.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
-import { canPutBack, keptOn } from '../../state/set-aside-data.ts';
+import { canPutBack, hasUnused, keptOn } from '../../state/set-aside-data.ts';
 import { standingControlPlanes } from '../../state/upgrade.ts';
 import { encryptionGivenUp } from '../../steps/encryption/encryption-moved.ts';
 import { etcdCertificates } from '../../steps/etcd/etcd-certificates.ts';
@@ -44,9 +44,10 @@ export function restoreCandidates(
   const params = { file, sha256, bytes: String(bytes), createdAt, revision, etcdVersion, from, restore: word };
   // Damaged certificates are replaced here, because no client could connect to the restored member with them. `apply` cannot repair them first, because it
   // refuses to run while etcd has no data.
-  const mended = mendable(view, first.host)
-    ? [add(etcdCertificates, first.host, [], 'the restored member needs certificates that work')]
-    : [];
+  const mended =
+    mendable(view, first.host) || isHalfAdded(view, first.host)
+      ? [add(etcdCertificates, first.host, [], 'the restored member needs certificates that work')]
+      : [];
   const brought = add(
     etcdDataBrought,
     first.host,
@@ -84,12 +85,19 @@ function serversToResume(view: View, first: HostId): readonly HostId[] {
 
 /** Lists the step that starts the kubelet if it is stopped. Otherwise the restore would stop all members, and the restored member would never start. */
 function startKubelet(view: View, on: HostId, add: Add): readonly string[] {
+  const why = 'it has to run the restored member';
+  if (isHalfAdded(view, on)) return [add(kubeletService, on, [], why)];
   const units = view.facts.hosts.get(on)?.units;
   // If the units are unknown, the step is listed, and the planner reports why it cannot judge the step.
   const runs = units?.is === 'known' && units.value.get(KUBELET)?.active === 'active';
   if (runs || wasCleared(view, on) || isToJoin(view, on)) return [];
   const { topology } = view.desired.config.spec.etcd;
-  return [add(topology === 'stacked' ? nodeKubelet : kubeletService, on, [], 'it has to run the restored member')];
+  return [add(topology === 'stacked' ? nodeKubelet : kubeletService, on, [], why)];
+}
+
+/** Whether the machine is new in an external etcd. The apply that adds it may have been interrupted before it had a kubelet and certificates. */
+function isHalfAdded(view: View, on: HostId): boolean {
+  return view.desired.config.spec.etcd.topology === 'external' && isToJoin(view, on);
 }
 
 /** Lists the steps that put back the data that an interrupted restore has moved aside. The list is empty if the restored data may already have been used. */
@@ -105,12 +113,6 @@ export function discardCandidates(view: View): readonly Candidate[] {
     if (keptOn(view, host).length > 0 || hasUnused(view, host))
       add(oldDataRemoved, host, [], 'nobody needs it any more');
   return found;
-}
-
-/** Whether an interrupted restore has left data that was never used. */
-function hasUnused({ facts }: View, host: HostId): boolean {
-  const data = facts.hosts.get(host)?.etcdData;
-  return data?.is === 'known' && data.value.restored !== undefined;
 }
 
 /** Returns the machines that answer, and on which etcd or an API server may run. */
