@@ -1,6 +1,7 @@
 import { keyWords } from '../../../src/desired/key-rotation.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Intent } from '../../../src/plan/types.ts';
+import { BEFORE_RESTORE } from '../../../src/ports/commands/restore.ts';
 import { age } from '../sim/ageing.ts';
 import { apply } from '../sim/apply.ts';
 import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';
@@ -15,9 +16,10 @@ import {
   type UnderFire,
   underFire,
 } from '../sim/under-fire.ts';
+import { present } from '../sim/versions.ts';
 import { configOf, policy, subjectOf } from '../sim/world.ts';
 import type { Takeover } from './desks.ts';
-import { allListed, type Edit, edited, editLine } from './edits.ts';
+import { allListed, type Edit, edited, editLine, membersOf } from './edits.ts';
 import { type KeysEvent, keysKinds, withTheftOf } from './keys.ts';
 import { always, type Kind, type Kinds, seconds } from './kind.ts';
 import type { Life } from './life.ts';
@@ -98,7 +100,8 @@ const kinds: Kinds<LifeEvent> = {
     line: (act) => `keelson apply${(act.except ?? []).map((host) => ` --except ${host}`).join('')}${fire(act)}`,
   },
   restore: {
-    fits: ({ restores }, { file }) => (file === undefined ? restores.hasBackup : restores.has(file)),
+    fits: (life, { file }) =>
+      (file === undefined ? life.restores.hasBackup : life.restores.has(file)) && !hasMovedUnseen(life),
     happens: (life, act) => {
       life.hasRestored = true;
       life.backsUpSince = null;
@@ -226,6 +229,19 @@ export async function happens(life: Life, event: LifeEvent): Promise<void> {
 
 export function lineOf(event: LifeEvent): string {
   return kindOf(event).line(event);
+}
+
+/**
+ * Whether etcd serves only on machines that this checkout does not know, and nothing shows it: no API server is ready, and a former member was cleared.
+ * A restore then starts a second cluster. docs/limits.md says so, and the operators of lives heed it.
+ */
+function hasMovedUnseen({ sim, shape }: Life): boolean {
+  const serving = sim.etcd.serving();
+  if (serving.length === 0 || serving.some((host) => sim.knows(host))) return false;
+  // The API servers of an external etcd name its members in their manifests.
+  if (shape.nodes?.topology === 'external' || present(sim) !== undefined) return false;
+  const pathsOn = (host: string) => [...(sim.machines.get(hostId(host))?.files.keys() ?? [])];
+  return membersOf(shape).some((host) => !pathsOn(host).some((path) => path.includes(BEFORE_RESTORE)));
 }
 
 /** Whether such a cluster.yaml can be read: some fields need others. */

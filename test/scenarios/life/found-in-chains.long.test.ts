@@ -378,6 +378,58 @@ const found: readonly Found[] = [
     shape: of('stacked-3+1@services'),
     events: [{ is: 'power-cut', backMs: 4883 }, { is: 'back-up' }, edits({ replaces: ['cp-1', 'cp-2'] }), applies],
   },
+  {
+    what: 'encryption is switched on while an external etcd is rebuilt from a backup',
+    shape: of('external-1+1+1'),
+    events: [givenAway('etcd-0'), edits({ encrypts: ['secrets'] })],
+  },
+  {
+    what: 'the restored member had no old data and is to leave, and the vault is older than the restore',
+    shape: of('stacked-3+1'),
+    events: [
+      wipe('cp-0'),
+      wipe('cp-2'),
+      { is: 'from-member' },
+      edits({ replaces: ['cp-0'] }),
+      { is: 'colleague', at: 'desk-2', takes: 'cluster.yaml' },
+    ],
+  },
+  {
+    what: 'a kubelet has stopped, and an agent crashes on the worker that is upgraded before its repair',
+    shape: older('stacked-1+3'),
+    events: [
+      upgrade,
+      { ...applies, except: ['worker-0', 'worker-1', 'worker-2'] },
+      strikes({ is: 'drift', host: 'worker-0', drift: 'stop kubelet' }),
+      aMinute,
+      { is: 'deploy', app: 'mesh' },
+    ],
+  },
+  {
+    what: 'an external etcd is rebuilt from a backup that is older than an upgrade and a control plane',
+    shape: older('external-1+1+1'),
+    events: [upgrade, edits({ adds: 'cp' }), applies, destroy('etcd-0')],
+  },
+  {
+    what: 'a restore finds only new machines in cluster.yaml, and the first one is half set up',
+    shape: of('3'),
+    events: [
+      edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-2'] }),
+      { ...applies, cuts: [{ at: 100, form: 'reply-lost' }] },
+      restores,
+    ],
+  },
+  {
+    what: 'a restore has started etcd on a new machine, and somebody who does not know that machine restores again',
+    shape: of('3'),
+    events: [
+      edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-2'] }),
+      { ...applies, cuts: [{ at: 180, form: 'reply-lost' }] },
+      restores,
+      colleague('desk-2'),
+      restores,
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -107,22 +107,22 @@ export class UseWatch {
 export function checkUpkeep(sim: SimCluster, shape: Shape, ended: Applied): void {
   // A removal that cannot drain its node refuses the whole plan, with or without an upgrade.
   const removes = recordedIn(sim.vault).some(({ name }) => !allListed(shape).includes(name));
-  const hasCome =
-    ended.is === 'done' ||
-    ended.is === 'nothing-to-do' ||
-    (!removes && /^(?:drain\.|upgrade\.webhook)/.test(codeOf(ended) ?? ''));
+  const isStopped = !removes && /^(?:drain\.|upgrade\.webhook)/.test(codeOf(ended) ?? '');
+  const hasCome = ended.is === 'done' || ended.is === 'nothing-to-do' || isStopped;
   const versionOn = (host: string) => {
     const machine = sim.machines.get(hostId(host));
     return machine === undefined ? undefined : kubeletOf(machine)?.version;
   };
   const isBehind = (host: string): boolean => gitVersion(versionOn(host) ?? shape.version ?? '') !== shape.version;
-  if (!hasCome || sim.vault.inventory?.kubernetesVersion !== shape.version) return;
+  if (!hasCome || shape.version === undefined || sim.vault.inventory?.kubernetesVersion !== shape.version) return;
   const behind = listed(shape, 'worker').filter(isBehind);
   const isWell = allListed(shape).every(
     (host) => sim.answers(hostId(host)) && sim.machines.get(hostId(host))?.clockSkewMs === 0,
   );
   if (behind.length === 0 || !isWell || sim.deskAheadMs !== 0) return;
-  const unjoined = listed(shape, 'worker').filter((host) => versionOn(host) === undefined);
+  // A node whose kubelet has stopped is repaired after the upgrade of the others, because the repair may fail (`postponedWorkers`).
+  const isPostponed = (host: string): boolean => isStopped && hasJoined(sim, host);
+  const unjoined = listed(shape, 'worker').filter((host) => versionOn(host) === undefined && !isPostponed(host));
   for (const waiting of [...unjoined.map((host) => `${host} has not joined`), ...oldCertificates(sim)])
     sim.violate('upkeep-first', `${waiting}, while the upgrade of ${behind.join(' and ')} waits`);
 }
@@ -135,6 +135,11 @@ export function checkPatches(sim: SimCluster, shape: Shape): void {
     if (sim.lists(node) && read?.includes(KUBELET_PATCH) !== true)
       sim.violate('patches-kept', `the kubelet of ${node} runs without its patch`);
   }
+}
+
+function hasJoined(sim: SimCluster, name: string): boolean {
+  const node = present(sim)?.find({ apiVersion: 'v1', kind: 'Node', name });
+  return Boolean(node) && sim.machines.get(hostId(name))?.files.has(KUBECONFIG) === true;
 }
 
 function runningNodes(sim: SimCluster): readonly HostId[] {
