@@ -18,6 +18,7 @@ import { formerDataDir } from '../../state/former-data-dir.ts';
 import { countsInVain, lossOf } from '../../state/lost-member.ts';
 import { hasManifest, memberHealth } from '../../state/member-health.ts';
 import { isMember } from '../../state/new-member.ts';
+import { refuseEndedKubelet } from '../kubernetes/kubelet/node-kubelet-config.ts';
 import { must } from '../lib/must.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { whenConnected } from '../lib/when-connected.ts';
@@ -156,22 +157,30 @@ async function refuseEnded({ world, on }: Joining): Promise<void> {
 }
 
 async function promote(joining: Joining, id: string): Promise<void> {
-  const { world, through } = joining;
-  await until(joining, 'gets no vote', async () => {
+  const { world, view, on, through } = joining;
+  const isPromoted = async (): Promise<string | null> => {
     const promoted = await world.etcd.memberPromote(through, id, world.signal);
     if (promoted.is === 'ok') return null;
     // The member may have been promoted although the answer was lost, so etcd's member list decides.
     const now = (await membersOf(joining)).find((m) => m.id === id);
     return now?.isLearner === false ? null : promoted.message;
-  });
+  };
+  // The kubelet runs the learner by now, and etcd's answer does not show that the kubelet has ended.
+  await until(joining, 'gets no vote', isPromoted, () => refuseEndedKubelet(world, view, on));
 }
 
-/** Polls `look` until it returns null, and rejects after the timeout `memberHealthy`. Any other result of `look` is the reason why the wait continues. */
-async function until({ world, view, on }: Joining, fails: string, look: () => Promise<string | null>): Promise<void> {
+/** Polls `look` until it returns null, and rejects after the timeout `memberHealthy`. Any other result of `look` is the reason why the wait continues. `explain` may reject with a better reason. */
+async function until(
+  { world, view, on }: Joining,
+  fails: string,
+  look: () => Promise<string | null>,
+  explain?: () => Promise<void>,
+): Promise<void> {
   const within = view.desired.config.spec.timeouts.memberHealthy;
   const wait = { within, everyMs: POLL_MS, mayStop: false };
   const why = await waitUntil(world, wait, look);
   if (why === null) return;
+  await explain?.();
   throw new KeelsonError('etcd.not-healthy', `the new member of etcd on ${on} ${fails} within ${within}: ${why}`, {
     host: on,
   });

@@ -148,6 +148,12 @@ function isDownWithIt(view: View, { host, name }: Node): boolean {
   return file !== null && fileChanges(facts.files.value, file).length === 0;
 }
 
+/** Rejects with `kubelet.ends` if the kubelet is known to be down, and does not come back. */
+export async function refuseEndedKubelet(world: World, view: View, on: HostId): Promise<void> {
+  const unit = (await ifTold(askFact(world.host, unitsProbe, view.desired, world.signal)))?.get(KUBELET);
+  if (unit !== undefined && unit.active !== 'active') await kubeletStays(world, view, on, 0);
+}
+
 /** Waits until a new process of the kubelet has run for {@link STAYS_MS}. Rejects with `kubelet.ends`. */
 export async function kubeletStays(world: World, view: View, on: HostId, before: number): Promise<void> {
   let runs = { pid: 0, since: 0 };
