@@ -1,4 +1,5 @@
 import { keyWords } from '../../../src/desired/key-rotation.ts';
+import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Intent } from '../../../src/plan/types.ts';
 import { BEFORE_RESTORE } from '../../../src/ports/commands/restore.ts';
@@ -89,7 +90,7 @@ const kinds: Kinds<LifeEvent> = {
       `the operator at ${at} goes on, and takes over ${takes === 'cluster.yaml' ? 'cluster.yaml, but not the vault' : takes}`,
   },
   apply: {
-    fits: always,
+    fits: (life) => !isAnotherCluster(life),
     happens: async (life, act) => {
       const { sim, shape, mutation } = life;
       const ended = await life.use.during(shape, () =>
@@ -131,7 +132,7 @@ const kinds: Kinds<LifeEvent> = {
     line: (act) => `keelson ${commandOf(act.intent)}${fire(act)}`,
   },
   renew: {
-    fits: ({ sim }) => sim.handedOver,
+    fits: (life) => life.sim.handedOver && !isAnotherCluster(life),
     happens: async ({ sim, shape, mutation, use }, act) => {
       // Simulated certificates begin at midnight, so those of today count as new.
       const issuedBefore = new Date(Math.floor(sim.clock.wallMs() / DAY_MS) * DAY_MS - 3_600_000).toISOString();
@@ -242,6 +243,12 @@ function hasMovedUnseen({ sim, shape }: Life): boolean {
   if (shape.nodes?.topology === 'external' || present(sim) !== undefined) return false;
   const pathsOn = (host: string) => [...(sim.machines.get(hostId(host))?.files.keys() ?? [])];
   return membersOf(shape).some((host) => !pathsOn(host).some((path) => path.includes(BEFORE_RESTORE)));
+}
+
+/** Whether this checkout has no vault, and lists no machine of the cluster. It then describes another cluster, and a life has only one. */
+function isAnotherCluster({ sim, shape, newest }: Life): boolean {
+  if (sim.vault.identity !== null || newest.vault.identity === null) return false;
+  return !allListed(shape).some((host) => sim.machines.get(hostId(host))?.files.has(paths.record));
 }
 
 /** Whether such a cluster.yaml can be read: some fields need others. */

@@ -6,6 +6,7 @@ import { planOf } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
+import type { LifeEvent } from './events.ts';
 import { liveAgain } from './play.ts';
 import {
   aMinute,
@@ -30,6 +31,13 @@ const renewing = (text: string): Shape => ({ ...of(text), changed: ['renewal and
 const older = (text: string): Shape => ({ ...shapeOf(text, 'packages'), version: 'v1.35.4' });
 const upgrade = edits({ version: 'v1.36.3' });
 const losesRecord = (host: string) => strikes({ is: 'drift', host, drift: 'remove host record' });
+
+const joinWithWrongSetting: readonly LifeEvent[] = [
+  edits({ changes: 'a field that the kubelet refuses' }),
+  applies,
+  edits({ replaces: ['cp-0', 'cp-1', 'cp-2'] }),
+  { is: 'colleague', at: 'desk-2', takes: 'cluster.yaml' },
+];
 
 const found: readonly Found[] = [
   {
@@ -430,11 +438,27 @@ const found: readonly Found[] = [
       restores,
     ],
   },
+  {
+    what: 'a wrong setting of the kubelets is recorded in one copy of the vault, and control planes join with another',
+    shape: of('stacked-3+1'),
+    events: joinWithWrongSetting,
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
   const { violations, events: played } = await liveAgain({ seed: 1, shape, isNew }, events);
   expect([violations, played]).toEqual([[], events]);
+});
+
+it('a join names the kubelet when that is why the new member gets no vote', async () => {
+  const { trace } = await liveAgain({ seed: 1, shape: of('stacked-3+1') }, joinWithWrongSetting);
+  expect(trace.join('\n')).toContain('kubelet.ends: the kubelet on cp-3 does not stay up: imageGCHighThresholdPercent');
+});
+
+it('without a vault, nobody applies a cluster.yaml that lists only other machines', async () => {
+  const events = [applies, colleague('desk-2'), edits({ replaces: ['etcd-0'] })];
+  const lived = await liveAgain({ seed: 1, shape: of('1'), isNew: true }, [...events, applies]);
+  expect([lived.violations, lived.events]).toEqual([[], events]);
 });
 
 it('a worker leaves although somebody has deleted the files by which keelson knows a node', async () => {

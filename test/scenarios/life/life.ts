@@ -128,7 +128,10 @@ export class Life {
     this.formerVaults.push(before);
     for (const { name } of recordedIn(this.newest.vault))
       if (!recordedIn(before).some((host) => host.name === name)) this.overlooked.add(name);
+    const { told, inventory } = this.newest.vault;
     this.newest = this.checkout;
+    // git merges two copies in which interrupted runs have written different files.
+    if (vault.told === null && vault.inventory === inventory && before.told === null) this.newest.vault.told = told;
   }
 
   /** Lets the operator at another computer go on. */
