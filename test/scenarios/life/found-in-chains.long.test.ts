@@ -443,6 +443,15 @@ const found: readonly Found[] = [
     shape: of('stacked-3+1'),
     events: joinWithWrongSetting,
   },
+  {
+    what: 'an apply is cut off between the inventory and the first backup timer, and a year passes',
+    shape: of('5'),
+    events: [
+      edits({ changes: 'backups to a file server' }),
+      { ...applies, cuts: [{ at: 82, form: 'not-run' }] },
+      days(366),
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -97,13 +97,13 @@ export class Life {
     this.sim.note(`cluster.yaml is ${shapeText(shape)} ${shape.version ?? ''} ${(shape.changed ?? []).join(', ')}`);
   }
 
-  /** Says that `apply` has come to its end. */
-  applies(): void {
+  /** Says that `apply` has written the inventory. The backup timers come after it, so only a run that `isDone` is sure to have set them. */
+  applies({ isDone = true } = {}): void {
     // Machines that are to leave may wait for a second plan.
     const waits = this.sim.vault.inventory?.hosts.some(({ name }) => !this.sim.lists(name)) === true;
     if (!waits) this.applied = this.shape;
     this.restores.over();
-    const backsUp = subjectOf(this.shape).config.spec.backup !== undefined;
+    const backsUp = subjectOf(this.shape).config.spec.backup !== undefined && (isDone || this.timers.makeBackups);
     this.backsUpSince = backsUp ? (this.backsUpSince ?? this.sim.clock.monotonicMs()) : null;
   }
 

@@ -48,8 +48,9 @@ async function live(born: Born, mutation: Mutation, next: (life: Life) => LifeEv
       const before = { ...sim.vault };
       life.watch.seeCommand();
       await (mayRemoveData(event) ? happens(life, event) : keepingData(sim, () => happens(life, event)));
-      // Only an apply that comes to its end writes it.
-      if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew')) life.applies();
+      // Only the extras of an apply come after it.
+      if (sim.vault.inventory !== before.inventory && (event.is === 'apply' || event.is === 'renew'))
+        life.applies({ isDone: false });
       if (event.is !== 'colleague' && event.is !== 'vault-file') life.compare(before);
       if (sim.check().length > 0) break;
       // Whoever makes a cluster makes a backup.

@@ -28,6 +28,11 @@ export class Timers {
     return ['renewal', 'maintenance', 'backup'].some((name) => this.#having(name).length > 0);
   }
 
+  /** Whether any machine has the timer for backups, even if the machine is down. */
+  get makeBackups(): boolean {
+    return [...this.#sim.machines.values()].some(({ files }) => files.has(paths.backupTimer));
+  }
+
   /** Lets the renewal timers fire. A certificate must then be renewed if it ends within a month and has a successor. */
   async renew(): Promise<void> {
     const sim = this.#sim;
