@@ -23,7 +23,15 @@ export function isControlPlane(view: View, on: HostId): boolean {
     const alone = view.desired.controlPlanes.size === 1 && state.kubeconfigs.has('admin');
     return begun || alone || isKnownMachine(view, on);
   }
-  return isMarked(view, on) && (begun || state.kubeconfigs.has('kubelet'));
+  return isMarked(view, on) && !isBootstrapping(state) && (begun || state.kubeconfigs.has('kubelet'));
+}
+
+/**
+ * Whether a join has ended before the kubelet got its certificate. The token is gone by then, so only another join helps. A control plane that joins again
+ * looks complete otherwise, because its former Node has the label.
+ */
+export function isBootstrapping({ kubeconfigs, kubeletCertificate, kubeadmPids }: NodeFact): boolean {
+  return kubeconfigs.has('bootstrap-kubelet') && !kubeletCertificate && kubeadmPids.length === 0;
 }
 
 /** Whether the control plane is left of a cluster whose external etcd a restore makes anew. Its API server may still name the lost members. */

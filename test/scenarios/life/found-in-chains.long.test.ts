@@ -452,6 +452,11 @@ const found: readonly Found[] = [
       days(366),
     ],
   },
+  ...['cp-0', 'cp-2'].map((host) => ({
+    what: `${host} joins again with a setting that its API server refuses, so its kubelet gets no certificate`,
+    shape: of('stacked-3+1'),
+    events: [edits({ changes: 'a value that the API server refuses when it starts' }), reset(host), applies],
+  })),
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

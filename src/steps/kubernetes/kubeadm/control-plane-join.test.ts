@@ -82,7 +82,12 @@ describe('the verdict', () => {
       ['remove /etc/kubernetes/bootstrap-kubelet.conf, which is left of an interrupted join'],
     ],
     ['kubeadm is still at it', { node: { ...ended, kubeadmPids: [4711] } }, 'satisfied'],
-    ['the kubelet has no certificate yet', { node: { ...ended, kubeletCertificate: false } }, 'satisfied'],
+    [
+      'the kubelet has no certificate yet',
+      { node: { ...ended, kubeletCertificate: false, kubeadmPids: [4711] } },
+      'satisfied',
+    ],
+    ['kubeadm has ended, and the kubelet has no certificate', { node: { ...ended, kubeletCertificate: false } }, JOIN],
     // The machine has joined, whatever its health. To join again would disturb it.
     [
       'its API server is starting',

@@ -13,7 +13,7 @@ import type { World } from '../../../ports/world.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
-import { isMarked } from '../../../state/control-plane.ts';
+import { isBootstrapping, isMarked } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { countsInVain } from '../../../state/lost-member.ts';
 import { memberHealth } from '../../../state/member-health.ts';
@@ -145,7 +145,7 @@ function memberChanges(view: View, on: HostId): readonly string[] {
 /** Whether the machine has joined, even if it is not healthy now. Other steps restore static pods that were removed after the join. */
 function joined(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
-  if (!isMarked(view, on) || state?.kubeletConfigured !== true) return false;
+  if (!isMarked(view, on) || state?.kubeletConfigured !== true || isBootstrapping(state)) return false;
   const begun = components.some((name) => state.manifests.has(name));
   return begun || (state.kubeconfigs.has('kubelet') && memberProblem(view, on) === null);
 }
