@@ -457,6 +457,16 @@ const found: readonly Found[] = [
     shape: of('stacked-3+1'),
     events: [edits({ changes: 'a value that the API server refuses when it starts' }), reset(host), applies],
   })),
+  {
+    what: 'the only control plane is lost, and a second one has keys of a join that was given up',
+    shape: older('stacked-1+1'),
+    events: [
+      edits({ adds: 'cp' }),
+      { ...applies, cuts: [{ at: 100, form: 'not-run' }] },
+      { is: 'take-back' },
+      destroy('cp-0'),
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -256,6 +256,11 @@ async function restore(life: Life): Promise<boolean> {
   const { action = '', host } = ended.is === 'failed' ? ended.error.toJSON() : {};
   if (codeOf(ended) === 'safety.vault-old' && (await followsAdvice(life, action, host))) return true;
   if (action.startsWith('Put v1.36.3 back')) return newerVersion(life);
+  // No former cluster.yaml lists a machine whose join was interrupted, so the operator takes the other way that the message names.
+  if (host !== undefined && action.includes('switch them off instead') && !allListed(life.applied).includes(host)) {
+    sim.destroy(hostId(host));
+    return true;
+  }
   // The message says to list the machines again, or to restore the old value.
   return /^(?:change\.|restore\.may-live|backup\.program)/.test(codeOf(ended) ?? '') ? takeBack(life) : true;
 }
