@@ -23,10 +23,10 @@ export function separateHolders(sim: SimCluster): string[] {
   );
 }
 
-/** keelson takes a leaving machine for dead if nobody reaches it. The guide says to wipe it before it returns, so its keepalived does not count from then on. */
+/** keelson takes a leaving machine for dead if nobody reaches it, or if it has no power. The guide says to wipe it before it returns, so its keepalived does not count from then on. */
 function countsAsDead(sim: SimCluster, id: HostId): boolean {
   if (sim.lists(id)) sim.takenForDead.delete(id);
-  else if (sim.links.isIsolated(id)) sim.takenForDead.add(id);
+  else if (sim.links.isIsolated(id) || (sim.machines.get(id)?.up === false && !sim.knows(id))) sim.takenForDead.add(id);
   return sim.takenForDead.has(id);
 }
 

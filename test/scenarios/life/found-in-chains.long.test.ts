@@ -467,6 +467,16 @@ const found: readonly Found[] = [
       destroy('cp-0'),
     ],
   },
+  {
+    what: 'a control plane with keepalived is replaced while it has no power, and comes back',
+    shape: of('stacked-3+1@services'),
+    events: [
+      strikes({ is: 'power-off', host: 'cp-1', backMs: 86_400_000 }),
+      aMinute,
+      edits({ replaces: ['cp-1'] }),
+      applies,
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
