@@ -5,7 +5,7 @@ kind: Cluster
 metadata:
   name: lab
 spec:
-  kubernetesVersion: v1.36.3
+  kubernetesVersion: v1.37.3
   ssh:
     user: root
     identityFile: ~/.cache/keelson/demo-external-full/id_ed25519

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { storageClass } from '../../lab/etcd-set-nodes.ts';
 import type { MeasuredCommand } from '../lib/measured.ts';
 import type { Site } from '../lib/site.ts';
@@ -54,8 +55,8 @@ const config = {
   kind: 'EtcdCluster',
   metadata: { name: 'etcd' },
   spec: {
-    version: 'v3.6.8',
-    image: { repository: 'registry.k8s.io/etcd', tag: '3.6.8-0' },
+    version: `v${defaultEtcdVersion}`,
+    image: { repository: 'registry.k8s.io/etcd', tag: `${defaultEtcdVersion}-0` },
     tls: { clients: false, peers: false },
     storage: { size: '8Gi', storageClass: storageClass.metadata.name },
   },

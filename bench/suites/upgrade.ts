@@ -1,4 +1,5 @@
-import { ensureBundle, olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { ensureBundle } from '../../lab/bundle/index.ts';
+import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { accessIn } from '../../test/e2e/api-client.ts';
 import { type ApiLoad, startApiLoad } from '../../test/e2e/api-load.ts';
 import { machinesOf } from '../contenders/cluster.ts';

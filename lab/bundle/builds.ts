@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
+import { withoutCandidate } from '../../src/model/version.ts';
 import { run } from './command.ts';
 import { takeFromDebian } from './debian-program.ts';
 import type { PinnedModule } from './go-program.ts';
@@ -18,6 +19,8 @@ export const pauseSource = join(import.meta.dirname, 'pause', 'main.go');
 export interface BuildsRequest {
   readonly recipe: Recipe;
   readonly kubernetesVersion: string;
+  /** The version of Kubernetes' module. It differs from `kubernetesVersion` where a release candidate stands in. */
+  readonly release: string;
   readonly architecture: Architecture;
   /** The folder that keeps single programs between builds. */
   readonly programsDir: string;
@@ -48,12 +51,12 @@ export function startBuilds(request: BuildsRequest): Builds {
   }
 
   async function makeGo(row: GoProgram): Promise<CachedProgram> {
-    const module = await pin(moduleOf(recipe, row), request.kubernetesVersion, references);
+    const module = await pin(moduleOf(recipe, row), request.release, references);
     const build = { module, package: row.package, architecture };
     return make(row.name, repositoryOf(module), build, async (workDir, output) => {
       request.progress(`${row.name} ${module.version}: building`);
       await buildGoProgram(build, workDir, output);
-      return module.version;
+      return withoutCandidate(module.version);
     });
   }
 
@@ -130,7 +133,7 @@ function moduleOf(recipe: Recipe, row: GoProgram): GoModule {
   return module;
 }
 
-async function pin(module: GoModule, kubernetesVersion: string, references: Promise<ImageReferences>) {
+async function pin(module: GoModule, release: string, references: Promise<ImageReferences>) {
   const { path, version, staging, versionVariables, cgo } = module;
   // Absent options are left out: the result is part of the program's key in the cache.
   const rest = {
@@ -140,7 +143,7 @@ async function pin(module: GoModule, kubernetesVersion: string, references: Prom
     ...(cgo === undefined ? {} : { cgo }),
   };
   if (version === 'kubernetes') {
-    return { ...rest, version: kubernetesVersion };
+    return { ...rest, version: release };
   }
   if (typeof version === 'string') {
     return { ...rest, version };

@@ -11,6 +11,7 @@ import { run } from './command.ts';
 import type { ReadyBundleAndStore } from './index.ts';
 import { cacheDir, ensureBundle } from './index.ts';
 import { makeStore } from './store.ts';
+import { defaultEtcdVersion, defaultKubernetesVersion } from './versions.ts';
 
 let bundle: ReadyBundleAndStore;
 let temp: string;
@@ -58,14 +59,23 @@ test('every file is what the manifest says, executable, and named only once', as
 
 test('the programs say the versions that they are', async () => {
   const { clientVersion } = JSON.parse(await run([program('kubeadm'), 'version', '--output', 'json']));
-  expect(clientVersion).toMatchObject({ gitVersion: 'v1.36.3', gitTreeState: 'clean', major: '1', minor: '36' });
-  expect(await run([program('kubelet'), '--version'])).toBe('Kubernetes v1.36.3\n');
+  expect(clientVersion).toMatchObject({
+    gitVersion: defaultKubernetesVersion,
+    gitTreeState: 'clean',
+    major: '1',
+    minor: defaultKubernetesVersion.split('.')[1],
+  });
+  expect(await run([program('kubelet'), '--version'])).toBe(`Kubernetes ${defaultKubernetesVersion}\n`);
   expect(await run([program('containerd'), '--version'])).toContain(' v2.4.2');
   expect(await run([program('runc'), '--version'])).toMatch(/^runc version 1\./);
   const etcd = await unpacked('etcd');
-  expect(await run([join(etcd, 'usr/local/bin/etcd'), '--version'])).toContain('etcd Version: 3.6.8');
-  expect(await run([join(etcd, 'usr/local/bin/etcdctl'), 'version'])).toContain('etcdctl version: 3.6.8');
-  expect(await run([join(etcd, 'usr/local/bin/etcdutl'), 'version'])).toContain('etcdutl version: 3.6.8');
+  expect(await run([join(etcd, 'usr/local/bin/etcd'), '--version'])).toContain(`etcd Version: ${defaultEtcdVersion}`);
+  expect(await run([join(etcd, 'usr/local/bin/etcdctl'), 'version'])).toContain(
+    `etcdctl version: ${defaultEtcdVersion}`,
+  );
+  expect(await run([join(etcd, 'usr/local/bin/etcdutl'), 'version'])).toContain(
+    `etcdutl version: ${defaultEtcdVersion}`,
+  );
 });
 
 test('only runc needs libraries of the host, and only those that systemd needs too', () => {
@@ -77,7 +87,14 @@ test('only runc needs libraries of the host, and only those that systemd needs t
 });
 
 test('the images are tagged as this kubeadm and this containerd ask for them', async () => {
-  const list = await run([program('kubeadm'), 'config', 'images', 'list', '--kubernetes-version', 'v1.36.3']);
+  const list = await run([
+    program('kubeadm'),
+    'config',
+    'images',
+    'list',
+    '--kubernetes-version',
+    defaultKubernetesVersion,
+  ]);
   const names = bundle.manifest.images.map((image) => image.name);
   expect(names).toEqual(
     list

@@ -1,8 +1,9 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { defaultKubernetesVersion, ensureBundle, ensureBundleWithoutStore } from './index.ts';
+import { ensureBundle, ensureBundleWithoutStore } from './index.ts';
 import { readFinished } from './manifest.ts';
+import { defaultKubernetesVersion } from './versions.ts';
 
 const usage = `usage: npm run bundle -- [--content C] [--kubernetes-version V] [--out DIR]
 

@@ -1,5 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { withoutCandidate } from '../../src/model/version.ts';
 import { run } from './command.ts';
 import type { GoModule } from './recipe.ts';
 
@@ -95,7 +97,8 @@ export function linkerFlags(module: PinnedModule, releaseTime: string): string {
   if (module.staging) {
     const [major = '', minor = ''] = module.version.slice(1).split('.');
     const stamp = {
-      gitVersion: module.version,
+      // A release candidate stands in for its release, because cluster.yaml can name no candidate.
+      gitVersion: withoutCandidate(module.version),
       gitMajor: major,
       gitMinor: minor,
       gitTreeState: 'clean',
@@ -117,12 +120,18 @@ function setVariables(variables: Readonly<Record<string, string>>): string {
     .join(' ');
 }
 
+/** Downloads a module, and returns the directory of its source. */
+export async function moduleDirectory(path: string, version: string): Promise<string> {
+  return (await download({ path, version }, tmpdir())).Dir;
+}
+
+async function download({ path, version }: Pick<PinnedModule, 'path' | 'version'>, cwd: string) {
+  const text = await run(['go', 'mod', 'download', '-json', `${path}@${version}`], { cwd, env: goEnvironment });
+  return JSON.parse(text) as { GoMod: string; Info: string; Dir: string };
+}
+
 async function moduleInfo(module: PinnedModule, workDir: string): Promise<{ goMod: string; time: string }> {
-  const text = await run(['go', 'mod', 'download', '-json', `${module.path}@${module.version}`], {
-    cwd: workDir,
-    env: goEnvironment,
-  });
-  const { GoMod, Info } = JSON.parse(text) as { GoMod: string; Info: string };
+  const { GoMod, Info } = await download(module, workDir);
   const { Time } = JSON.parse(await readFile(Info, 'utf8')) as { Time: string };
   return { goMod: GoMod, time: Time };
 }
@@ -155,5 +164,7 @@ const goEnvironment = {
   GO111MODULE: 'on',
   GOWORK: 'off',
   GOEXPERIMENT: '',
+  // Go fetches a newer toolchain when a module needs one.
+  GOTOOLCHAIN: 'auto',
   GOFLAGS: '-mod=mod -trimpath -buildvcs=false',
 };

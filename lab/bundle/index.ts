@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
+import { withoutCandidate } from '../../src/model/version.ts';
 import { baseDirectory, ensureBase } from '../base-image.ts';
 import { buildBundle, linkOrCopy } from './build.ts';
 import { pauseSource, startBuilds } from './builds.ts';
@@ -13,15 +14,10 @@ import type { Architecture, Bundle } from './manifest.ts';
 import { readFinished } from './manifest.ts';
 import { shortDigest, unfinished } from './program-cache.ts';
 import type { Recipe } from './recipe.ts';
-import { etcdRecipe } from './recipe.ts';
+import { etcdRecipe, withEtcdStop } from './recipe.ts';
 import { hasStore, makeStore, storeDirectory } from './store.ts';
 import { systemEntries } from './system-entries.ts';
-
-export const defaultKubernetesVersion = 'v1.36.3';
-/** The version from which tests upgrade. */
-export const olderKubernetesVersion = 'v1.35.4';
-/** The versions through which tests upgrade over several minor versions. */
-export const oldestKubernetesVersions = ['v1.33.13', 'v1.34.4', olderKubernetesVersion] as const;
+import { defaultKubernetesVersion, releaseOf } from './versions.ts';
 
 /** `etcd`: what etcd machines need. `cluster`: that, and what control planes and workers need. */
 export type BundleContent = 'etcd' | 'cluster';
@@ -78,9 +74,17 @@ export async function ensureBundleWithoutStore(request: BundleRequest = {}): Pro
 
 /** Builds or finds the programs of a control plane without machines, and returns their directory. Needs no root. */
 export async function ensureControlPlanePrograms(request: Pick<BundleRequest, 'progress'> = {}): Promise<string> {
-  const places = { ...(await placesFor({})), recipe: controlPlaneRecipe };
-  const { kubernetesVersion, architecture, recipe, programsDir } = places;
-  const dir = join(programsDir, `control-plane-${shortDigest({ format, kubernetesVersion, architecture, recipe })}`);
+  return ensurePrograms(controlPlaneRecipe, { ...request, release: defaultKubernetesVersion });
+}
+
+/** Builds or finds the Go programs of a recipe, and returns their directory. `release` is the version of Kubernetes' module. */
+export async function ensurePrograms(
+  recipe: Recipe,
+  { release, ...request }: Pick<BundleRequest, 'progress'> & { release: string },
+): Promise<string> {
+  const places = { ...(await placesFor({ kubernetesVersion: withoutCandidate(release) })), recipe, release };
+  const { architecture, programsDir } = places;
+  const dir = join(programsDir, `together-${shortDigest({ format, release, architecture, recipe })}`);
   if (existsSync(dir)) return dir;
   return locked(places, request, async (progress) => {
     if (existsSync(dir)) return dir;
@@ -107,6 +111,7 @@ export function cacheDir(): string {
 interface Places {
   readonly recipe: Recipe;
   readonly kubernetesVersion: string;
+  readonly release: string;
   readonly architecture: Architecture;
   readonly cache: string;
   readonly programsDir: string;
@@ -121,11 +126,14 @@ async function placesFor(request: BundleRequest): Promise<Places> {
   }
   const architecture = ownArchitecture();
   const pause = await readFile(pauseSource, 'utf8');
-  const id = [kubernetesVersion, architecture, ...bundleKey(content, pause)].join('-');
+  const release = releaseOf(kubernetesVersion);
+  const recipe = withEtcdStop(recipes[content], kubernetesVersion);
+  const id = [release, architecture, ...bundleKey(content, recipe, pause)].join('-');
   const cache = cacheDir();
   return {
-    recipe: recipes[content],
+    recipe,
     kubernetesVersion,
+    release,
     architecture,
     cache,
     programsDir: join(cache, 'programs'),
@@ -137,8 +145,8 @@ async function placesFor(request: BundleRequest): Promise<Places> {
 const recipes: Readonly<Record<BundleContent, Recipe>> = { etcd: etcdRecipe, cluster: clusterRecipe };
 
 /** Returns the parts of a bundle's name that depend on its content. The base file system counts where images take programs from it. */
-function bundleKey(content: BundleContent, pause: string): string[] {
-  const { goModules, goPrograms, debianPrograms, images } = recipes[content];
+function bundleKey(content: BundleContent, tables: Recipe, pause: string): string[] {
+  const { goModules, goPrograms, debianPrograms, images } = tables;
   const recipe = { format, goModules, goPrograms, debianPrograms, images, systemEntries, pause };
   if (content === 'etcd') {
     return [shortDigest(recipe)];

@@ -1,3 +1,5 @@
+import { etcdImageOf, stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
+
 /**
  * The recipe of a bundle, as tables, and the tables of the bundle for etcd machines. `cluster-recipe.ts` adds what a whole cluster needs. Each further program
  * is one row of the programs, each further image one row of the images.
@@ -128,6 +130,34 @@ export const etcdRecipe = { goModules, goPrograms, debianPrograms, images } sati
  * that is really inside.
  */
 const etcdStandIns: Readonly<Record<string, string>> = { '3.5.24': '3.5.35', '3.6.6': '3.6.5', '3.6.7': '3.6.5' };
+
+/** Adds the image of the patch version that etcd needs in an upgrade to this version of Kubernetes, as `keelson bundle create` does. */
+export function withEtcdStop(recipe: Recipe, kubernetesVersion: string): Recipe {
+  const stop = stopOnTheWayTo(kubernetesVersion);
+  if (stop === null) return recipe;
+  const rows = goPrograms.filter(({ name }) => name.startsWith('etcd'));
+  const ofStop = (name: string): string => `${name}-stop`;
+  const modules = rows.map((row): [string, GoModule] => [
+    ofStop(row.module),
+    { path: row.package, version: `v${stop}`, versionVariables: [] },
+  ]);
+  const image: ImageRecipe = {
+    name: ofStop('etcd'),
+    reference: etcdImageOf('registry.k8s.io/etcd', stop),
+    programs: Object.fromEntries(rows.map(({ name }) => [ofStop(name), `/usr/local/bin/${name}`])),
+    entrypoint: ['/usr/local/bin/etcd'],
+    system: true,
+  };
+  return {
+    ...recipe,
+    goModules: { ...recipe.goModules, ...Object.fromEntries(modules) },
+    goPrograms: [
+      ...recipe.goPrograms,
+      ...rows.map((row) => program(ofStop(row.name), ofStop(row.module), row.package)),
+    ],
+    images: [...recipe.images, image],
+  };
+}
 
 /** Full image names with their tags by the last part of the name: `etcd` is `registry.k8s.io/etcd:3.6.8-0`. */
 export type ImageReferences = ReadonlyMap<string, string>;

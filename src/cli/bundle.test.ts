@@ -26,7 +26,7 @@ function create(...more: readonly string[]) {
     '--mirror',
     `${host}=${served.url}`,
   ]);
-  return run(['bundle', 'create', '--out', out, ...mirrors, ...more]);
+  return run(['bundle', 'create', '--out', out, '--kubernetes', 'v1.36.3', ...mirrors, ...more]);
 }
 
 it('tells each program and image as it comes, then the whole', async () => {
@@ -66,4 +66,10 @@ it('with --from tells of each bundle on the way, and how to use them', async () 
   expect(said).toMatch(
     /bundle\/way\/v1\.35\.6 is whole: .*\n.*bundle is whole: .*\nnext: write v1\.36\.3 into spec\.kubernetesVersion, and this last folder into spec\.software\.bundle\n$/,
   );
+});
+
+it('has the patch version of etcd that an upgrade to 1.37 passes through', async () => {
+  await publishSmall({ folder, published: join(folder, 'published') }, 'amd64', 'etcd', 'v1.37.3');
+  const { out: said } = await create('--kubernetes', 'v1.37.3', '-o', 'json');
+  expect(JSON.parse(said).images).toContainEqual(expect.objectContaining({ name: 'registry.k8s.io/etcd:v3.6.11' }));
 });

@@ -6,6 +6,7 @@ import { type EtcdClusterConfig, EtcdClusterFile } from './etcd-cluster/schema.t
 import { clusterJsonSchema, etcdClusterJsonSchema, type JsonSchema } from './json-schema.ts';
 import { withAddresses } from './machine-names.ts';
 import { rules } from './rules/index.ts';
+import { supportedVersion } from './rules/supported-version.ts';
 import { ClusterConfig } from './schema.ts';
 import { readDocument } from './yaml/document.ts';
 import { aboutKeys, type FieldProblem, fieldProblems } from './yaml/issues.ts';
@@ -42,14 +43,15 @@ interface Found extends FieldProblem {
 
 /**
  * Parses the text of cluster.yaml into a configuration, or into a list of all its problems, in the order of the file. `file` is the file's name for messages.
- * No other file is read. `addresses` contains the addresses of machines that are listed by DNS name.
+ * No other file is read. `addresses` contains the addresses of machines that are listed by DNS name. With `anyVersion`, every version of Kubernetes is accepted.
  */
 export function parseConfig(
   text: string,
   file: string,
   addresses: ReadonlyMap<string, string> = new Map(),
+  anyVersion = false,
 ): ParsedConfig {
-  return parse(cluster, text, file, addresses);
+  return parse(anyVersion ? cluster : { ...cluster, rules: [supportedVersion, ...rules] }, text, file, addresses);
 }
 
 /** Parses the text of a file of the kind EtcdCluster into a configuration, or into a list of all its problems. */

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { DEFAULT_VERSION, NEWEST_MINOR } from '../model/kubernetes/minors.ts';
 import { Access, Namespace } from './fields/access.ts';
 import { Addons } from './fields/addons.ts';
 import { Backup } from './fields/backup.ts';
@@ -34,6 +35,7 @@ import {
   sshAddress,
   wholeNumber,
 } from './fields/grammar.ts';
+import { supportedVersions } from './fields/kubernetes-policy.ts';
 import { Monitoring } from './fields/monitoring.ts';
 import { Network } from './fields/network.ts';
 import { MachineProxy, Registries } from './fields/registries.ts';
@@ -128,6 +130,11 @@ const Software = z
       })
       .optional()
       .meta({ description: 'The package repository, with `source: packages` alone.' }),
+    containerdFrom: operatorPath.optional().meta({
+      description:
+        'Folder of a bundle of any version. Its containerd and runc run instead of those of the distribution. With `source: packages` alone.',
+      examples: ['./bundle'],
+    }),
   })
   .meta({ description: 'Where Kubernetes’ programs come from.' });
 
@@ -461,9 +468,12 @@ const Host = z.strictObject({
 const Spec = z
   .strictObject({
     kubernetesVersion: kubernetesVersion.meta({
-      description:
-        'Exact version of kubelet and kubeadm; it decides etcd’s version too. 1.33 to 1.36, tested with 1.36.',
-      examples: ['v1.36.3'],
+      description: `Exact version of kubelet and kubeadm, from ${supportedVersions}. It decides etcd’s version too.`,
+      examples: [DEFAULT_VERSION],
+    }),
+    allowUntestedVersion: reason.optional().meta({
+      description: `Why this cluster tries v1.${NEWEST_MINOR + 1}, which this keelson does not know. Without a reason that version is refused. Each plan warns about it.`,
+      examples: ['it has a fix that we need'],
     }),
     ssh: Ssh.prefault({}),
     software: Software.prefault({}),

@@ -142,11 +142,13 @@ describe('clusterTemplate', () => {
 
   it('shows what a cluster has', () => {
     const text = clusterTemplate(cluster);
-    for (const key of ['endpoint', 'loadBalancer', 'certSANs', 'podSubnet', 'kubeProxy', 'labels', 'taints', 'zone']) {
+    for (const key of ['endpoint', 'loadBalancer', 'certSANs', 'podSubnet', 'labels', 'taints', 'zone']) {
       expect(text).toMatch(new RegExp(`^ *# *${key}: *`, 'm'));
       expect(clusterTemplate(answers)).not.toMatch(new RegExp(`^ *# *${key}: *`, 'm'));
     }
     expect(text).toMatch(/drain:[\s\S]*joins:/);
+    const parsed = parseConfig(text, 'cluster.yaml');
+    expect(parsed.ok && parsed.config.spec.kubeProxy).toEqual({ mode: 'iptables' });
   });
 
   it('gives the load balancer what it needs when its comment is taken away, and nothing that machines may not have', () => {

@@ -54,6 +54,8 @@ function givenSpec(answers: ClusterAnswers): Given {
     ssh: defined({ user, port: sshPort, identityFile, proxyJump }),
     software: defined({ source, bundle: source === 'bundle' ? (answers.bundle ?? './bundle') : undefined }),
     etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
+    // Kubernetes will change the default mode. A cluster should change its mode only when somebody decides so.
+    ...(isEtcdAlone(answers) ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
     ...(addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? { network: ipv6Networks } : {}),
   };
@@ -107,14 +109,20 @@ function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
   const rest = Object.fromEntries(
     Object.entries(others).filter(([name]) => nodes || !OF_CONTROL_PLANES.includes(name)),
   );
-  const { bundle, repository, ...common } = software.properties ?? {};
-  const own = answers.source === 'packages' ? { repository } : answers.source === 'bundle' ? { bundle } : {};
+  const { bundle, repository, containerdFrom, ...common } = software.properties ?? {};
+  const own =
+    answers.source === 'packages' ? { repository, containerdFrom } : answers.source === 'bundle' ? { bundle } : {};
   const order = { kubernetesVersion: {}, ssh: {}, software: {} };
   const properties = { ...order, ...rest, software: { ...software, properties: defined({ ...common, ...own }) } };
   return { properties: properties as Record<string, JsonSchema> };
 }
 
-const ONLY_WITH_OTHERS = ['spec.network.cni.manifests', 'spec.network.withoutKubeProxy'];
+const ONLY_WITH_OTHERS = [
+  'spec.allowUntestedVersion',
+  'spec.controlPlane.featureGates',
+  'spec.network.cni.manifests',
+  'spec.network.withoutKubeProxy',
+];
 
 /** Returns the schema without the fields in `ONLY_WITH_OTHERS`. These are valid only when another field has a certain value. */
 function made(schema: JsonSchema, path: string): JsonSchema {

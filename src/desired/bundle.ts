@@ -40,6 +40,15 @@ export interface Bundle {
   manifest: BundleManifest;
 }
 
+/** Returns the bundle whose programs the machines get, whatever the source; undefined when there is none. */
+export function bundleIn(software: { source: string; bundle?: Bundle; runtime?: Bundle }): Bundle | undefined {
+  return software.bundle ?? software.runtime;
+}
+
+export function isOfRuntime(program: string): boolean {
+  return /^(?:containerd|ctr$|runc$)/.test(program);
+}
+
 export function programOf(manifest: BundleManifest, name: string): BundleManifest['files'][number] | undefined {
   return manifest.files.find((f) => f.name === name);
 }

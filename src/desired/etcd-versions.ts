@@ -1,3 +1,4 @@
+import { minors, nearestMinor } from '../model/kubernetes/minors.ts';
 import { compareVersions, minorOf } from '../model/version.ts';
 
 /**
@@ -6,8 +7,31 @@ import { compareVersions, minorOf } from '../model/version.ts';
  */
 const lastStops: Readonly<Record<number, string>> = { 5: '3.5.32', 6: '3.6.11' };
 
+/** Returns the patch version that all members need before they leave the minor version of `version`; null when keelson knows none. */
+export function lastStop(version: string): string | null {
+  return lastStops[minorOf(version)] ?? null;
+}
+
 /** Returns the patch version that a member needs before an upgrade to the next minor version; null when the member can be upgraded directly. */
 export function stopBeforeNext(version: string): string | null {
-  const stop = lastStops[minorOf(version)];
-  return stop === undefined || compareVersions(version, stop) >= 0 ? null : stop;
+  const stop = lastStop(version);
+  return stop === null || compareVersions(version, stop) >= 0 ? null : stop;
+}
+
+/** Returns the version of etcd that kubeadm installs. Other patch versions of Kubernetes may have another patch version of it. */
+export function ownEtcd(kubernetesVersion: string): string {
+  return nearestMinor(kubernetesVersion).etcd;
+}
+
+/** Returns the stop that etcd needs in the upgrade from the previous minor version of Kubernetes; null when it needs none. A bundle contains its image. */
+export function stopOnTheWayTo(kubernetesVersion: string): string | null {
+  const before = minors[minors.indexOf(nearestMinor(kubernetesVersion)) - 1];
+  return before === undefined || minorOf(before.etcd) === minorOf(ownEtcd(kubernetesVersion))
+    ? null
+    : lastStop(before.etcd);
+}
+
+/** Returns the image of another version of etcd in the same repository. etcd tags each of its releases with a leading v. */
+export function etcdImageOf(image: string, version: string): string {
+  return image.replace(/(?::[^:/@]+)?(?:@.*)?$/, `:v${version}`);
 }

@@ -1,27 +1,15 @@
+import { goneFrom, type List, type Minor, minors, minorsUpTo, nearestMinor } from '../model/kubernetes/minors.ts';
+import { namesIn, type RecordedProgram, recordedPrograms } from '../model/kubernetes/record.ts';
+import { remembered } from '../model/remembered.ts';
 import { minorOf } from '../model/version.ts';
-import { lockedIn } from './locked-gates.ts';
 
-/** The changes in a minor version of Kubernetes. */
-interface Minor {
-  /** The day on which the project ends its support. Source: kubernetes.io/releases. */
-  supportedUntil?: string;
-  /** Flags that this version's kubelet refuses, but that an older kubeadm may have written for the kubelet. */
-  goneKubeletFlags?: readonly string[];
-  /** Feature gates, flags and APIs that this version has removed, grouped by kind. Its programs refuse them. */
-  gone?: Partial<Readonly<Record<GoneKind, readonly string[]>>>;
-  /** The etcd minor version that this version's kubeadm installs. Set only when it differs from that of the previous Kubernetes version. */
-  ownEtcd?: string;
-  /** The oldest etcd that accepts the arguments that this version's kubeadm writes. */
-  etcd?: string;
-  /** The oldest containerd with which this version's kubelet starts. */
-  containerd?: string;
-}
+// The differences between versions of Kubernetes. All are computed from the records in model/kubernetes.
 
 /**
  * The kinds of removed setting. `gate` is a feature gate of any component, and `kubeadm-gate` is a feature gate of kubeadm. `api` is an API version that
- * `--runtime-config` can enable.
+ * `--runtime-config` can name. The name of a program stands for its flags.
  */
-type GoneKind = 'gate' | 'kubeadm-gate' | 'kubelet-flag' | 'api';
+type GoneKind = 'gate' | 'kubeadm-gate' | 'api' | RecordedProgram;
 
 /** A feature gate, flag or API that Kubernetes has removed. */
 export interface Gone {
@@ -31,75 +19,35 @@ export interface Gone {
   since: number;
 }
 
-// `goneKubeletFlags` comes from Kubernetes' CHANGELOG-1.NN.md. kubeadm removes these flags only during the upgrade to exactly that minor version.
-// `gone` comes from comparing these files of Kubernetes between the last releases of two minor versions:
-// - feature gates: test/compatibility_lifecycle/reference/versioned_feature_list.yaml
-// - kubeadm's feature gates: cmd/kubeadm/app/features/features.go
-// - kubelet flags: cmd/kubelet/app/options
-// - API versions: api/openapi-spec/v3
-const minors: Readonly<Record<number, Minor>> = {
-  33: { supportedUntil: '2026-06-28' },
-  34: {
-    ownEtcd: '3.6.0',
-    supportedUntil: '2026-10-27',
-    gone: {
-      gate: [
-        'DevicePluginCDIDevices',
-        'ElasticIndexedJob',
-        'LegacySidecarContainers',
-        'PodDisruptionConditions',
-        'StatefulSetStartOrdinal',
-      ],
-      'kubelet-flag': ['cloud-config', 'register-schedulable'],
-    },
-  },
-  35: {
-    supportedUntil: '2027-02-28',
-    goneKubeletFlags: ['pod-infra-container-image'],
-    gone: {
-      gate: [
-        'AllowServiceLBStatusOnNonLB',
-        'ComponentSLIs',
-        'CronJobsScheduledAnnotation',
-        'LoadBalancerIPMode',
-        'PodIndexLabel',
-        'ProbeHostPodSecurityStandards',
-        'SizeMemoryBackedVolumes',
-        'StatefulSetAutoDeletePVC',
-        'StrictCostEnforcementForVAP',
-        'StrictCostEnforcementForWebhooks',
-        'UserNamespacesPodSecurityStandards',
-      ],
-      'kubeadm-gate': ['WaitForAllControlPlaneComponents'],
-      // An API server does not start when --runtime-config names a removed API version. Source: pkg/server/resourceconfig/helpers.go of k8s.io/apiserver.
-      api: ['storage.k8s.io/v1alpha1', 'storagemigration.k8s.io/v1alpha1'],
-    },
-  },
-  36: {
-    supportedUntil: '2027-06-28',
-    gone: {
-      gate: [
-        'CPUCFSQuotaPeriod',
-        'CSIMigrationPortworx',
-        'HonorPVReclaimPolicy',
-        'InPlacePodVerticalScalingAllocatedStatus',
-        'InTreePluginPortworxUnregister',
-        'MemoryManager',
-        'RuntimeClassInImageCriAPI',
-        'ServiceTrafficDistribution',
-        'StructuredAuthorizationConfiguration',
-        'TopologyAwareHints',
-        'WatchFromStorageWithoutResourceVersion',
-      ],
-      'kubeadm-gate': ['ControlPlaneKubeletLocalMode'],
-      api: ['scheduling.k8s.io/v1alpha1'],
-    },
-    // Source: cmd/kubeadm/app/phases/etcd/local.go.
-    etcd: '3.6.0',
-  },
-  // Source: ContainerRuntimeVersionCheck in cmd/kubeadm/app/preflight/checks.go of v1.36.
-  37: { ownEtcd: '3.7.0', containerd: '2.0.0' },
-};
+const lists: readonly (readonly [GoneKind, List])[] = [
+  ['gate', ({ gates }) => gates],
+  ['kubeadm-gate', ({ kubeadmGates }) => kubeadmGates],
+  ['api', ({ knownApis }) => knownApis],
+  ...recordedPrograms.map((program): [GoneKind, List] => [program, ({ flags }) => flags[program]]),
+];
+
+/** Returns all feature gates, flags and APIs that an older supported version had, and that this version no longer has. */
+export const goneIn = remembered((version): readonly Gone[] =>
+  lists.flatMap(([kind, list]) => [...goneFrom(list, version)].map(([name, since]) => ({ kind, name, since }))),
+);
+
+export interface LockedGate {
+  name: string;
+  value: boolean;
+  /** The first minor version in which the gate is locked. */
+  since: number;
+}
+
+/** Returns the feature gates that the oldest supported version could still switch or did not have, and that this version has locked. */
+export const lockedIn = remembered((version): readonly LockedGate[] =>
+  [true, false].flatMap((value) => {
+    const locked = ({ lockedOn, lockedOff }: Minor) => namesIn(value ? lockedOn : lockedOff);
+    return locked(nearestMinor(version)).flatMap((name) => {
+      const first = minors.find((minor) => locked(minor).includes(name)) ?? minors[0];
+      return first === minors[0] ? [] : [{ name, value, since: minorOf(first.release) }];
+    });
+  }),
+);
 
 /**
  * The first minor version whose programs check dependencies between feature gates. They exit at their start if an enabled gate depends on a disabled one. A run
@@ -118,44 +66,25 @@ export function isGateRefused(version: string, name: string, value: unknown): bo
   );
 }
 
-/** Returns all feature gates, flags and APIs that v1.33 had and that this version no longer has. */
-export function goneIn(version: string): readonly Gone[] {
-  return upTo(minorOf(version)).flatMap(([since, { gone = {}, goneKubeletFlags: byKubeadm = [] }]) => {
-    const all = { ...gone, 'kubelet-flag': [...byKubeadm, ...(gone['kubelet-flag'] ?? [])] };
-    return Object.entries(all).flatMap(([kind, names]) =>
-      names.map((name) => ({ kind: kind as GoneKind, name, since })),
-    );
-  });
-}
-
-/**
- * Returns the etcd minor version that this version's kubeadm installs, as its first release: `3.6.0`. Source: SupportedEtcdVersion in
- * cmd/kubeadm/app/constants/constants.go.
- */
-export function ownEtcd(version: string): string {
-  return upTo(minorOf(version)).findLast(([, changes]) => changes.ownEtcd !== undefined)?.[1].ownEtcd ?? '3.5.0';
-}
-
 /** Returns the oldest etcd that starts with the arguments that this version's kubeadm writes. */
 export function oldestEtcd(version: string): string {
-  return upTo(minorOf(version)).findLast(([, { etcd }]) => etcd !== undefined)?.[1].etcd ?? '3.5.0';
+  return minorsUpTo(version).findLast((minor) => minor.oldestEtcd !== undefined)?.oldestEtcd ?? '3.5.0';
 }
 
-/** Returns the oldest containerd with which the kubelet of this minor version starts. */
-export function oldestContainerd(minor: number): string {
-  return upTo(minor).findLast(([, { containerd }]) => containerd !== undefined)?.[1].containerd ?? '1.6.0';
-}
+/** The oldest containerd with which the kubelets of all supported versions start. */
+export const OLDEST_CONTAINERD = '1.6.0';
 
-/** Returns the changes of all minor versions up to this one, the oldest first. */
-function upTo(minor: number): readonly (readonly [number, Minor])[] {
-  return Object.entries(minors)
-    .map(([since, changes]) => [Number(since), changes] as const)
-    .filter(([since]) => since <= minor);
+/** Returns the oldest containerd that its project supports with this version. */
+export function advisedContainerd(version: string): string {
+  return (
+    minorsUpTo(version).findLast((minor) => minor.advisedContainerd !== undefined)?.advisedContainerd ??
+    OLDEST_CONTAINERD
+  );
 }
 
 /** Returns the flags that kubeadm may have written for an older kubelet, but that this version's kubelet refuses. */
 export function goneKubeletFlags(version: string): readonly string[] {
-  return upTo(minorOf(version)).flatMap(([, { goneKubeletFlags: gone = [] }]) => gone);
+  return minorsUpTo(version).flatMap(({ kubeadmDrops = [] }) => kubeadmDrops);
 }
 
 /**
@@ -164,14 +93,12 @@ export function goneKubeletFlags(version: string): readonly string[] {
  */
 export const SERVER_ENDS_MS = 5_000;
 
-/** The last day of upstream's support, for each minor version that has one. */
+/** The last day of upstream's support, for each minor version. */
 export const supportEnds: ReadonlyMap<number, string> = new Map(
-  Object.entries(minors).flatMap(([minor, { supportedUntil: day }]) =>
-    day === undefined ? [] : [[Number(minor), day]],
-  ),
+  minors.map(({ release, supportedUntil: day }) => [minorOf(release), day]),
 );
 
 /** Returns the day on which the Kubernetes project ends its support for this version; null when it is not known. */
 export function supportedUntil(version: string): string | null {
-  return minors[minorOf(version)]?.supportedUntil ?? null;
+  return supportEnds.get(minorOf(version)) ?? null;
 }

@@ -37,6 +37,7 @@ const software = [
   paths.dnfKey,
   paths.registries,
   paths.proxyDropIn,
+  paths.runtimeDropIn,
 ];
 
 /** The files that steps check on every machine. The list is the same for members and other machines. */
@@ -63,6 +64,7 @@ const common: ManagedPaths = {
     paths.manifestDirectory,
     paths.imageDirectory,
     paths.containerdSeen,
+    paths.runtimeTrial,
     paths.proxyVariables,
   ],
 };

@@ -34,6 +34,10 @@ export const paths = {
   containerdDropIns: '/etc/systemd/system/containerd.service.d',
   // The name sorts after http-proxy.conf, a name that many people use for their own drop-in.
   proxyDropIn: '/etc/systemd/system/containerd.service.d/keelson-proxy.conf',
+  /** Starts the containerd of `spec.software.containerdFrom` instead of the package's. */
+  runtimeDropIn: '/etc/systemd/system/containerd.service.d/keelson-runtime.conf',
+  /** The folder in which that containerd is tried. It exists until the new containerd has served the kubelet's API. */
+  runtimeTrial: '/var/lib/keelson/next-containerd',
   /** containerd's images, containers and volumes, including those of other programs. */
   containerdState: '/var/lib/containerd',
   manifestDirectory: '/etc/kubernetes/manifests',

@@ -45,9 +45,15 @@ export type Software =
     }
   /**
    * `offered` lists the Kubernetes versions in the repository. `way` lists the intermediate versions of a multi-minor upgrade, one for each minor version. Both
-   * are read only before an upgrade, and are absent when unknown.
+   * are read only before an upgrade, and are absent when unknown. `runtime` is the bundle of `spec.software.containerdFrom`, with only the runtime's programs.
    */
-  | { source: 'packages'; repository: AptRepository; offered?: readonly string[]; way?: readonly PackagedVersion[] }
+  | {
+      source: 'packages';
+      repository: AptRepository;
+      offered?: readonly string[];
+      way?: readonly PackagedVersion[];
+      runtime?: Bundle;
+    }
   | { source: 'preinstalled' };
 
 /** Any machine in the configuration, whatever its role. */

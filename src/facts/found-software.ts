@@ -1,3 +1,4 @@
+import { bundleIn } from '../desired/bundle.ts';
 import { paths } from '../desired/paths.ts';
 import { foundSoftware } from '../ports/commands/found-software.ts';
 import { defineProbe, keyValues, only } from './probe.ts';
@@ -5,16 +6,10 @@ import type { FoundSoftware } from './types.ts';
 
 /** Finds software that keelson has not installed: files at the bundle's install paths that keelson has not recorded, and existing state of containerd. */
 export const foundSoftwareProbe = defineProbe<FoundSoftware>({
-  commands: ({ software }) =>
-    software.source === 'bundle'
-      ? [
-          foundSoftware(
-            paths.artefactStamps,
-            paths.containerdState,
-            software.bundle.manifest.files.map(({ install }) => install),
-          ),
-        ]
-      : [],
+  commands: ({ software }) => {
+    const places = bundleIn(software)?.manifest.files.map(({ install }) => install);
+    return places === undefined ? [] : [foundSoftware(paths.artefactStamps, paths.containerdState, places)];
+  },
   parse: (results) => {
     if (results.length === 0) return { programs: new Map(), hasState: false };
     const found = keyValues(only(results).stdout);

@@ -940,8 +940,13 @@ export const errorCodes = {
   },
   'check.untested-version': {
     exit: 3,
-    when: 'keelson accepts this Kubernetes version, but its tests have not created a complete cluster (control planes and workers) with it.',
-    action: 'Try the version on test machines first, or use the tested version that the message names.',
+    when: 'This keelson does not know the Kubernetes version, or a field that cluster.yaml sets for it. spec.allowUntestedVersion lets you try one minor version more.',
+    action: 'Try each change on test machines first, or use a version that the message names.',
+  },
+  'check.setting': {
+    exit: 3,
+    when: 'cluster.yaml has a flag, a feature gate or an API version that its Kubernetes version has removed, or a feature gate that it has locked to another value. As a warning, it names a setting that a later version removes.',
+    action: 'Remove or replace the setting that the message names.',
   },
   'check.images': {
     exit: 3,
@@ -1695,7 +1700,7 @@ export const errorCodes = {
   },
   'upgrade.setting': {
     exit: 5,
-    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that it has locked to another value. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. As a warning, it also names kubelets that lack values of their patches.',
+    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that it has locked to another value. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. As a warning, it also names kubelets that lack values of their patches, and passes on Kubernetes’ urgent upgrade notes.',
     action: 'Remove the setting that the message names. Then run the same command again.',
   },
   'upgrade.api': {
@@ -1706,7 +1711,7 @@ export const errorCodes = {
   },
   'upgrade.etcd': {
     exit: 5,
-    when: 'The etcd version in spec.etcd.imageTag is too old for the new Kubernetes version. Or the etcd members cannot change directly from their current version to the required one.',
+    when: 'The etcd version in spec.etcd.imageTag is too old for the new Kubernetes version. Or the etcd members cannot change from their current version to the required one. Or a member would join or leave before all members are ready for the new minor version.',
     action: 'First change etcd to the version that the message names.',
   },
   'upgrade.certificate': {
@@ -1867,7 +1872,8 @@ export const errorCodes = {
   'backup.version': {
     exit: 5,
     when: 'The backup cannot be restored, because it was made with a different minor version of etcd than the machines have.',
-    action: 'Restore the backup with the Kubernetes version that it was made with, and upgrade afterwards.',
+    action:
+      'Restore the backup with the Kubernetes version that it was made with, and upgrade afterwards. If the machines have a newer one, read “The way back” in the guide to upgrades.',
   },
 
   // --- restore

@@ -16,6 +16,11 @@ export function minorOf(text: string): number {
   return parseVersion(text)?.minor ?? Number.NaN;
 }
 
+/** Returns the release that a release candidate leads to: `v1.38.0` for `v1.38.0-rc.0`. A release stays as it is. */
+export function withoutCandidate(version: string): string {
+  return version.replace(/-.*/, '');
+}
+
 /** Returns a negative number when `a` is older than `b`, and 0 when they are the same. An unreadable version counts as the oldest. */
 export function compareVersions(a: string, b: string): number {
   const [one, other] = [parseVersion(a), parseVersion(b)];

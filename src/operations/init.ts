@@ -4,18 +4,20 @@ import { type EtcdClusterAnswers, etcdClusterTemplate } from '../config/etcd-clu
 import { parseConfig, parseEtcdCluster } from '../config/parse.ts';
 import { type ClusterAnswers, clusterTemplate, endpointFor } from '../config/template.ts';
 import { type ConfigProblem, configInvalid } from '../config/yaml/problem.ts';
+import { ownEtcd } from '../desired/etcd-versions.ts';
 import { endpointOwner } from '../desired/kubeadm-cluster.ts';
 import { replaceFile } from '../files/replace.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotWrite } from '../model/file-error.ts';
+import { DEFAULT_VERSION } from '../model/kubernetes/minors.ts';
 import { fileToReplace } from './open/paths.ts';
 
 export type { ClusterAnswers, ConfigProblem, EtcdClusterAnswers };
 export { endpointFor };
 
 /** The default versions. All tests use them. */
-export const DEFAULT_KUBERNETES_VERSION = 'v1.36.3';
-export const DEFAULT_ETCD_VERSION = 'v3.6.8';
+export const DEFAULT_KUBERNETES_VERSION = DEFAULT_VERSION;
+export const DEFAULT_ETCD_VERSION = `v${ownEtcd(DEFAULT_VERSION)}`;
 
 /**
  * Returns the text of a commented cluster.yaml. Throws `config.*` if the answers do not describe a valid cluster. `tell` rewrites a problem to name the flag or

@@ -26,6 +26,7 @@ import { apiServersBack } from '../steps/kubernetes/control-plane/api-servers-ba
 import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
 import type { Later } from '../steps/lib/types.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
+import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
 import { joinsWithVersion } from '../steps/upgrade/joins-with-version.ts';
 import { packagesUpgraded } from '../steps/upgrade/next-packages.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../steps/upgrade/settings-upgraded.ts';
@@ -66,7 +67,7 @@ const UPGRADING = [
 
 /** Whether the step belongs to a change of the Kubernetes version. */
 export function isOfUpgrade({ kind }: Kind): boolean {
-  return [...UPGRADING, upgradePrepared, joinsWithVersion].some((step) => step.kind === kind);
+  return [...UPGRADING, upgradePrepared, etcdPatched, joinsWithVersion].some((step) => step.kind === kind);
 }
 
 const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ when: condition, hosts });

@@ -19,6 +19,7 @@ import type { Policy } from './policy.ts';
 import { endsMember } from './rules/ends-member.ts';
 import { forgottenIn, leavingHostOf } from './rules/leaving.ts';
 import type { Intent, LeavingMachine, PlannedStep, PlanResult } from './types.ts';
+import { untestedVersion } from './untested-version.ts';
 import { workflowOf } from './workflows/index.ts';
 
 /**
@@ -65,7 +66,7 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
   if (!beginsRefused(judged)) refusals.push(...ruleFindings(steps, atRisk ?? view, policy));
   if (steps.length === 0) refusals.push(...(workflow.awaited?.(view, intent) ?? []));
   if (refusals.length > 0) return { ok: false, refusals: unique(refusals), warnings: leftOut, wanted: steps };
-  const warnings = [...leftOut, ...(workflow.warnings?.(view, intent) ?? [])];
+  const warnings = [...leftOut, ...untestedVersion(view.desired.config), ...(workflow.warnings?.(view, intent) ?? [])];
   const besides = { leaving: leavingIn(steps, view), later: laterOf(steps, view, intent) };
   return { ok: true, plan: sealPlan(intent, { config, at: now }, steps, besides), warnings };
 }

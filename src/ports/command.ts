@@ -18,6 +18,7 @@ export type BuilderName =
   | 'versions'
   | 'runtime'
   | 'images'
+  | 'cri-plugins'
   | 'etcd-manifest'
   | 'component-manifests'
   | 'etcd-process'

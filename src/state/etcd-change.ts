@@ -1,7 +1,9 @@
-import { stopBeforeNext } from '../desired/etcd-versions.ts';
+import { lastStop, ownEtcd, stopBeforeNext } from '../desired/etcd-versions.ts';
+import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { isSameMinor, minorOf, parseVersion } from '../model/version.ts';
+import { isUnknown } from '../model/kubernetes/minors.ts';
+import { compareVersions, isSameMinor, minorOf, parseVersion } from '../model/version.ts';
 import { manifestVersion } from '../render/manifest.ts';
 import { statusOf } from './member-status.ts';
 
@@ -21,27 +23,55 @@ export function nextEtcd(view: View): string | null {
   return next[0] ?? null;
 }
 
+/** Returns the version that the member runs, or that of its manifest while it does not answer; null when neither is known. */
+export function presentEtcd(view: View, on: HostId): string | null {
+  const files = view.facts.hosts.get(on)?.files;
+  const manifest = files?.is === 'known' ? files.value.text.get(paths.manifest) : undefined;
+  const version = statusOf(view, on)?.version ?? manifestVersion(manifest ?? '');
+  return version !== null && parseVersion(version) !== null ? version : null;
+}
+
+/** Returns the machines that leave the cluster, and still answer with etcd's manifest. */
+export function leavingMembers(view: View): readonly HostId[] {
+  return view.desired.leaving.map(({ host }) => host).filter((on) => presentEtcd(view, on) !== null);
+}
+
+/**
+ * Returns the patch version that all members need first, because the version of Kubernetes in cluster.yaml takes etcd to a
+ * later minor version. Returns null when etcd keeps its minor version.
+ */
+export function etcdStop(view: View): string | null {
+  const { etcd, kubernetesVersion } = view.desired.config.spec;
+  const hosts = [...view.desired.members.map(({ host }) => host), ...leavingMembers(view)];
+  const [oldest] = hosts.flatMap((on) => presentEtcd(view, on) ?? []).toSorted(compareVersions);
+  const wanted = etcd.imageTag ?? ownEtcd(kubernetesVersion);
+  return oldest !== undefined && minorOf(oldest) < minorOf(wanted) ? lastStop(oldest) : null;
+}
+
 /** The reason why a member cannot change to another version of etcd, and the advice for the user. */
 export interface EtcdObstacle {
   message: string;
   action: string;
-  /** The intermediate version that the member needs first. Absent when the obstacle is an impossible downgrade. */
+  /** The intermediate version that the member needs first. Absent when no such version helps. */
   first?: string;
 }
 
 /**
  * Returns why a member cannot change to the etcd version `to`; null when it can, or when either version is unknown. etcd upgrades one minor version at a time,
  * and each upgrade needs a minimum patch version. A downgrade is possible only while the data has the older format. That is the case until all members have the
- * newer version, and after `etcdctl downgrade enable`.
+ * newer version, and after `etcdctl downgrade enable`. `planned` is a patch version that the member gets before.
  */
-export function etcdObstacle(view: View, on: HostId, to: string): EtcdObstacle | null {
+export function etcdObstacle(view: View, on: HostId, to: string, planned: string | null = null): EtcdObstacle | null {
   const status = statusOf(view, on);
   if (status === null || parseVersion(to) === null || isSameMinor(status.version, to)) return null;
   const { version, storageVersion = version } = status;
   const [present, wanted] = [minorOf(version), minorOf(to)];
   if (wanted < present) return minorOf(storageVersion) <= wanted ? null : cannotGoBack(on, version, wanted);
   const stop = stopBeforeNext(version);
-  if (stop !== null)
+  const { etcd, kubernetesVersion } = view.desired.config.spec;
+  if (lastStop(version) === null && etcd.imageTag === undefined && isUnknown(kubernetesVersion))
+    return unknownWay(version, to, kubernetesVersion);
+  if (stop !== null && stop !== planned)
     return goesFirst(stop, `etcd on ${on} is ${version}, and only ${stop} and later may become 3.${present + 1}`);
   if (wanted === present + 1) return null;
   const next = `3.${present + 1}.0`;
@@ -52,6 +82,11 @@ export function etcdObstacle(view: View, on: HostId, to: string): EtcdObstacle |
 function goesFirst(first: string, message: string): EtcdObstacle {
   const action = `Write spec.etcd.imageTag: v${first} into cluster.yaml, and run keelson apply. Then change it to the version that you want.`;
   return { message, action, first };
+}
+
+function unknownWay(version: string, to: string, kubernetesVersion: string): EtcdObstacle {
+  const message = `kubeadm ${kubernetesVersion} installs etcd ${to}, and this keelson does not know which version of 3.${minorOf(version)} may be upgraded to it`;
+  return { message, action: `Keep the present etcd with spec.etcd.imageTag: v${version}, or install a newer keelson.` };
 }
 
 function cannotGoBack(on: HostId, version: string, wanted: number): EtcdObstacle {

@@ -81,6 +81,7 @@ export function remainsOf(view: View, on: HostId): Remains {
       paths.aptSource,
       paths.dnfSource,
       paths.proxyDropIn,
+      paths.runtimeDropIn,
     ].filter(made),
     ...registryFiles(files),
     // A repository's key file cannot contain keelson's marker line. So it counts as keelson's if the repository's source file has the marker.

@@ -76,6 +76,7 @@ import { packages } from './machine/packages.ts';
 import { podNetworkFile } from './machine/pod-network-file.ts';
 import { machineProxy } from './machine/proxy.ts';
 import { resetHost } from './machine/reset-host.ts';
+import { runtimeBesidePackages } from './machine/runtime-beside-packages.ts';
 import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from './machine/software.ts';
 import { metricsPorts } from './monitoring/metrics-ports.ts';
 import { addonsApplied } from './objects/addons-applied.ts';
@@ -95,6 +96,7 @@ import { theftRecorded } from './rotation/theft-recorded.ts';
 import { tokensRenewed } from './rotation/tokens-renewed.ts';
 import { trustPublished } from './rotation/trust-published.ts';
 import { controlPlaneUpgraded } from './upgrade/control-plane-upgraded.ts';
+import { etcdPatched } from './upgrade/etcd-patch.ts';
 import { joinsWithVersion } from './upgrade/joins-with-version.ts';
 import { packagesUpgraded } from './upgrade/next-packages.ts';
 import { presentImages } from './upgrade/present-images.ts';
@@ -207,6 +209,8 @@ export const stepKinds: readonly Step[] = [
   runtimePrograms,
   presentImages,
   joinsWithVersion,
+  etcdPatched,
+  runtimeBesidePackages,
   controlPlaneUpgraded,
   clusterSettingsUpgraded,
   nodeSettingsUpgraded,

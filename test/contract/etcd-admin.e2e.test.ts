@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { createEtcdAdmin, type OpenEtcdAdmin } from '../../src/etcd/admin.ts';
 import type { EtcdCredentials } from '../../src/etcd/connection.ts';
 import { Secret } from '../../src/model/secret.ts';
@@ -112,7 +113,12 @@ describe('a healthy cluster', () => {
     expect(new Set(statuses.map((s) => s.clusterId))).toEqual(new Set([list.clusterId]));
     for (const [i, status] of statuses.entries()) {
       expect(status.memberId).toBe(list.members.find((m) => m.name === member(i).name)?.id);
-      expect(status).toMatchObject({ version: '3.6.8', isLearner: false, errors: [], quotaBytes: 2 * 1024 ** 3 });
+      expect(status).toMatchObject({
+        version: defaultEtcdVersion,
+        isLearner: false,
+        errors: [],
+        quotaBytes: 2 * 1024 ** 3,
+      });
       expect(status.dbSizeBytes).toBeGreaterThanOrEqual(status.dbSizeInUseBytes);
       expect(status.dbSizeInUseBytes).toBeGreaterThan(0);
       expect(BigInt(status.raftIndex)).toBeGreaterThanOrEqual(BigInt(status.raftAppliedIndex));

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab } from '../../lab/index.ts';
 import { desire } from '../../src/desired/desire.ts';
 import { hostId } from '../../src/model/ids.ts';
@@ -9,7 +10,7 @@ import { playEtcdStarts } from './handler-cases.ts';
 import { realSubject, simulatedSubject } from './handler-subject.ts';
 
 // Compares how etcd starts and ends in the simulation with a real machine, where kubelets take their time.
-const shape = { members: 1, source: 'preinstalled' } as const;
+const shape = { members: 1, source: 'preinstalled', version: defaultKubernetesVersion } as const;
 
 let lab: Lab;
 beforeAll(async () => {

@@ -46,6 +46,7 @@ import {
   parseLockState,
   stopUnits,
 } from '../../src/ports/commands/lock.ts';
+import { criPlugins } from '../../src/ports/commands/machine.ts';
 import { otherHolders } from '../../src/ports/commands/other-holders.ts';
 import { leaveFormerSubnet } from '../../src/ports/commands/pod-subnet.ts';
 import { diskSpace, fsyncLatency, nodeFitness, reachPeers, reachPorts } from '../../src/ports/commands/preflight.ts';
@@ -355,13 +356,14 @@ export const contractCases = {
   },
   images: {
     play: async (s) => {
-      const before = (await ask(s, imagesProbe))?.filter((image) => /\/etcd:/.test(image));
+      const before = (await ask(s, imagesProbe))?.filter((image) => /\/etcd:\d/.test(image));
       await s.systemctl('stop', 'containerd.service');
       const stopped = await ask(s, imagesProbe);
       await s.systemctl('start', 'containerd.service');
       return { before, stopped };
     },
   },
+  'cri-plugins': { play: async (s) => (await s.run(criPlugins(SOCKET))).stdout },
   'etcd-manifest': { play: manifests },
   'etcd-damage': { play: async (s) => (await s.run(etcdDamage('/var/lib/etcd'))).stdout },
   'etcd-process': { play: async (s) => ask(s, etcdProcessProbe) },

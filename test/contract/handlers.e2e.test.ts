@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab } from '../../lab/index.ts';
 import { becomeRedHat } from '../../lab/red-hat.ts';
 import { newCluster } from '../scenarios/sim/world.ts';
@@ -8,7 +9,7 @@ import { realSubject, simulatedSubject } from './handler-subject.ts';
 
 // Compares each handler of the simulation with a real machine: the same is done to both, and keelson must know the same of both afterwards.
 const DEBIANS_OWN = new Set(['apt', 'machine', 'package-lock']);
-const shape = { members: 1, source: 'preinstalled' } as const;
+const shape = { members: 1, source: 'preinstalled', version: defaultKubernetesVersion } as const;
 
 describe('the simulation answers as a machine does', () => {
   let lab: Lab;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { ensureBundleWithoutStore } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 
 // Gives the goldens of src/render to the real kubeadm, and checks the manifests and flags that it makes of them. Without the bundle, which has kubeadm, the
 // tests fail instead of being skipped.
@@ -26,7 +27,10 @@ beforeAll(async () => {
 /** Writes the golden to a file of its own. The file names an existing folder of patches, because kubeadm reads it. */
 function configOf(golden: string, change: (text: string) => string = (text) => text): string {
   const file = join(folder, `${golden}.yaml`);
-  const text = readFileSync(join(GOLDEN, `${golden}.yaml.txt`), 'utf8');
+  // The goldens are of v1.36, whose kubeadm still had a feature gate.
+  const text = readFileSync(join(GOLDEN, `${golden}.yaml.txt`), 'utf8')
+    .replace('kubernetesVersion: v1.36.3', `kubernetesVersion: ${defaultKubernetesVersion}`)
+    .replace('featureGates:\n  NodeLocalCRISocket: true\n', '');
   writeFileSync(file, change(text.replace('/etc/keelson/patches', join(folder, 'patches'))));
   return file;
 }
@@ -102,7 +106,7 @@ describe('a first control plane with everything set', () => {
     ]);
     expect(api.command).toEqual(expect.arrayContaining(['--goaway-chance=0.001']));
     expect(api.volumeMounts).toContainEqual({ mountPath: '/etc/kubernetes/audit', name: 'audit', readOnly: true });
-    expect(api.image).toBe('mirror.example/k8s/kube-apiserver:v1.36.3');
+    expect(api.image).toBe(`mirror.example/k8s/kube-apiserver:${defaultKubernetesVersion}`);
     expect(container(read('kube-controller-manager.yaml')).command).toEqual(
       expect.arrayContaining(['--node-monitor-grace-period=20s', '--cluster-cidr=10.244.0.0/16,fd00:10:244::/56']),
     );

@@ -1,13 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import {
-  ensureBundleWithoutStore,
-  ensureControlPlanePrograms,
-  olderKubernetesVersion,
-  defaultKubernetesVersion as VERSION,
-} from '../../lab/bundle/index.ts';
-import { lockedIn } from '../../src/desired/locked-gates.ts';
+import { ensureBundleWithoutStore, ensureControlPlanePrograms } from '../../lab/bundle/index.ts';
+import { olderKubernetesVersion, defaultKubernetesVersion as VERSION } from '../../lab/bundle/versions.ts';
+import { lockedIn } from '../../src/desired/kubernetes-versions.ts';
 import { failedChecks, preflightFailure } from '../../src/diagnosis/kubeadm-preflight.ts';
 import { lastWords } from '../../src/diagnosis/last-words.ts';
 import { type KubeadmPart, kubeadmUpgrade, tryKubelet } from '../../src/ports/commands/other-version.ts';
@@ -27,17 +23,22 @@ const IGNORED = ['SystemVerification', 'ContainerRuntimeVersion', 'ImagePull'];
 
 let node: KubeadmNode;
 let programs: string;
+let older: string;
 beforeAll(async () => {
   programs = join((await ensureBundleWithoutStore({ content: 'cluster' })).dir, 'files');
+  older = join(
+    (await ensureBundleWithoutStore({ content: 'cluster', kubernetesVersion: olderKubernetesVersion })).dir,
+    'files',
+  );
   node = await startKubeadmNode([programs, await ensureControlPlanePrograms()]);
 });
 afterAll(() => node.stop());
 
 const read = (path: string) => node.must(['cat', path]);
-function kubeadm(part: KubeadmPart, patches: string | null = null, skipped: readonly string[] = []) {
+function kubeadm(part: KubeadmPart, patches: string | null = null, skipped: readonly string[] = [], folder = programs) {
   // kubeadm names the directory of its backup after the current second, and fails if that directory exists.
   node.must(['rm', '-rf', '/etc/kubernetes/tmp']);
-  return node.run(kubeadmUpgrade(part, programs, VERSION, IGNORED, patches, skipped));
+  return node.run(kubeadmUpgrade(part, folder, VERSION, IGNORED, patches, skipped));
 }
 const succeeds = ({ exitCode, stdout }: ReturnType<typeof kubeadm>) => expect(exitCode, stdout).toBe(0);
 
@@ -87,25 +88,23 @@ describe('the kubelet’s file', () => {
     expect(parse(text)).toMatchObject({ maxPods: 250, cpuManagerPolicy: 'static' });
   });
 
-  it.each(['apply', 'node'] as const)(
-    'of v1.33 keeps its settings and gets the socket in kubeadm upgrade %s',
-    (part) => {
-      const socket = 'unix:///mnt/other.sock';
-      const text = withFields(read(CONFIG), [
-        { path: ['containerRuntimeEndpoint'], wanted: '' },
-        { path: ['evictionHard'], wanted: { 'memory.available': '500Mi' } },
-        { path: ['maxOpenFiles'], wanted: 10_000_000 },
-        { path: ['healthzPort'], wanted: undefined },
-      ]);
-      node.write(CONFIG, text);
-      node.write(FLAGS, `KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=${socket} --node-ip=10.77.0.20"\n`);
-      node.must(['rm', INSTANCE]);
-      node.write(`/mnt/own/${KUBELET_PATCH_FILE}`, kubeletUpgradePatch(text));
-      succeeds(kubeadm(part, '/mnt/own'));
-      expect(parse(read(CONFIG))).toEqual({ ...parse(text), containerRuntimeEndpoint: socket });
-      expect([read(INSTANCE).includes(socket), read(FLAGS).includes(socket)]).toEqual([true, false]);
-    },
-  );
+  // kubeadm 1.37 no longer moves the socket. No node of v1.33 can be upgraded to it directly.
+  it('of v1.33 keeps its settings and gets the socket from the older kubeadm', () => {
+    const socket = 'unix:///mnt/other.sock';
+    const text = withFields(read(CONFIG), [
+      { path: ['containerRuntimeEndpoint'], wanted: '' },
+      { path: ['evictionHard'], wanted: { 'memory.available': '500Mi' } },
+      { path: ['maxOpenFiles'], wanted: 10_000_000 },
+      { path: ['healthzPort'], wanted: undefined },
+    ]);
+    node.write(CONFIG, text);
+    node.write(FLAGS, `KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=${socket} --node-ip=10.77.0.20"\n`);
+    node.must(['rm', INSTANCE]);
+    node.write(`/mnt/own/${KUBELET_PATCH_FILE}`, kubeletUpgradePatch(text));
+    succeeds(kubeadm('node', '/mnt/own', [], older));
+    expect(parse(read(CONFIG))).toEqual({ ...parse(text), containerRuntimeEndpoint: socket });
+    expect([read(INSTANCE).includes(socket), read(FLAGS).includes(socket)]).toEqual([true, false]);
+  });
 });
 
 describe('the add-ons', () => {
@@ -118,11 +117,7 @@ describe('the add-ons', () => {
     expect(node.kubectl('get', 'daemonset,configmap', '--output=name')).not.toContain('kube-proxy');
   });
 
-  it('have a DaemonSet of kube-proxy that differs from that of the older kubeadm only in the image', async () => {
-    const older = join(
-      (await ensureBundleWithoutStore({ content: 'cluster', kubernetesVersion: olderKubernetesVersion })).dir,
-      'files',
-    );
+  it('have a DaemonSet of kube-proxy that differs from that of the older kubeadm only in the image', () => {
     const printed = (folder: string, version: string) =>
       node
         .must([
@@ -135,7 +130,9 @@ describe('the add-ons', () => {
           `--kubernetes-version=${version}`,
           '--apiserver-advertise-address=10.77.0.20',
         ])
-        .replace(`kube-proxy:${version}`, 'kube-proxy');
+        .replace(`kube-proxy:${version}`, 'kube-proxy')
+        // kubeadm 1.37 writes the default mode into the ConfigMap.
+        .replace('mode: ""', 'mode: iptables');
     expect(printed(programs, VERSION)).toBe(printed(older, olderKubernetesVersion));
   });
 

@@ -1,6 +1,8 @@
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { components } from '../../src/desired/components.ts';
 import { componentsOf } from '../../src/facts/components.ts';
 import { nodeIn } from '../../src/facts/node.ts';
+import { minorOf } from '../../src/model/version.ts';
 import { componentManifests } from '../../src/ports/commands/components.ts';
 import {
   applySysctls,
@@ -59,7 +61,11 @@ const node = (ignorePreflightErrors: readonly string[]) => ({
   ignorePreflightErrors,
 });
 
-const initConfig = (address: string, ignored: readonly string[], kubernetesVersion = 'v1.36.3'): string =>
+const initConfig = (
+  address: string,
+  ignored: readonly string[],
+  kubernetesVersion = defaultKubernetesVersion,
+): string =>
   kubeadmInitConfig({
     node: node(ignored),
     advertiseAddress: address,
@@ -127,7 +133,7 @@ export const nodeCases = {
       const again = await s.run(componentManifests(config, made.stderr.trim()));
       const refused = await s.run(componentManifests('kind: Nonsense\n'));
       const versions = [];
-      for (const version of ['v1.34.0', 'v1.35.4', 'v1.37.0']) {
+      for (const version of [-2, -1, 1].map((ahead) => `v1.${minorOf(defaultKubernetesVersion) + ahead}.0`)) {
         const other = initConfig(s.address, [], version);
         const answer = await s.run(withProgramsOf(s.programs, componentManifests(other)));
         const made = componentsOf(answer, other, []);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab } from '../../lab/index.ts';
 import { tryServer } from '../../src/ports/commands/other-version.ts';
 import { manifestCommand, manifestImage, manifestMounts } from '../../src/render/manifest.ts';
@@ -21,7 +22,14 @@ it('a real API server is tried without an etcd, and leaves nothing', async () =>
   const machine = lab.machine('cp-0');
   const { run } = realSubject(machine);
   await machine.exec(['kubeadm', 'init', 'phase', 'certs', 'all']);
-  await machine.exec(['kubeadm', 'init', 'phase', 'control-plane', 'apiserver', '--kubernetes-version=v1.36.3']);
+  await machine.exec([
+    'kubeadm',
+    'init',
+    'phase',
+    'control-plane',
+    'apiserver',
+    `--kubernetes-version=${defaultKubernetesVersion}`,
+  ]);
   const text = await machine.readFile('/etc/kubernetes/manifests/kube-apiserver.yaml');
   const ends = async (...more: readonly string[]): Promise<readonly unknown[]> => {
     const argv = [...manifestCommand(text), ...more];

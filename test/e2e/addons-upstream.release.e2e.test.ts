@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { run } from '../../lab/bundle/command.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { readKubeManifests } from '../../src/config/fields/kube-manifests.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { METRICS_SERVER_IMAGE, metricsServerObjects } from '../../src/render/addons/metrics-server.ts';
@@ -12,7 +13,7 @@ import type { ClusterYaml } from './harness.ts';
 
 // These tests compare the named add-ons with the manifests in their projects' Go modules.
 
-const KUBERNETES = 'k8s.io/kubernetes@v1.36.3';
+const KUBERNETES = `k8s.io/kubernetes@${defaultKubernetesVersion}`;
 
 async function upstream(
   module: string,

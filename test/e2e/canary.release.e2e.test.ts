@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { type ClusterYaml, createTestCluster, type TestCluster } from './harness.ts';
 import { type Ran, startKeelson } from './keelson-process.ts';
 
@@ -61,7 +62,7 @@ const base = (): ClusterYaml => ({
   kind: 'Cluster',
   metadata: { name: 'lab' },
   spec: {
-    kubernetesVersion: 'v1.36.3',
+    kubernetesVersion: defaultKubernetesVersion,
     hosts: [0, 1, 2].map((n) => ({ name: `etcd-${n}`, address: `198.51.100.${1 + n}`, roles: ['etcd'] })),
   },
 });

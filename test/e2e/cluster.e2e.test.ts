@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
 import { openContext } from '../../src/operations/open/context.ts';
@@ -56,8 +57,8 @@ describe('bare machines', () => {
     );
     const taint = 'node-role.kubernetes.io/control-plane';
     expect(told.trim().split('\n')).toEqual([
-      `cp-0|True|v1.36.3|${controlPlane().address}|${taint}||`,
-      `worker-0|True|v1.36.3|${cluster.machine('worker-0').address}||a|room-1`,
+      `cp-0|True|${defaultKubernetesVersion}|${controlPlane().address}|${taint}||`,
+      `worker-0|True|${defaultKubernetesVersion}|${cluster.machine('worker-0').address}||a|room-1`,
     ]);
   });
 

@@ -1,6 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { largeStorageClass } from '../../lab/etcd-set-nodes.ts';
 import { addEtcdImage } from '../../lab/extra-images.ts';
 import { underLoad } from './etcd-set-load.ts';
@@ -9,7 +10,8 @@ import type { ClusterYaml, TestCluster } from './harness.ts';
 import { ended } from './keelson-process.ts';
 import { kubectl } from './nodes.ts';
 
-const OLDER = 'v3.5.36';
+const OLDER = 'v3.6.11';
+const NEWER = `v${defaultEtcdVersion}`;
 const versionOf = (version: string) => ({
   version,
   image: { repository: 'registry.k8s.io/etcd', tag: `${version.slice(1)}-0` },
@@ -96,7 +98,7 @@ describe('an etcd on Kubernetes', () => {
 
   it('goes back to the version of before when the new one has no image', async () => {
     set.edit((spec) =>
-      Object.assign(spec, { ...versionOf('v3.6.8'), image: { repository: 'registry.k8s.io/etcd-none' } }),
+      Object.assign(spec, { ...versionOf(NEWER), image: { repository: 'registry.k8s.io/etcd-none' } }),
     );
     const applied = set.start(['apply', '--yes']);
     const waits = () =>
@@ -110,10 +112,10 @@ describe('an etcd on Kubernetes', () => {
   });
 
   it('gets a new version, and a client writes all the time', async () => {
-    set.edit((spec) => Object.assign(spec, versionOf('v3.6.8')));
+    set.edit((spec) => Object.assign(spec, versionOf(NEWER)));
     await underLoad(cluster, set, 'version', apply);
     const { members: told } = await set.document(0, ['status']);
-    expect(told.map(({ etcd }: ClusterYaml) => etcd.version)).toEqual(['3.6.8', '3.6.8', '3.6.8']);
+    expect(told.map(({ etcd }: ClusterYaml) => etcd.version)).toEqual(Array(3).fill(defaultEtcdVersion));
   });
 
   it('gets five members, loses two volumes at once, and has three members again', async () => {

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { addBackupTools, BACKUP_TOOLS } from '../../lab/backup-tools-image.ts';
+import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { type SetLoad, startSetLoad } from './etcd-set-load.ts';
 import { createSet, createSetNodes, renew, type TestSet, wipe } from './etcd-sets.ts';
 import type { ClusterYaml, TestCluster } from './harness.ts';
@@ -43,7 +44,7 @@ describe('an etcd on Kubernetes', () => {
     const status = await set.document(0, ['status']);
     expect(status).toMatchObject({ healthy: true, founded: true, quorum: { members: 3, ready: 3, needed: 2 } });
     for (const { etcd, volumes, shows } of status.members) {
-      expect(etcd).toMatchObject({ version: '3.6.8', revision: expect.stringMatching(/^\d+$/), errors: [] });
+      expect(etcd).toMatchObject({ version: defaultEtcdVersion, revision: expect.stringMatching(/^\d+$/), errors: [] });
       expect([volumes.length, shows.length]).toEqual([1, 2]);
     }
     const members = await etcdctl('etcd-0', 'member', 'list');
@@ -153,7 +154,7 @@ describe('an etcd on Kubernetes', () => {
       const file = join(cluster.folder, args[0] ?? '');
       await set.keelsonEnds(0, ['backup', ...args, '--out', file]);
       const found = await set.document(0, ['backup', 'verify', file]);
-      expect(found).toMatchObject({ cluster: 'default.etcd', etcdVersion: '3.6.8' });
+      expect(found).toMatchObject({ cluster: 'default.etcd', etcdVersion: defaultEtcdVersion });
     }
   });
 

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import { prepareForEtcdSets, storageClass } from '../../lab/etcd-set-nodes.ts';
 import type { Machine } from '../../lab/machine.ts';
 import { parseEvent } from './events.ts';
@@ -71,8 +72,8 @@ export async function createSet(cluster: TestCluster, name: string, more: object
     kind: 'EtcdCluster',
     metadata: { name, namespace: 'default' },
     spec: {
-      version: 'v3.6.8',
-      image: { repository: 'registry.k8s.io/etcd', tag: '3.6.8-0' },
+      version: `v${defaultEtcdVersion}`,
+      image: { repository: 'registry.k8s.io/etcd', tag: `${defaultEtcdVersion}-0` },
       storage: { size: '8Gi', storageClass: storageClass.metadata.name },
       ...more,
     },

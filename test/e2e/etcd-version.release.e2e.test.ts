@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { oldestKubernetesVersions } from '../../lab/bundle/versions.ts';
 import { addEtcdImage } from '../../lab/extra-images.ts';
 import type { EtcdGateway } from './etcd-gateway.ts';
 import { seconds, tell } from './ha-cluster.ts';
@@ -22,7 +22,8 @@ describe('three members of etcd 3.5', () => {
     cluster = await createTestCluster({
       name: 'etcd-version',
       content: 'cluster',
-      kubernetesVersion: olderKubernetesVersion,
+      // The last version whose kubeadm writes arguments that etcd 3.5 accepts.
+      kubernetesVersion: oldestKubernetesVersions[2] ?? '',
       config: (file) => {
         file.spec.etcd = { imageTag: `${OLD}-0` };
       },

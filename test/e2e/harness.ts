@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab, type LabOptions, type Machine } from '../../lab/index.ts';
 import { containerdConfig } from '../../lab/kubernetes-units.ts';
 import { clientCredentials, type EtcdGateway, etcdGateway } from './etcd-gateway.ts';
@@ -27,7 +28,7 @@ export interface TestClusterOptions {
   readonly ipv6?: boolean;
   /** The content of the bundle; by default for etcd alone. */
   readonly content?: 'etcd' | 'cluster';
-  /** v1.36.3 by default. */
+  /** By default that of `keelson init`. */
   readonly kubernetesVersion?: string;
   /** Changes cluster.yaml before it is written. */
   readonly config?: (file: ClusterYaml, lab: Lab) => void | Promise<void>;
@@ -117,7 +118,7 @@ function configFor(lab: Lab, software: object): ClusterYaml {
     kind: 'Cluster',
     metadata: { name: 'lab' },
     spec: {
-      kubernetesVersion: 'v1.36.3',
+      kubernetesVersion: defaultKubernetesVersion,
       ssh: { user: 'root', identityFile: lab.identityFile },
       software,
       kubelet: { failCgroupV1: false, failSwapOn: false },

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { kubeadmFailure, mayBeExplained } from '../../src/diagnosis/kubeadm-failure.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { deleteSecrets, type Failure, failedApply } from './failed-apply.ts';
@@ -42,7 +43,15 @@ describe('an installation that fails', () => {
   const failure = (title?: string, at?: () => Promise<unknown>): Promise<Failure> => failedApply(cluster, title, at);
 
   it('because an image cannot be had', { timeout: 300_000 }, async () => {
-    const remove = ['ctr', '-n', 'k8s.io', 'images', 'rm', '--sync', 'registry.k8s.io/kube-scheduler:v1.36.3'] as const;
+    const remove = [
+      'ctr',
+      '-n',
+      'k8s.io',
+      'images',
+      'rm',
+      '--sync',
+      `registry.k8s.io/kube-scheduler:${defaultKubernetesVersion}`,
+    ] as const;
     const told = await failure('place the control plane’s shared keys on cp-0', () =>
       cluster.machine('cp-0').exec(remove),
     );
@@ -51,7 +60,9 @@ describe('an installation that fails', () => {
       host: 'cp-0',
       step: 'create the first control plane on cp-0',
     });
-    expect(told.message).toContain('ImagePull: cp-0 cannot get the image registry.k8s.io/kube-scheduler:v1.36.3');
+    expect(told.message).toContain(
+      `ImagePull: cp-0 cannot get the image registry.k8s.io/kube-scheduler:${defaultKubernetesVersion}`,
+    );
     // The runtime's own words.
     expect(told.message).toContain('dial tcp 127.0.0.1:443: connect: connection refused');
     expect(told.action).toContain('bring the image there');

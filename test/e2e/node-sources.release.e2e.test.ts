@@ -1,6 +1,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { shellOn } from './certificate-reader.ts';
 import type { TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';
@@ -62,7 +63,8 @@ describe('packages, and files of the user’s', () => {
   it('have packages at the exact version, held there, and a containerd that finds CNI plug-ins', async () => {
     for (const { name } of cluster.machines()) {
       const versions = await on(name, "dpkg-query -W -f '${Package} ${Version}\\n' kubelet kubeadm");
-      expect(versions).toBe('kubeadm 1.36.3-1.1\nkubelet 1.36.3-1.1\n');
+      const packaged = `${defaultKubernetesVersion.slice(1)}-1.1`;
+      expect(versions).toBe(`kubeadm ${packaged}\nkubelet ${packaged}\n`);
       expect((await on(name, 'apt-mark showhold')).split('\n')).toEqual(expect.arrayContaining(['kubeadm', 'kubelet']));
       expect(await on(name, 'readlink /proc/$(pgrep -x kubelet)/exe')).toBe('/usr/bin/kubelet\n');
       expect(await on(name, 'containerd config dump | grep -E "bin_dirs? ="')).toContain('/opt/cni/bin');

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultKubernetesVersion as VERSION } from '../../lab/bundle/versions.ts';
 import { shellOn } from './certificate-reader.ts';
 import { eventsOf, parseEvent } from './events.ts';
 import { type ClusterYaml, createTestCluster, type TestCluster } from './harness.ts';
@@ -68,7 +69,8 @@ describe('packages from a repository', () => {
         'kubelet',
         'kubeadm',
       ]);
-      expect(stdout).toBe('kubeadm 1.36.3-1.1 installed\nkubelet 1.36.3-1.1 installed\n');
+      const packaged = `${VERSION.slice(1)}-1.1`;
+      expect(stdout).toBe(`kubeadm ${packaged} installed\nkubelet ${packaged} installed\n`);
       const { stdout: held } = await machine.exec(['apt-mark', 'showhold']);
       expect(held.trim().split('\n')).toEqual(expect.arrayContaining(['kubeadm', 'kubelet']));
       expect(await shellOn(machine)('readlink /proc/$(pgrep -x kubelet)/exe')).toBe('/usr/bin/kubelet\n');
@@ -79,7 +81,9 @@ describe('packages from a repository', () => {
     const machine = cluster.machine('etcd-2');
     await shellOn(machine)('truncate -s 1M /usr/bin/kubeadm; install -m 755 /dev/null /usr/bin/kubelet');
     await cluster.keelsonEnds(0, ['apply', '--yes']);
-    expect(await shellOn(machine)('kubeadm version -o short; kubelet --version')).toBe('v1.36.3\nKubernetes v1.36.3\n');
+    expect(await shellOn(machine)('kubeadm version -o short; kubelet --version')).toBe(
+      `${VERSION}\nKubernetes ${VERSION}\n`,
+    );
   });
 
   it('the cluster works, and nothing is left to do', async () => {

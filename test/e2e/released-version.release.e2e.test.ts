@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { applyStored } from '../released/apply-stored.ts';
 import { openStoredCluster } from '../released/stored-cluster.ts';
 import { parseEvent } from './events.ts';
@@ -67,6 +67,7 @@ describe.each(clusters)('$title of the released version', ({ name, machines }) =
   beforeAll(async () => {
     cluster = await createNodes({
       name,
+      kubernetesVersion: olderKubernetesVersion,
       machines: machines.map((one) => ({ name: one })),
       config: (file, lab) => {
         if (name === 'older-stacked') withVirtualIp(file, lab);

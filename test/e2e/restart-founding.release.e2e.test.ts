@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultEtcdVersion } from '../../lab/bundle/versions.ts';
 import type { Machine } from '../../lab/index.ts';
 import { createTestCluster, type TestCluster } from './harness.ts';
 
-const IMAGE = 'registry.k8s.io/etcd:3.6.8-0';
+const IMAGE = `registry.k8s.io/etcd:${defaultEtcdVersion}-0`;
 const CONFIG = '/etc/keelson/kubeadmcfg.yaml';
 
 async function shell(machine: Machine, script: string): Promise<string> {

@@ -1,12 +1,13 @@
 import { expect } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import type { Machine } from '../../lab/index.ts';
 import { createHaCluster, type HaCluster } from './ha-cluster.ts';
 import type { TestCluster, TestClusterOptions } from './harness.ts';
 import { kubectl } from './nodes.ts';
 
 /** The version to which tests upgrade. */
-export const NEWEST = 'v1.36.3';
+export const NEWEST = defaultKubernetesVersion;
 
 /** Makes three control planes and a worker from the bundle of an older version. */
 export function createOlderCluster(
@@ -18,22 +19,22 @@ export function createOlderCluster(
 }
 
 /** Writes the newest version into cluster.yaml, with its bundle or with the given one. */
-export async function wantNewest(cluster: TestCluster, bundle?: string): Promise<void> {
+export async function wantNewest(cluster: TestCluster, bundle?: string, version = NEWEST): Promise<void> {
   const folder = bundle ?? (await ensureBundle({ content: 'cluster' })).dir;
   cluster.editConfig(({ spec }) => {
-    spec.kubernetesVersion = NEWEST;
+    spec.kubernetesVersion = version;
     spec.software.bundle = folder;
   });
 }
 
 /** Expects that all kubelets and kube-proxy have the newest version, and that the plan is empty. */
-export async function expectNewest(cluster: TestCluster): Promise<void> {
+export async function expectNewest(cluster: TestCluster, version = NEWEST): Promise<void> {
   const first = cluster.machine('cp-0');
   const kubelets = await kubectl(first, 'get', 'nodes', '-o', 'jsonpath={.items[*].status.nodeInfo.kubeletVersion}');
   const nodes = cluster.machines().filter(({ name }) => !name.startsWith('etcd-'));
-  expect(kubelets.split(' ')).toEqual(nodes.map(() => NEWEST));
+  expect(kubelets.split(' ')).toEqual(nodes.map(() => version));
   const proxy = await kubectl(first, '-n', 'kube-system', 'get', 'daemonset', 'kube-proxy', '-o', 'yaml');
-  expect(proxy).toContain(`kube-proxy:${NEWEST}`);
+  expect(proxy).toContain(`kube-proxy:${version}`);
   expect(await cluster.document(0, ['plan'])).toMatchObject({ steps: [] });
 }
 

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import type { Machine } from '../../lab/index.ts';
+import { ownEtcd, stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
 import { apiClient, operatorAccess } from './api-client.ts';
 import { startApiLoad } from './api-load.ts';
 import type { EtcdGateway } from './etcd-gateway.ts';
@@ -19,9 +20,12 @@ const FROM = olderKubernetesVersion;
 /** A fault that lasts for the whole upgrade of a machine. */
 const OUTAGE_S = 60;
 const MEMBERS = ['etcd-0', 'etcd-1', 'etcd-2'];
-/** The etcd of each version. The image 3.6.6-0 has the program 3.6.5 in the lab, because there is no module of 3.6.6. */
-const OLD_ETCD = { image: 'registry.k8s.io/etcd:3.6.6-0', version: '3.6.5' };
-const NEW_ETCD = { image: 'registry.k8s.io/etcd:3.6.8-0', version: '3.6.8' };
+const etcd = (version: string) => ({ image: `registry.k8s.io/etcd:${version}-0`, version });
+const NEW_ETCD = etcd(ownEtcd(TO));
+const OLD_ETCD = etcd(ownEtcd(FROM));
+const STOP = stopOnTheWayTo(TO);
+/** The members get the patch version that etcd demands before any control plane changes. */
+const PATCHED_ETCD = STOP === null ? OLD_ETCD : { image: `registry.k8s.io/etcd:v${STOP}`, version: STOP };
 
 /** Returns what each member runs: the image in its manifest, and the version with which it answers. */
 function etcdOf(cluster: TestCluster, members: readonly EtcdGateway[]) {
@@ -76,7 +80,7 @@ describe('three etcd machines, two control planes and a worker of an older versi
 
   it('get the new one by the next apply, members of etcd last, and no write is lost', async () => {
     const members = await cluster.gateways(MEMBERS);
-    expect(await etcdOf(cluster, members)).toEqual(MEMBERS.map(() => OLD_ETCD));
+    expect(await etcdOf(cluster, members)).toEqual(MEMBERS.map(() => PATCHED_ETCD));
     const access = await operatorAccess(cluster);
     await startWatchers(cluster.machine('cp-0'));
     const load = await startApiLoad(access, { name: 'upgrade' });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { apiClient } from './api-client.ts';
 import { CONTROL_PLANES, type HaCluster, tell } from './ha-cluster.ts';
 import { configureForUse, putToUse } from './in-use/index.ts';

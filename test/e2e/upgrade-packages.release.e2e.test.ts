@@ -1,7 +1,8 @@
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ensureBundle, olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion, olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import type { Machine } from '../../lab/index.ts';
 import { readBundle } from '../../lab/software-layer.ts';
 import { shellOn } from './certificate-reader.ts';
@@ -10,7 +11,7 @@ import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl } from './nodes.ts';
 
 const FROM = olderKubernetesVersion;
-const TO = 'v1.36.3';
+const TO = defaultKubernetesVersion;
 const VERSIONS = "dpkg-query -W -f '${Package} ${Version} ${db:Status-Abbrev}\\n' kubeadm kubectl kubelet";
 
 describe('a control plane and a worker in use, with packages and Debian’s containerd', () => {
@@ -56,6 +57,31 @@ describe('a control plane and a worker in use, with packages and Debian’s cont
     expect(await on('worker-0')(`${VERSIONS} 2>/dev/null; true`)).toBe(`${held('kubeadm')}\n${held('kubelet')}\n`);
     expect(await cluster.document(0, ['plan'])).toMatchObject({ steps: [] });
   }, 1_000_000);
+
+  it('are warned about their containerd, and get that of a bundle while their pods go on', async () => {
+    const checked = await cluster.keelson(['check']);
+    expect(`${checked.stdout}${checked.stderr}`.replace(/\s+/g, ' ')).toContain('spec.software.containerdFrom');
+    const { dir, manifest } = await ensureBundle({ content: 'cluster' });
+    cluster.editConfig(({ spec }) => {
+      spec.software.containerdFrom = dir;
+    });
+    await survives(cluster, () => cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 }));
+    const wanted = `containerd://${manifest.files.find(({ name }) => name === 'containerd')?.version.slice(1)}`;
+    const path = 'jsonpath={.items[*].status.nodeInfo.containerRuntimeVersion}';
+    await expect
+      .poll(() => kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', path), { timeout: 120_000 })
+      .toBe(`${wanted} ${wanted}`);
+    expect(await cluster.document(0, ['plan'])).toMatchObject({ steps: [] });
+    // The new containerd stops the pods that the former one has started, and starts others.
+    await survives(cluster, () => cluster.keelsonEnds(0, ['reboot', 'worker-0', '--yes'], { timeoutMs: 600_000 }));
+  }, 1_300_000);
+
+  it('have only the containerd of their package after a reset', async () => {
+    await cluster.keelsonEnds(0, ['reset', '--confirm', 'lab'], { timeoutMs: 600_000 });
+    expect(await on('worker-0')('systemctl start containerd && readlink /proc/$(pidof containerd)/exe')).toBe(
+      '/usr/bin/containerd\n',
+    );
+  }, 700_000);
 });
 
 /** Gives a machine the images of a bundle, as if it had pulled them: the lab has no registry. */

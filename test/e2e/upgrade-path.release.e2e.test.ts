@@ -1,18 +1,22 @@
 import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ensureBundle, oldestKubernetesVersions } from '../../lab/bundle/index.ts';
+import { ensureBundle } from '../../lab/bundle/index.ts';
+import { oldestKubernetesVersions } from '../../lab/bundle/versions.ts';
+import { ownEtcd } from '../../src/desired/etcd-versions.ts';
 import { parseEvent } from './events.ts';
 import { testRarerFaults } from './ha-cases.ts';
 import { type HaCluster, seconds, tell } from './ha-cluster.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createOlderCluster, expectNewest, wantNewest } from './upgrade-cases.ts';
 
-const [FROM, ...BETWEEN] = oldestKubernetesVersions;
+const FROM = oldestKubernetesVersions[0] ?? '';
+const BETWEEN = oldestKubernetesVersions.slice(1, -1);
+const TO = oldestKubernetesVersions.at(-1) ?? '';
 
-/** Makes a folder as `keelson bundle create --from` leaves it: the newest bundle, with the others below `way`. */
+/** Makes a folder as `keelson bundle create --from` leaves it: the last bundle, with the others below `way`. */
 async function bundleOfPath(folder: string): Promise<string> {
-  const { dir } = await ensureBundle({ content: 'cluster' });
+  const { dir } = await ensureBundle({ content: 'cluster', kubernetesVersion: TO });
   mkdirSync(join(folder, 'way'), { recursive: true });
   for (const name of readdirSync(dir)) symlinkSync(join(dir, name), join(folder, name));
   for (const kubernetesVersion of BETWEEN)
@@ -23,7 +27,7 @@ async function bundleOfPath(folder: string): Promise<string> {
   return folder;
 }
 
-describe('three control planes and a worker in use, three minor versions behind', () => {
+describe('three control planes and a worker in use with the oldest version', () => {
   let ha: HaCluster;
   beforeAll(async () => {
     ha = await createOlderCluster('upgrade-path', FROM, { config: configureForUse });
@@ -31,8 +35,8 @@ describe('three control planes and a worker in use, three minor versions behind'
   }, 1_200_000);
   afterAll(() => ha?.[Symbol.asyncDispose]());
 
-  it('get the newest one in one plan: control planes pass through each, and the worker changes once', async () => {
-    await wantNewest(ha.cluster, await bundleOfPath(join(ha.cluster.folder, 'bundle')));
+  it('get three minor versions in one plan: control planes pass through each, and the worker changes once', async () => {
+    await wantNewest(ha.cluster, await bundleOfPath(join(ha.cluster.folder, 'bundle')), TO);
     ha.load.begin();
     const ran = await survives(ha.cluster, () =>
       ha.cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { timeoutMs: 1_500_000 }),
@@ -42,9 +46,9 @@ describe('three control planes and a worker in use, three minor versions behind'
     const [plan] = ran.stderr.split('\n').flatMap((line) => parseEvent(line)?.plan ?? []);
     const count = (wanted: string) => plan?.steps.filter(({ kind }) => kind === wanted).length;
     expect([count('control-plane-upgraded'), count('worker-upgraded')]).toEqual([9, 1]);
-    await expectNewest(ha.cluster);
+    await expectNewest(ha.cluster, TO);
     const members = await ha.cluster.gateways(['cp-0', 'cp-1', 'cp-2']);
-    for (const member of members) expect((await member.status()).version).toBe('3.6.8');
+    for (const member of members) expect((await member.status()).version).toBe(ownEtcd(TO));
   }, 1_600_000);
 
   testRarerFaults(() => ha);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { olderKubernetesVersion as FROM } from '../../lab/bundle/index.ts';
+import { olderKubernetesVersion as FROM } from '../../lab/bundle/versions.ts';
 import type { TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { ended } from './keelson-process.ts';

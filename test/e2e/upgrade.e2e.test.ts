@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { olderKubernetesVersion } from '../../lab/bundle/index.ts';
+import { defaultEtcdVersion, olderKubernetesVersion } from '../../lab/bundle/versions.ts';
+import { stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
 import type { Gaps } from './api-load.ts';
 import { testHighAvailability } from './ha-cases.ts';
 import { CONTROL_PLANES, type HaCluster, seconds, tell } from './ha-cluster.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { bootIdsOf } from './nodes.ts';
-import { createOlderCluster, expectNewest, wantNewest } from './upgrade-cases.ts';
+import { createOlderCluster, expectNewest, NEWEST, wantNewest } from './upgrade-cases.ts';
 
 /** A fault that lasts for the whole upgrade of a machine. How short the gaps are, bench/ measures: a busy computer makes them longer. */
 const OUTAGE_S = 60;
@@ -40,7 +41,14 @@ describe('three control planes and two workers of an older version, in use', () 
     const { stdout, stderr } = await survives(ha.cluster, () =>
       ha.cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 1_200_000, onLine }),
     );
-    expect(stderr).toMatch(/is saved in \S+-before-v1\.36\.3-\d{14}\.backup/);
+    expect(stderr).toMatch(new RegExp(`is saved in \\S+-before-${NEWEST}-\\d{14}\\.backup`));
+    // All members have the patch version that etcd demands before the first one gets the next minor version.
+    const stop = stopOnTheWayTo(NEWEST);
+    const patched = stderr.split('exchanging all programs at once')[0] ?? '';
+    for (const name of stop === null ? [] : CONTROL_PLANES)
+      expect(patched).toContain(`bring etcd on ${name} to ${stop}`);
+    for (const member of await ha.cluster.gateways(CONTROL_PLANES))
+      expect((await member.status()).version).toBe(defaultEtcdVersion);
     expect(stdout).toMatch(/meanwhile DNS answered \d+ questions/);
     // containerd got the new sandbox image while its node was upgraded, and is not disturbed a second time.
     expect(stderr).not.toContain('run containerd on');

@@ -2,6 +2,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeDigested } from '../../src/files/digest.ts';
 import { tarBytes } from '../../src/files/tar.ts';
+import { stopImages } from '../../src/operations/bundle/images.ts';
 import { type Architecture, type BundleContent, releasesFor } from '../../src/operations/bundle/releases.ts';
 import { publishImage, publishRelease } from './publish.ts';
 
@@ -44,8 +45,11 @@ export async function publishSmall(
     await writeFile(join(programs, name), smallProgram(name, architecture, kubernetes));
   for (const release of releases) await publishRelease(published, release, (name) => join(programs, name));
   const layers = ['common', 'own'].map((name) => join(folder, name));
-  const images = imagesOf(kubernetes);
-  for (const reference of content === 'etcd' ? images.slice(-2) : [...images, flannelImage]) {
+  const images = [
+    ...stopImages(kubernetes),
+    ...(content === 'etcd' ? imagesOf(kubernetes).slice(-2) : [...imagesOf(kubernetes), flannelImage]),
+  ];
+  for (const reference of images) {
     for (const [n, path] of layers.entries()) {
       const text = n === 0 ? 'in all images' : reference;
       await rm(path, { force: true });

@@ -131,24 +131,50 @@ it('an etcd that does not go with the new version', () => {
   expect(found({ view: old })).toEqual([
     expect.stringMatching(/^error upgrade\.etcd -: spec\.etcd\.imageTag is v3\.5\.32/),
   ]);
-  expect(found({ view: withEtcd('3.5.24') })).toEqual([
-    expect.stringMatching(/^error upgrade\.etcd cp-0: .* 3\.5\.24/),
+  expect(found({ view: withEtcd('3.4.30') })).toEqual([
+    expect.stringMatching(/^error upgrade\.etcd cp-0: .* 3\.4\.30, and goes up one minor version at a time/),
   ]);
-  expect(found({ view: withEtcd('3.5.32') })).toEqual([]);
+  // The plan takes this one to 3.5.32 first.
+  expect(found({ view: withEtcd('3.5.24') })).toEqual([]);
 });
 
-it('a containerd that is too old, or will be', () => {
+it('the flags that v1.37 and its etcd have removed, and its urgent notes', () => {
+  const next = withSpec(({ etcd, controlPlane }) => ({
+    kubernetesVersion: 'v1.37.3',
+    kubelet: { eventRecordQPS: 0 },
+    etcd: { ...etcd, extraArgs: [{ name: 'experimental-compact-hash-check-enabled', value: 'true' }] },
+    controlPlane: {
+      ...controlPlane,
+      controllerManager: { extraArgs: [{ name: 'concurrent-service-syncs', value: '2' }], extraVolumes: [] },
+      apiServer: { extraArgs: [], extraVolumes: [], certSANs: [] },
+      scheduler: { extraArgs: [], extraVolumes: [] },
+    } as Spec['controlPlane'],
+  }));
+  expect(found({ view: next, change: { from: 'v1.36.3', to: 'v1.37.3' } })).toEqual([
+    expect.stringMatching(
+      /^error upgrade\.setting -: .* the flag concurrent-service-syncs, which v1\.37 no longer knows/,
+    ),
+    expect.stringMatching(/^error upgrade\.setting -: .* experimental-compact-hash-check-enabled, which etcd 3\.7 no/),
+    expect.stringMatching(/^warning upgrade\.setting -: .* SELinux/),
+    expect.stringMatching(/^warning upgrade\.setting -: .* eventRecordQPS/),
+  ]);
+});
+
+it('a containerd that is too old, or unsupported', () => {
   const bundled = (version: string) =>
     withFact('tools', (now: Map<string, object>) => new Map(now).set('containerd', { path: '', stamp: '', version }));
-  const tools = (version: string): View => ({
+  const tools = (version: string, kubernetesVersion = change.to): View => ({
     ...bundled(version),
-    desired: { ...view.desired, software: { source: 'preinstalled' } },
+    desired: { ...withSpec(() => ({ kubernetesVersion })).desired, software: { source: 'preinstalled' } },
   });
   // The bundle brings a newer one.
   expect(found({ view: bundled('1.5.9') })).toEqual([]);
   expect(found({ view: tools('1.5.9') })).toEqual([expect.stringMatching(/^error check\.runtime cp-0: .* 1\.6\.0/)]);
-  expect(found({ view: tools('1.7.2') })).toEqual([expect.stringMatching(/^warning check\.runtime cp-0: .* v1\.37/)]);
-  expect(found({ view: tools('2.1.4') })).toEqual([]);
+  expect(found({ view: tools('1.7.2') })).toEqual([]);
+  expect(found({ view: tools('1.7.2', 'v1.37.3') })).toEqual([
+    expect.stringMatching(/^warning check\.runtime cp-0: .* v1\.37/),
+  ]);
+  expect(found({ view: tools('2.3.4', 'v1.37.3') })).toEqual([]);
 });
 
 it('cgroup v1, with which the new kubelet does not start', () => {

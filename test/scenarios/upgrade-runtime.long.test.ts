@@ -98,3 +98,46 @@ it('a sandbox image that the kubelet has removed is there again before the conta
   });
   expect([seen, sim.check(), otherVersions(sim)]).toEqual([{ removed: true, lacked: false }, [], []]);
 });
+
+it.each(['a new cluster', 'a running cluster'])('%s with packages gets the containerd of a bundle', async (which) => {
+  const plain = shapeOf('stacked-3+1', 'packages');
+  const wanted = { ...plain, containerd: 'v2.3.4' };
+  const sim = await runningCluster(which === 'a new cluster' ? wanted : plain, 1);
+  expect(await applyOnce(sim, wanted)).toBe(which === 'a new cluster' ? 'nothing-to-do' : 'done');
+  expect([...sim.check(), ...(await stepsOf(sim, wanted))]).toEqual([]);
+  expect(runningContainerd(sim)).toEqual(NODES.map(() => 'v2.3.4'));
+  expect(await applyOnce(sim, { ...wanted, version: 'v1.37.3', containerd: 'v2.4.2' })).toBe('done');
+  expect([sim.check(), otherVersions(sim), runningContainerd(sim)]).toEqual([[], [], NODES.map(() => 'v2.4.2')]);
+});
+
+it('a containerd that somebody has installed beside the packages is not replaced', async () => {
+  const plain = shapeOf('stacked-1+1', 'packages');
+  const sim = await runningCluster(plain, 1);
+  sim.machines.get(hostId('worker-0'))?.putFile('/usr/local/bin/containerd', 'theirs', '755', 0);
+  expect(await applyOnce(sim, { ...plain, containerd: 'v2.3.4' })).toMatch(
+    /^software\.foreign: \/usr\/local\/bin\/containerd on worker-0 is not from keelson/,
+  );
+});
+
+it('with packages, each node gets the containerd of a bundle before its new kubelet', async () => {
+  const plain = shapeOf('stacked-1+1', 'packages');
+  const steps = await stepsOf(await runningCluster(plain, 1), { ...plain, version: 'v1.37.3', containerd: 'v2.3.4' });
+  expect(steps.filter((step) => /^(?:runtime|control-plane-upgraded|worker-upgraded)/.test(step))).toEqual([
+    'runtime-beside-packages on cp-0',
+    'control-plane-upgraded on cp-0',
+    'runtime-beside-packages on worker-0',
+    'worker-upgraded on worker-0',
+  ]);
+});
+
+it('a containerd that cannot serve the kubelet reaches one machine, however often apply runs', async () => {
+  const plain = shapeOf('stacked-3+1', 'packages');
+  const sim = await runningCluster(plain, 1);
+  for (const machine of sim.machines.values())
+    machine.putFile(paths.containerdConfig, 'snapshotter = "aufs"\n', '644', 0);
+  for (const _run of [1, 2])
+    expect(await applyOnce(sim, { ...plain, containerd: 'v2.3.4' })).toMatch(
+      /^check\.runtime: .* cannot serve the kubelet/,
+    );
+  expect(runningContainerd(sim).filter((version) => version === 'v2.3.4')).toHaveLength(1);
+});

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { cacheDir, defaultKubernetesVersion, ownArchitecture } from '../../lab/bundle/index.ts';
+import { cacheDir, ownArchitecture } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import type { Demo } from './demos.ts';
 import { keelson } from './keelson.ts';
 

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { minors } from '../../src/model/kubernetes/minors.ts';
+import { minorOf } from '../../src/model/version.ts';
 
 const root = join(import.meta.dirname, '../..');
 const rows = readFileSync(join(root, 'docs/support.md'), 'utf8')
@@ -24,4 +26,9 @@ it('the support matrix has rows of each state, and of no other', () => {
 it('each row of the support matrix names an existing test of its kind', () => {
   const wrong = rows.filter(({ state, test }) => proofs[state]?.test(test) !== true || !existsSync(join(root, test)));
   expect(wrong).toEqual([]);
+});
+
+it('the support matrix names each supported version of Kubernetes', () => {
+  const named = rows.flatMap(({ what }) => (what.startsWith('Kubernetes 1.') ? (what.match(/1\.\d+/g) ?? []) : []));
+  expect([...new Set(named)].sort()).toEqual(minors.map(({ release }) => `1.${minorOf(release)}`));
 });

@@ -4,6 +4,7 @@ import { cliReference } from '../../src/cli/reference.ts';
 import { clusterJsonSchema, etcdClusterJsonSchema } from '../../src/config/json-schema.ts';
 import { configReference, etcdClusterReference } from './config-reference.ts';
 import { errorsReference } from './errors-reference.ts';
+import { withVersions } from './versions.ts';
 
 export interface Output {
   /** Relative to the project's root. */
@@ -22,6 +23,7 @@ export const outputs: readonly Output[] = [
   { path: 'docs/reference/etcd-cluster.md', make: etcdClusterReference },
   { path: 'docs/reference/errors.md', make: errorsReference },
   { path: 'docs/reference/cli.md', make: cliReference },
+  ...withVersions,
 ];
 
 /** Returns the outputs whose file is missing or differs. */

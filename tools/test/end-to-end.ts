@@ -1,6 +1,11 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ensureBundle, olderKubernetesVersion, oldestKubernetesVersions } from '../../lab/bundle/index.ts';
+import { ensureBundle } from '../../lab/bundle/index.ts';
+import {
+  newestKubernetesVersion,
+  olderKubernetesVersion,
+  oldestKubernetesVersions,
+} from '../../lab/bundle/versions.ts';
 import { sweepAbandoned } from '../../lab/cleanup.ts';
 import { describeError } from '../../lab/errors.ts';
 import { describeMissing, prepareLabComputer } from '../lib/lab-computer.ts';
@@ -89,10 +94,12 @@ async function runFile({ root, deadline }: EndToEndOptions, file: string): Promi
   return { tally, stolen };
 }
 
-/** Returns the older versions of Kubernetes that these test files use. */
+/** Returns the other versions of Kubernetes that these test files use. */
 function otherVersionsIn(sources: readonly string[]): readonly string[] {
-  if (sources.some((text) => text.includes('oldestKubernetesVersions'))) return oldestKubernetesVersions;
-  return sources.some((text) => text.includes('olderKubernetesVersion')) ? [olderKubernetesVersion] : [];
+  const named = { oldestKubernetesVersions, olderKubernetesVersion, newestKubernetesVersion };
+  return Object.entries(named).flatMap(([name, versions]) =>
+    sources.some((text) => text.includes(name)) ? versions : [],
+  );
 }
 
 /** Installs and builds what lab machines need. Where there can be none, that is one failure, and says what is not run. */

@@ -42,6 +42,12 @@ const listener = (address: string, port: number, process: string | null = 'nginx
 });
 
 /** The checks that node.test.ts covers. */
+const withSettings = (kubernetesVersion: string, mode: string): Scene => ({
+  spec: `  etcd: { topology: stacked }\n  kubeProxy: { mode: ${mode} }\n  controlPlane: { featureGates: { NodeLocalCRISocket: true } }`,
+  kubernetesVersion,
+  hosts: [{ name: 'cp-0', address: '10.77.0.20', role: 'control-plane' }],
+});
+
 const ofNodes: readonly ErrorCode[] = [
   'check.processors',
   'check.memory',
@@ -302,15 +308,14 @@ const cases: readonly Case[] = [
     good: { software: packages, facts: { 'etcd-0': tools({ kubelet: ['/usr/bin/kubelet', '1.36.2'] }) } },
   },
   {
-    code: 'check.untested-version',
-    when: 'nodes would have a version that nobody tried',
-    bad: {
-      spec: '  etcd: { topology: stacked }',
-      kubernetesVersion: 'v1.35.4',
-      hosts: [{ name: 'cp-0', address: '10.77.0.20', role: 'control-plane' }],
-    },
-    says: ['warning -: this keelson was tested with control planes and workers of v1.36, but not of v1.35.4'],
-    good: { kubernetesVersion: 'v1.35.4' },
+    code: 'check.setting',
+    when: 'a new cluster has settings that are removed, or will be',
+    bad: withSettings('v1.37.3', 'ipvs'),
+    says: [
+      'error -: spec.controlPlane.featureGates has the feature gate NodeLocalCRISocket, which v1.37 no longer knows',
+      'warning -: spec.kubeProxy.mode is ipvs, which Kubernetes has deprecated: it is off by default in v1.40, and removed in v1.43',
+    ],
+    good: withSettings('v1.36.3', 'nftables'),
   },
   {
     code: 'check.images',

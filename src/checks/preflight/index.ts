@@ -1,7 +1,8 @@
 import type { Finding } from '../../model/finding.ts';
+import { containerdVersion } from './containerd-version.ts';
 import { diskSpace, fileSystem, fsync } from './disk.ts';
 import { kernel } from './kernel.ts';
-import { testedVersion } from './kubernetes-version.ts';
+import { kubernetesSettings } from './kubernetes-settings.ts';
 import { endpoint, routerId } from './load-balancer.ts';
 import { address, foreignEtcd, foreignNode, forwarding, hostKeys, peers, ports } from './network.ts';
 import { memory, networks, processors } from './node.ts';
@@ -44,9 +45,10 @@ export const checks: readonly Check[] = [
   swap,
   afterNextBoot,
   runtime,
+  containerdVersion,
   oomScore,
   versions,
-  testedVersion,
+  kubernetesSettings,
   images,
   ports,
   address,

@@ -1,3 +1,4 @@
+import { bundleIn } from '../../desired/bundle.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
@@ -25,12 +26,12 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch
 
 export const architecture = ofEachHost('check.architecture', ({ id, view, facts }, say) => {
   if (facts.machine === undefined) return [];
-  const { software } = view.desired;
+  const bundle = bundleIn(view.desired.software);
   const own = ARCHITECTURES[facts.machine.architecture];
   if (own === undefined)
     return [say('error', `${id} is ${said(facts.machine.architecture)}; keelson supports amd64 and arm64`)];
-  if (software.source !== 'bundle' || software.bundle.manifest.architecture === own) return [];
-  return [say('error', `${id} is ${own}; the bundle is for ${software.bundle.manifest.architecture}`)];
+  if (bundle === undefined || bundle.manifest.architecture === own) return [];
+  return [say('error', `${id} is ${own}; the bundle is for ${bundle.manifest.architecture}`)];
 });
 
 const TESTED = { id: 'debian', versions: ['12', '13'] };

@@ -1,12 +1,19 @@
-import { oldestEtcd, ownEtcd } from '../../desired/kubernetes-versions.ts';
+import { ownEtcd } from '../../desired/etcd-versions.ts';
+import { oldestEtcd } from '../../desired/kubernetes-versions.ts';
+import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import { compareVersions, parseVersion } from '../../model/version.ts';
-import { etcdObstacle } from '../../state/etcd-change.ts';
+import type { HostId } from '../../model/ids.ts';
+import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
+import { etcdObstacle, etcdStop, leavingMembers, presentEtcd } from '../../state/etcd-change.ts';
+import { replacements } from '../../state/lost-control-plane.ts';
+import { lossOf } from '../../state/lost-member.ts';
+import { isToJoin } from '../../state/new-member.ts';
+import { list, said } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /** Finds an etcd that is incompatible with the new Kubernetes version, or cannot be upgraded to a compatible etcd version. */
-export const etcdVersion: UpgradeCheck = ({ view, change: { to } }) => {
+export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
   const { imageTag } = view.desired.config.spec.etcd;
   const oldest = oldestEtcd(to);
   if (imageTag !== undefined && parseVersion(imageTag) !== null && compareVersions(imageTag, oldest) < 0) {
@@ -15,8 +22,9 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { to } }) => {
     return [finding('upgrade.etcd', 'error', message, { action })];
   }
   const wanted = imageTag ?? ownEtcd(to);
-  return view.desired.members.flatMap(({ host }): Finding[] => {
-    const obstacle = etcdObstacle(view, host, wanted);
+  const stop = etcdStop(view);
+  const obstacles = view.desired.members.flatMap(({ host }): Finding[] => {
+    const obstacle = etcdObstacle(view, host, wanted, stop);
     if (obstacle === null) return [];
     const { message, first } = obstacle;
     const action =
@@ -25,4 +33,46 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { to } }) => {
         : `Write the present spec.kubernetesVersion again, with spec.etcd.imageTag: v${first}, and run keelson apply. Take the tag out together with the upgrade.`;
     return [finding('upgrade.etcd', 'error', message, { host, action })];
   });
+  return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];
 };
+
+/**
+ * Finds members that join or leave, while others have not reached the stop before etcd's next minor version. A new member
+ * has that next version at once, and a leaving one never gets the stop.
+ */
+function changesTooEarly(view: View, stop: string, from: string): readonly Finding[] {
+  const hosts = view.desired.members.map(({ host }) => host);
+  const isExternal = view.desired.config.spec.etcd.topology === 'external';
+  // Control planes that replace no lost one join only after the upgrade.
+  const joining = isExternal
+    ? hosts.filter((on) => isToJoin(view, on) || lossOf(view, on) !== null)
+    : replacements(view);
+  const leaving = leavingMembers(view);
+  const isBehind = (on: HostId): boolean => compareVersions(presentEtcd(view, on) ?? stop, stop) < 0;
+  const othersBehind = [...hosts, ...leaving].some((on) => !joining.includes(on) && isBehind(on));
+  const message =
+    joining.length > 0 && othersBehind
+      ? `${list(joining)} would join with etcd 3.${minorOf(stop) + 1}, but the other members need ${stop} before that`
+      : isExternal && leaving.some(isBehind)
+        ? `${list(leaving)} must leave before the other members get etcd 3.${minorOf(stop) + 1}`
+        : null;
+  const action = `Write spec.kubernetesVersion: ${from} again, with its software, and run keelson apply. Upgrade afterwards.`;
+  return message === null ? [] : [finding('upgrade.etcd', 'error', message, { action })];
+}
+
+/** Finds flags that etcd 3.7 has removed. Source: upgrade_3_7.md of etcd's website. */
+function goneFlags(view: View, wanted: string): readonly Finding[] {
+  if (!(minorOf(wanted) >= 7)) return [];
+  return view.desired.config.spec.etcd.extraArgs
+    .filter(({ name }) => /^(?:experimental-|discovery$|discovery-proxy$)/.test(name))
+    .map(({ name }) =>
+      finding(
+        'upgrade.setting',
+        'error',
+        `spec.etcd.extraArgs has the flag ${said(name)}, which etcd 3.7 no longer knows`,
+        {
+          action: 'Replace it with the flag or feature gate that etcd 3.6 has for it. Then run the same command again.',
+        },
+      ),
+    );
+}

@@ -2,6 +2,7 @@ import type { Finding } from '../../model/finding.ts';
 import { sortFindings } from '../finding.ts';
 import { diskSpace, fileSystem } from '../preflight/disk.ts';
 import { cgroupVersion } from '../preflight/platform.ts';
+import { advice } from './advice.ts';
 import { certificates } from './certificates.ts';
 import { deprecated } from './deprecated.ts';
 import { drains } from './drains.ts';
@@ -26,6 +27,7 @@ const checks: readonly UpgradeCheck[] = [
   certificates,
   drains,
   deprecated,
+  advice,
 ];
 
 /** Returns the findings of all checks that run before a Kubernetes upgrade, errors first. */

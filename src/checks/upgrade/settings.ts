@@ -4,8 +4,8 @@ import {
   type Gone,
   goneIn,
   goneKubeletFlags,
+  lockedIn,
 } from '../../desired/kubernetes-versions.ts';
-import { lockedIn } from '../../desired/locked-gates.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
@@ -25,15 +25,21 @@ interface Place {
 }
 
 /** Finds settings with which a program of the new version does not start. */
-export const settings: UpgradeCheck = (input) => {
-  const { to } = input.change;
-  const gone = goneIn(to);
-  return placesOf(input).flatMap((place): Finding[] => [
-    ...unknownIn(place, gone),
+export const settings: UpgradeCheck = (input) =>
+  refusedIn([...configPlaces(input.view), ...configMaps(input.view), ...machinePlaces(input)], input.change.to);
+
+/** Finds such settings in cluster.yaml and its patches, for the version that cluster.yaml names. */
+export function refusedInConfig(view: View): readonly Finding[] {
+  return refusedIn(configPlaces(view), view.desired.config.spec.kubernetesVersion);
+}
+
+function refusedIn(places: readonly Place[], to: string): readonly Finding[] {
+  return places.flatMap((place) => [
+    ...unknownIn(place, goneIn(to)),
     ...lockedGatesIn(place, to),
     ...allAlphaIn(place, to),
   ]);
-};
+}
 
 function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): readonly Finding[] {
   return gone
@@ -42,7 +48,7 @@ function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): 
       finding(
         'upgrade.setting',
         'error',
-        `${said(where)} has the ${WORDS[kind]} ${name}, which v1.${since} no longer knows`,
+        `${said(where)} has the ${WORDS[kind] ?? 'flag'} ${name}, which v1.${since} no longer knows`,
         {
           ...(host === undefined ? {} : { host }),
           action: `Take ${name} out of ${said(where)}. Then run the same command again.`,
@@ -73,19 +79,18 @@ function allAlphaIn({ where, text, host, kinds }: Place, to: string): readonly F
   return [finding('upgrade.setting', 'warning', message, { ...(host === undefined ? {} : { host }), action })];
 }
 
-const WORDS: Readonly<Record<Gone['kind'], string>> = {
+const WORDS: Readonly<Partial<Record<Gone['kind'], string>>> = {
   gate: 'feature gate',
   'kubeadm-gate': 'feature gate',
-  'kubelet-flag': 'flag',
   api: 'API version',
 };
 
 function isNamed({ kind, name }: Gone, text: string): boolean {
   const escaped = name.replaceAll('.', '\\.');
-  return new RegExp(kind === 'kubelet-flag' ? `--${escaped}(?![\\w-])` : `(?<![\\w.])${escaped}(?!\\w)`).test(text);
+  return new RegExp(WORDS[kind] === undefined ? `--${escaped}(?![\\w-])` : `(?<![\\w.])${escaped}(?!\\w)`).test(text);
 }
 
-function placesOf({ view, change, facts }: UpgradeInput): readonly Place[] {
+function configPlaces(view: View): readonly Place[] {
   const { spec } = view.desired.config;
   const { controlPlane } = spec;
   const fields = {
@@ -96,21 +101,7 @@ function placesOf({ view, change, facts }: UpgradeInput): readonly Place[] {
   const arguments_ = components.map((component): Place => {
     const field = fields[component];
     const text = (controlPlane?.[field].extraArgs ?? []).map(({ name, value }) => `--${name}=${value}`).join('\n');
-    return { where: `spec.controlPlane.${field}.extraArgs`, text, kinds: ['gate', 'api'] };
-  });
-  const own = [...facts.machines].flatMap(([host, { fitness }]): readonly Place[] => {
-    if (fitness.is !== 'known') return [];
-    const { kubeletArguments = [], kubeadmArguments = [] } = fitness.value;
-    const placeOf = ({ file, text }: { file: string; text: string }): Place => {
-      return { where: `${file} on ${host}`, text, host, kinds: ['gate', 'kubelet-flag'] };
-    };
-    // Removed flags that an older kubeadm has written are ignored here, because the upgrade itself deletes them.
-    const stays = (text: string): string =>
-      goneKubeletFlags(change.to).reduce((left, flag) => left.replaceAll(`--${flag}`, ''), text);
-    return [
-      ...kubeletArguments.map(placeOf),
-      ...kubeadmArguments.map(({ file, text }) => placeOf({ file, text: stays(text) })),
-    ];
+    return { where: `spec.controlPlane.${field}.extraArgs`, text, kinds: ['gate', 'api', component] };
   });
   return [
     ...arguments_,
@@ -122,9 +113,24 @@ function placesOf({ view, change, facts }: UpgradeInput): readonly Place[] {
     { where: 'spec.kubelet', text: JSON.stringify(spec.kubelet), kinds: ['gate'] },
     { where: 'spec.kubeProxy', text: JSON.stringify(spec.kubeProxy), kinds: ['gate'] },
     ...patches(view),
-    ...configMaps(view),
-    ...own,
   ];
+}
+
+function machinePlaces({ change, facts }: UpgradeInput): readonly Place[] {
+  return [...facts.machines].flatMap(([host, { fitness }]): readonly Place[] => {
+    if (fitness.is !== 'known') return [];
+    const { kubeletArguments = [], kubeadmArguments = [] } = fitness.value;
+    const placeOf = ({ file, text }: { file: string; text: string }): Place => {
+      return { where: `${file} on ${host}`, text, host, kinds: ['gate', 'kubelet'] };
+    };
+    // Removed flags that an older kubeadm has written are ignored here, because the upgrade itself deletes them.
+    const stays = (text: string): string =>
+      goneKubeletFlags(change.to).reduce((left, flag) => left.replaceAll(`--${flag}`, ''), text);
+    return [
+      ...kubeletArguments.map(placeOf),
+      ...kubeadmArguments.map(({ file, text }) => placeOf({ file, text: stays(text) })),
+    ];
+  });
 }
 
 function patches({ desired }: View): readonly Place[] {

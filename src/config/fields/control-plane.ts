@@ -208,7 +208,7 @@ export const ControlPlane = z
     files: ComponentFiles.optional(),
     featureGates: featureGates
       .default({})
-      .meta({ description: 'kubeadm’s feature gates.', examples: [{ NodeLocalCRISocket: true }] }),
+      .meta({ description: 'kubeadm’s feature gates. Since v1.37 it has none that keelson supports.', examples: [{}] }),
     imageRepository: imageRepository.optional().meta({
       description: 'Repository of the control plane’s images. By default kubeadm’s.',
       examples: ['registry.example.com/k8s'],

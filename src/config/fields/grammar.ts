@@ -8,7 +8,6 @@ import type { FieldProblem } from './component-fields.ts';
 import { goDurationPattern, parseGoDuration } from './duration.ts';
 import { kubeProxyFieldProblem } from './kube-proxy-fields.ts';
 import { kubeletFieldProblem } from './kubelet-fields.ts';
-import { supportedVersions, unsupportedVersion } from './kubernetes-policy.ts';
 import { formatPrefix, parsePrefix } from './prefix.ts';
 import { parseQuantity, quantityPattern } from './quantity.ts';
 import { type ControlPlaneComponentName, reservedArgument } from './reserved-arguments.ts';
@@ -88,11 +87,7 @@ export const kubernetesVersion = text(
   20,
 )
   // Adds a missing leading v, because users copy versions from packages and images, which have none.
-  .overwrite((value) => value.replace(/^(?=\d)/, 'v'))
-  .superRefine((value, ctx) => {
-    const why = unsupportedVersion(value);
-    if (why !== null) refuse(ctx, 'config.kubernetes-version', why, `choose a version from ${supportedVersions}`);
-  });
+  .overwrite((value) => value.replace(/^(?=\d)/, 'v'));
 
 export const loginName = text(
   new RegExp(`^${USER}(?:@${DOMAIN})?$`),
@@ -277,13 +272,13 @@ export const etcdVersion = text(
   20,
 ).superRefine((value, ctx) => {
   const [, minor = 0, patch = 0] = value.split('.').map(Number);
-  const known = minor === 6 || (minor === 5 && patch >= FIRST_PATCH_OF_3_5);
+  const known = minor === 6 || minor === 7 || (minor === 5 && patch >= FIRST_PATCH_OF_3_5);
   if (!known && /^v3\.\d+\.\d+$/.test(value))
     refuse(
       ctx,
       'config.invalid-value',
       'is not a version that keelson knows',
-      'choose one of v3.5.12 and later, or of v3.6',
+      'choose one of v3.5.12 and later, or of v3.6 or v3.7',
     );
 });
 
@@ -508,7 +503,9 @@ function refuseFields(
     const action = reserved.get(name);
     const problem = problemOf(name, value);
     if (action !== undefined) refuse(ctx, 'config.reserved-field', 'cannot be set here', action, [name]);
-    else if (problem !== null) refuse(ctx, problem.code, problem.wrong, problem.action, [name, ...problem.within]);
+    // A rule reports unknown fields, because it depends on the version whether they are wrong.
+    else if (problem?.code === 'config.invalid-value')
+      refuse(ctx, problem.code, problem.wrong, problem.action, [name, ...problem.within]);
   }
 }
 

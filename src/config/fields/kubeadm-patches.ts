@@ -17,6 +17,7 @@ export const patchTargets = [
   'kube-scheduler',
   'kubeletconfiguration',
   'corednsdeployment',
+  'kubeproxydaemonset',
 ] as const;
 export type PatchTarget = (typeof patchTargets)[number];
 type PatchType = 'strategic' | 'merge' | 'json';

@@ -1,7 +1,7 @@
 import { isMap } from '../../model/fields.ts';
 import { fieldChecker } from './component-fields.ts';
 
-/** Returns why the kubelet could not read a field. The fields are those of kubelet.config.k8s.io/v1beta1 from Kubernetes 1.33 to 1.36. */
+/** Returns why the kubelet could not read a field. The fields are those of kubelet.config.k8s.io/v1beta1 in all supported versions. */
 export const kubeletFieldProblem = fieldChecker('KubeletConfiguration', 'maxPods', {
   'true or false': `cgroupsPerQOS cpuCFSQuota enableContentionProfiling enableControllerAttachDetach enableDebugFlagsHandler
     enableDebuggingHandlers enableProfilingHandler enableServer enableSystemLogHandler enableSystemLogQuery failCgroupV1 failSwapOn
@@ -13,10 +13,10 @@ export const kubeletFieldProblem = fieldChecker('KubeletConfiguration', 'maxPods
     maxParallelImagePulls maxPods nodeLeaseDurationSeconds nodeStatusMaxImages oomScoreAdj podPidsLimit podsPerCore port readOnlyPort
     registryBurst registryPullQPS logging.verbosity tracing.samplingRatePerMillion userNamespaces.idsPerPod`,
   'a number': 'memoryThrottlingFactor',
-  text: `address cgroupDriver cgroupRoot clusterDomain configMapAndSecretChangeDetectionStrategy containerLogMaxSize
+  text: `address cgroupDriver cgroupRoot clientCertificateKeyAlgorithm clusterDomain configMapAndSecretChangeDetectionStrategy containerLogMaxSize
     containerRuntimeEndpoint contentType cpuManagerPolicy hairpinMode healthzBindAddress imagePullCredentialsVerificationPolicy
     imageServiceEndpoint kubeReservedCgroup kubeletCgroups memoryManagerPolicy memoryReservationPolicy podCIDR podLogsDir providerID
-    reservedSystemCPUs resolvConf showHiddenMetricsForVersion staticPodPath staticPodURL systemCgroups systemReservedCgroup tlsCertFile
+    reservedSystemCPUs resolvConf serverCertificateKeyAlgorithm showHiddenMetricsForVersion staticPodPath staticPodURL systemCgroups systemReservedCgroup tlsCertFile
     tlsMinVersion tlsPrivateKeyFile topologyManagerPolicy topologyManagerScope volumePluginDir
     logging.format memorySwap.swapBehavior tracing.endpoint`,
   'a duration': `containerLogMonitorInterval cpuCFSQuotaPeriod cpuManagerReconcilePeriod evictionPressureTransitionPeriod
@@ -27,7 +27,7 @@ export const kubeletFieldProblem = fieldChecker('KubeletConfiguration', 'maxPods
     reservedMemory shutdownGracePeriodByPodPriority tlsCipherSuites tlsCurvePreferences logging.vmodule`,
   'a map': `authentication authorization crashLoopBackOff featureGates logging logging.options logging.options.json logging.options.text
     memorySwap staticPodURLHeader tracing userNamespaces`,
-  'a map of text': `cpuManagerPolicyOptions evictionHard evictionMinimumReclaim evictionSoft evictionSoftGracePeriod kubeReserved
+  'a map of text': `cpuManagerPolicyOptions defaultPodSysctls evictionHard evictionMinimumReclaim evictionSoft evictionSoftGracePeriod kubeReserved
     qosReserved systemReserved topologyManagerPolicyOptions`,
   anything: 'logging.flushFrequency logging.options.json.infoBufferSize logging.options.text.infoBufferSize',
 });

@@ -1,16 +1,13 @@
-// keelson writes configurations of kubeadm.k8s.io/v1beta4, which kubeadm supports from 1.31 on.
-const OLDEST_MINOR = 33;
-const NEWEST_MINOR = 36;
+import { NEWEST_MINOR, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { parseVersion } from '../../model/version.ts';
 
-/** The minor version with which complete clusters were tested. */
-export const testedMinor = 36;
-
-/** Returns why keelson cannot create a cluster of this Kubernetes version; null when it can, or when the text is no version. */
-export function unsupportedVersion(version: string): string | null {
-  const match = /^v(\d+)\.(\d+)\.\d+$/.exec(version);
-  if (match === null) return null;
-  const minor = Number(match[2]);
-  if (match[1] !== '1' || minor > NEWEST_MINOR) return 'is newer than the versions that this keelson supports';
+/**
+ * Returns why keelson cannot create a cluster of this Kubernetes version; null when it can, or when the text is no version.
+ * `ahead` is the number of minor versions that it may be newer than those that keelson knows.
+ */
+export function unsupportedVersion(version: string, ahead = 0): string | null {
+  const { major = 1, minor = NEWEST_MINOR } = parseVersion(version) ?? {};
+  if (major !== 1 || minor > NEWEST_MINOR + ahead) return 'is newer than the versions that this keelson supports';
   return minor < OLDEST_MINOR
     ? 'is no longer maintained, and this keelson does not support the files of its kubeadm'
     : null;

@@ -1,3 +1,4 @@
+import { goneFrom } from '../../model/kubernetes/minors.ts';
 import type { KubeManifest } from './kube-manifests.ts';
 
 interface FormerApi {
@@ -12,7 +13,7 @@ interface FormerApi {
 
 const NOTHING_INSTEAD = 'there is no replacement';
 
-/** APIs that Kubernetes has removed. Source: https://kubernetes.io/docs/reference/using-api/deprecation-guide/ */
+/** APIs that Kubernetes removed before the oldest supported version. Source: https://kubernetes.io/docs/reference/using-api/deprecation-guide/ */
 const formerApis: readonly FormerApi[] = [
   { apiVersion: 'policy/v1beta1', kinds: ['PodSecurityPolicy'], goneSince: 25 },
   { apiVersion: 'extensions/v1beta1', kinds: ['PodSecurityPolicy'], goneSince: 16 },
@@ -66,8 +67,13 @@ const formerApis: readonly FormerApi[] = [
 /** Finds objects whose API no longer exists in this Kubernetes version. Returns one message for each, with file and line number. */
 export function apiProblems(manifests: readonly KubeManifest[], kubernetesVersion: string): string[] {
   const minor = Number(/^v1\.(\d+)/.exec(kubernetesVersion)?.[1]);
+  const gone = goneFrom(({ servedApis }) => servedApis, kubernetesVersion);
+  const apis = [
+    ...formerApis,
+    ...[...gone].map(([apiVersion, goneSince]): FormerApi => ({ apiVersion, goneSince, now: 'a later API version' })),
+  ];
   return manifests.flatMap(({ object: { apiVersion, kind, metadata }, where }) => {
-    const former = formerApis.find((api) => api.apiVersion === apiVersion && api.kinds?.includes(kind) !== false);
+    const former = apis.find((api) => api.apiVersion === apiVersion && api.kinds?.includes(kind) !== false);
     if (former === undefined || minor < former.goneSince) return [];
     const instead = former.now === undefined ? NOTHING_INSTEAD : `it is in ${former.now} now`;
     return [

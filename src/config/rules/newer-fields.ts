@@ -1,26 +1,46 @@
+import { firstWith, isUnknown, nearestMinor } from '../../model/kubernetes/minors.ts';
+import { minorOf } from '../../model/version.ts';
+import { kubeProxyFieldProblem } from '../fields/kube-proxy-fields.ts';
+import { kubeletFieldProblem } from '../fields/kubelet-fields.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import type { ConfigRule } from './types.ts';
 
-/** Kubelet fields that are missing in the oldest supported Kubernetes, each with the first minor version that has the field. */
-const KUBELET_SINCE = { memoryReservationPolicy: 36, tlsCurvePreferences: 36 };
-/** The first minor version of Kubernetes whose kubeadm installs etcd 3.6. */
-const ETCD_36_SINCE = 34;
+const sections = [
+  { name: 'kubelet', program: 'the kubelet', list: 'kubeletFields', problemOf: kubeletFieldProblem },
+  { name: 'kubeProxy', program: 'kube-proxy', list: 'proxyFields', problemOf: kubeProxyFieldProblem },
+] as const;
 
-/** Finds settings that are too new for the configured versions. An older kubelet silently ignores an unknown setting, and an older etcd exits. */
-export const newerFields: ConfigRule = (draft) => {
-  const { kubernetesVersion = '', kubelet, etcd } = draft.spec ?? {};
-  const minor = Number(/^v?1\.(\d+)\./.exec(kubernetesVersion)?.[1]);
-  const problems: FieldProblem[] = Object.entries(KUBELET_SINCE)
-    .filter(([name, since]) => minor < since && Object.hasOwn(kubelet ?? {}, name))
-    .map(([name, since]) => ({
-      code: 'config.unknown-key',
-      path: ['spec', 'kubelet', name],
-      message: `the kubelet has it only since v1.${since}`,
-      action: 'remove it',
-    }));
+type Sections = Readonly<Partial<Record<'kubelet' | 'kubeProxy', Readonly<Record<string, unknown>> | undefined>>>;
+
+/** Finds the fields of `spec.kubelet` and `spec.kubeProxy` that no version has of those that keelson knows. */
+export function unknownFields(spec: Sections): readonly FieldProblem[] {
+  return sections.flatMap(({ name: section, problemOf }) =>
+    Object.entries(spec[section] ?? {}).flatMap(([name, value]): FieldProblem[] => {
+      const problem = value === undefined ? null : problemOf(name, value);
+      if (problem?.code !== 'config.unknown-key') return [];
+      const { code, within, wrong: message, action } = problem;
+      return [{ code, path: ['spec', section, name, ...within], message, action }];
+    }),
+  );
+}
+
+/**
+ * Finds settings that the configured versions lack. A kubelet silently ignores an unknown setting, and an older etcd exits.
+ * A version that keelson does not know may have further fields, so the plan only warns about them.
+ */
+export const newerFields: ConfigRule = ({ spec = {} }) => {
+  const { kubernetesVersion = '', etcd } = spec;
+  const problems = isUnknown(kubernetesVersion) ? [] : [...unknownFields(spec)];
+  for (const { name: section, program, list } of sections)
+    for (const name of Object.keys(spec[section] ?? {})) {
+      const since = firstWith((record) => record[list], name) ?? 0;
+      if (since <= minorOf(nearestMinor(kubernetesVersion).release) || kubernetesVersion === '') continue;
+      const message = `${program} has it only since v1.${since}`;
+      problems.push({ code: 'config.unknown-key', path: ['spec', section, name], message, action: 'remove it' });
+    }
   const index = etcd?.extraArgs?.findIndex((arg) => arg?.name === 'feature-gates') ?? -1;
-  const isOld = etcd?.imageTag === undefined ? minor < ETCD_36_SINCE : /^v?3\.[0-5]\./.test(etcd.imageTag);
-  if (index >= 0 && isOld)
+  const own = kubernetesVersion === '' ? '' : nearestMinor(kubernetesVersion).etcd;
+  if (index >= 0 && /^v?3\.[0-5]\./.test(etcd?.imageTag ?? own))
     problems.push({
       code: 'config.invalid-value',
       path: ['spec', 'etcd', 'extraArgs', index, 'name'],

@@ -18,6 +18,7 @@ export const softwareSource: ConfigRule = (draft) => {
   for (const [field, owner] of [
     ['bundle', 'bundle'],
     ['repository', 'packages'],
+    ['containerdFrom', 'packages'],
   ] as const) {
     if (source === owner || !(field in software)) continue;
     const message = `belongs to source: ${owner}, but the source is ${source}`;

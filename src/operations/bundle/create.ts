@@ -7,7 +7,7 @@ import type { BundleProgress, Making } from './bundle-context.ts';
 import { unwritten } from './download.ts';
 import { startFetching } from './fetching.ts';
 import { httpClient } from './http.ts';
-import { allImages } from './images.ts';
+import { allImages, stopImages } from './images.ts';
 import type { Computer } from './kubeadm-images.ts';
 import { type Mirrors, parseMirrors } from './mirrors.ts';
 import { together } from './parallel.ts';
@@ -130,7 +130,11 @@ async function makeBundle(
     files: await wholeOnes(folder, previous?.files ?? []),
     images: await wholeOnes(folder, previous?.images ?? []),
   };
-  if (previous !== null && isCurrent(previous, kept, releases, wanted) && (await isBundle(folder)))
+  if (
+    previous !== null &&
+    isCurrent(previous, kept, releases, [...wanted, ...stopImages(kubernetesVersion)]) &&
+    (await isBundle(folder))
+  )
     return reportOf(request, folder, previous, 0);
 
   const release = await openFolder(folder);

@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { BundleManifest } from '../../desired/bundle.ts';
+import { etcdImageOf, stopOnTheWayTo } from '../../desired/etcd-versions.ts';
+import { KUBEADM_IMAGES } from '../../desired/kubeadm-cluster.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { takeBeside } from './beside.ts';
 import type { Making } from './bundle-context.ts';
@@ -15,7 +17,7 @@ type Image = BundleManifest['images'][number];
 export async function allImages(making: Making): Promise<Image[]> {
   const named = await kubeadmImages(making);
   const needed = making.content === 'cluster' ? named : named.filter((image) => /\/(?:etcd|pause):/.test(image));
-  const images = [...new Set([...needed, ...making.further])];
+  const images = [...new Set([...needed, ...stopImages(making.kubernetesVersion), ...making.further])];
   const short = images.map((image) => basename(parseReference(image).repository));
   return making.together.all(
     images.map((image, n) => {
@@ -24,6 +26,12 @@ export async function allImages(making: Making): Promise<Image[]> {
       return imageOf(making, image, `images/${name}.tar`);
     }),
   );
+}
+
+/** Returns the image of the patch version that etcd needs in an upgrade to this version of Kubernetes, if it needs one. */
+export function stopImages(kubernetesVersion: string): string[] {
+  const stop = stopOnTheWayTo(kubernetesVersion);
+  return stop === null ? [] : [etcdImageOf(`${KUBEADM_IMAGES}/etcd`, stop)];
 }
 
 /** Returns the images that kubeadm needs for this version of Kubernetes. */

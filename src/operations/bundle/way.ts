@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { supportedVersions, unsupportedVersion } from '../../config/fields/kubernetes-policy.ts';
 import { type Bundle, WAY } from '../../desired/bundle.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
 import { bytesOf, type Http } from './http.ts';
 import { type Mirrors, mirrored } from './mirrors.ts';
@@ -41,8 +42,9 @@ export function minorsBetween({ kubernetesVersion: to, from, through = [] }: Way
 }
 
 export function checkVersion(version: string): void {
-  const why = /^v\d+\.\d+\.\d+$/.test(version) ? unsupportedVersion(version) : 'is not a release of Kubernetes';
-  if (why !== null) throw wrong(`${version} ${why}`, `Choose a version such as v1.36.3, from ${supportedVersions}.`);
+  const why = /^v\d+\.\d+\.\d+$/.test(version) ? unsupportedVersion(version, 1) : 'is not a release of Kubernetes';
+  if (why !== null)
+    throw wrong(`${version} ${why}`, `Choose a version such as ${DEFAULT_VERSION}, from ${supportedVersions}.`);
 }
 
 /**

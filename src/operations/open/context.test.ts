@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { NEWEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { untestedVersion } from '../../plan/untested-version.ts';
 import { configOf } from '../../testing/views/config.ts';
-import { hostTargets, openContext } from './context.ts';
+import { hostTargets, type OpenOptions, openContext } from './context.ts';
 
 it('logs in by the address that a machine has for that alone, and by the common one elsewhere', () => {
   const config = configOf(`apiVersion: keelson.dev/v1alpha1
@@ -48,4 +50,45 @@ spec:
     return context.subject.configDigest;
   };
   expect(await digestWith('shown')).not.toBe(await digestWith('other'));
+});
+
+describe('a version of Kubernetes that keelson does not know', () => {
+  const open = async (ahead: number, more: string, options: Partial<OpenOptions> = {}) => {
+    const folder = mkdtempSync(join(tmpdir(), 'keelson-context-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const text = `apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata: { name: lab }
+spec:
+  kubernetesVersion: v1.${NEWEST_MINOR + ahead}.0
+  software: { source: preinstalled }
+  etcd: { topology: stacked }
+  kubelet: { aFieldOfTomorrow: true }
+  hosts: [{ name: cp-0, address: 10.77.0.10, roles: [control-plane] }]
+  ${more}
+`;
+    await using context = await openContext({ file: join(folder, 'cluster.yaml'), text, ...options });
+    return untestedVersion(context.config).map(({ message }) => message);
+  };
+  const reason = 'allowUntestedVersion: it has a fix that we need';
+
+  it('is refused without a reason, and two minor versions ahead', async () => {
+    await expect(open(1, '')).rejects.toThrow('try it with a reason in spec.allowUntestedVersion');
+    await expect(open(2, reason)).rejects.toThrow(/, or install a newer keelson$/);
+  });
+
+  it('is accepted with a reason, and its unknown fields with a warning', async () => {
+    expect(await open(1, reason)).toEqual([
+      expect.stringContaining(`but not with v1.${NEWEST_MINOR + 1}.0`),
+      'this keelson does not know the field spec.kubelet.aFieldOfTomorrow',
+    ]);
+    await expect(open(0, reason)).rejects.toThrow('aFieldOfTomorrow: is not a field of KubeletConfiguration');
+  });
+
+  it.each([{ software: 'if-readable' }, { renew: [] }] as const)(
+    'blocks no status, backup or renewal: %j',
+    async (how) => {
+      expect(await open(5, '', how)).toHaveLength(2);
+    },
+  );
 });

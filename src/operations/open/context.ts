@@ -78,6 +78,7 @@ export interface Context extends Located, AsyncDisposable {
 /** Reads and checks the configuration. Rejects with `config.*`, and lists all problems. */
 export async function readConfig(
   options: Pick<OpenOptions, 'file' | 'text' | 'vault'>,
+  anyVersion = false,
 ): Promise<{ config: ClusterConfig; folder: string; text: string }> {
   const { file } = options;
   const folder = file === '-' ? process.cwd() : dirname(resolve(file));
@@ -88,11 +89,16 @@ export async function readConfig(
       action:
         'Give a file of kind Cluster with -f. These commands accept an EtcdCluster: validate, plan, apply, status, render, backup, restore, rotate etcd-ca, runs, lock, unlock, reset.',
     });
-  const parsed = await parseWithNames(text, file === '-' ? 'standard input' : file, async (cluster) => {
-    const { readMachines } = await import('../../vault/inventory.ts');
-    const hosts = await readMachines(vaultFolderOf(options, folder, cluster)).catch(() => []);
-    return new Map(hosts.map(({ name, address }) => [name, address]));
-  });
+  const parsed = await parseWithNames(
+    text,
+    file === '-' ? 'standard input' : file,
+    async (cluster) => {
+      const { readMachines } = await import('../../vault/inventory.ts');
+      const hosts = await readMachines(vaultFolderOf(options, folder, cluster)).catch(() => []);
+      return new Map(hosts.map(({ name, address }) => [name, address]));
+    },
+    anyVersion,
+  );
   if (!parsed.ok) throw configInvalid(file, parsed.problems);
   return { config: parsed.config, folder, text };
 }
@@ -102,8 +108,8 @@ export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: str
 }
 
 /** Reads the configuration and returns where the cluster's own files are, without opening them. */
-export async function locate(options: OpenOptions): Promise<Located> {
-  const { config, folder, text } = await readConfig(options);
+export async function locate(options: OpenOptions, anyVersion = true): Promise<Located> {
+  const { config, folder, text } = await readConfig(options, anyVersion);
   const vaultFolder = vaultFolderOf(options, folder, config.metadata.name);
   const identityFile = identityFileOf(options);
   return { config, text, folder, vaultFolder, identityFile, knownHostsFile: join(vaultFolder, 'known_hosts') };
@@ -142,7 +148,9 @@ interface HostLogin {
 }
 
 export async function openContext(options: OpenOptions): Promise<Context> {
-  const located = await locate(options);
+  // Only work that installs software needs a version that keelson knows. The version never blocks status, backups or renewals.
+  const installs = (options.software ?? 'required') === 'required' && options.renew === undefined;
+  const located = await locate(options, !installs);
   const { config, folder, knownHostsFile } = located;
   const { software: named, softwareUnread } = await softwareOf(options.software, config, folder);
   const software = await withOffered(named, located);
@@ -219,6 +227,7 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
     ...(some || files.forComponents !== undefined || files.addons !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),
+    ...(software.source === 'packages' && software.runtime !== undefined ? { runtime: software.runtime.manifest } : {}),
     ...(configuredCa === null ? {} : { configuredCa }),
   };
   return Object.keys(contents).length === 0 ? configDigest(config) : configDigest(config, contents);

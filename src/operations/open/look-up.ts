@@ -15,8 +15,13 @@ interface Found extends NamedMachine {
  * Parses cluster.yaml, in which machine addresses may be DNS names. This computer resolves the names, and all other code uses the resulting addresses. If a
  * name cannot be resolved, the machine's last address is used, so that a DNS outage does not block access to the machines.
  */
-export async function parseWithNames(text: string, file: string, last: LastAddresses): Promise<ParsedConfig> {
-  const parsed = parseConfig(text, file);
+export async function parseWithNames(
+  text: string,
+  file: string,
+  last: LastAddresses,
+  anyVersion = false,
+): Promise<ParsedConfig> {
+  const parsed = parseConfig(text, file, new Map(), anyVersion);
   if (parsed.ok || !parsed.problems.some(({ code, path }) => code === 'config.address' && OF_HOST.test(path)))
     return parsed;
   const { cluster, machines } = machinesIn(text);
@@ -33,7 +38,7 @@ export async function parseWithNames(text: string, file: string, last: LastAddre
     const one = addresses.length === 0 ? before.get(name) : addresses[0];
     if (one !== undefined && addresses.length < 2) known.set(address, one);
   }
-  const again = known.size === 0 ? parsed : parseConfig(text, file, known);
+  const again = known.size === 0 ? parsed : parseConfig(text, file, known, anyVersion);
   return again.ok ? again : { ok: false, problems: again.problems.map((problem) => explained(problem, found, known)) };
 }
 

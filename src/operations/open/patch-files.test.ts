@@ -39,6 +39,13 @@ ${member}    - { name: cp-0, address: 10.77.0.20, roles: [control-plane]${own.st
 }
 
 describe('patches', () => {
+  it('of kube-proxy need the kubeadm of v1.37', async () => {
+    put('patches/kubeproxydaemonset.yaml');
+    await expect(readPatches(config(), folder)).rejects.toThrow('has a target that kubeadm knows only since v1.37');
+    const newer = { ...config(), spec: { ...config().spec, kubernetesVersion: 'v1.37.3' } };
+    expect(Object.keys(await readPatches(newer, folder))).toEqual(['cp-0']);
+  });
+
   it('come to the machines that they concern, and a machine’s own take the place of others', async () => {
     put('patches/etcd0+merge.yaml');
     put('patches/kube-apiserver1.yaml');

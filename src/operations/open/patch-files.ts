@@ -6,6 +6,8 @@ import { type Node, nodesOf } from '../../desired/nodes.ts';
 import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
+import { firstWith, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { minorOf } from '../../model/version.ts';
 import { resolvePath } from './paths.ts';
 
 /** The size limit of a patch file, because each file is read into memory. Hand-written patches are far smaller. */
@@ -32,7 +34,9 @@ export async function readPatches(config: ClusterConfig, folder: string): Promis
     return found;
   };
   const unfit = (file: PatchFile): string | null =>
-    notOfCluster(file, stacked) ?? (monitoring === undefined ? null : takesMetricsPort(file));
+    tooNew(file, config.spec.kubernetesVersion) ??
+    notOfCluster(file, stacked) ??
+    (monitoring === undefined ? null : takesMetricsPort(file));
   const common = await read(kubeadm.patches, unfit);
   const patches: Record<string, readonly PatchFile[]> = {};
   for (const node of nodesOf(config)) {
@@ -58,6 +62,14 @@ function targetOf({ name }: PatchFile): string | undefined {
   return parsePatchName(name)?.target;
 }
 
+/** An older kubeadm refuses the whole folder if it does not know the target of one file. */
+function tooNew(file: PatchFile, version: string): string | null {
+  const since = firstWith(({ patchTargets }) => patchTargets, targetOf(file) ?? '') ?? OLDEST_MINOR;
+  return since > Math.max(OLDEST_MINOR, minorOf(version))
+    ? `has a target that kubeadm knows only since v1.${since}`
+    : null;
+}
+
 function notOfCluster(file: PatchFile, stacked: boolean): string | null {
   if (targetOf(file) !== 'etcd' || stacked) return null;
   return 'is for an etcd on control planes, and spec.etcd.topology is external';
@@ -72,7 +84,7 @@ function takesMetricsPort(file: PatchFile): string | null {
 
 function notOfMachine(file: PatchFile, node: Node): string | null {
   const target = targetOf(file);
-  if (target === 'corednsdeployment')
+  if (target === 'corednsdeployment' || target === 'kubeproxydaemonset')
     return 'is for the whole cluster: it belongs in the folder of spec.kubeadm.patches';
   return target === undefined || concerns(file, node) ? null : `is for a control plane, and ${node.name} is a worker`;
 }

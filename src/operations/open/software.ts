@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { type Bundle, BundleManifest, WAY } from '../../desired/bundle.ts';
+import { type Bundle, BundleManifest, isOfRuntime, programOf, WAY } from '../../desired/bundle.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import type { Software } from '../../desired/types.ts';
 import { readTextFile } from '../../files/read-text.ts';
@@ -35,7 +35,11 @@ export async function softwareOf(
 async function readSoftware(config: ClusterConfig, folder: string): Promise<Software> {
   const { software, kubernetesVersion } = config.spec;
   if (software.source === 'preinstalled') return { source: 'preinstalled' };
-  if (software.source === 'packages') return { source: 'packages', repository: await readRepository(config, folder) };
+  if (software.source === 'packages') {
+    const { containerdFrom: from } = software;
+    const runtime = from === undefined ? {} : { runtime: await readRuntime(resolvePath(from, folder)) };
+    return { source: 'packages', repository: await readRepository(config, folder), ...runtime };
+  }
   const directory = resolvePath(software.bundle ?? 'bundle', folder);
   const file = join(directory, 'bundle.json');
   const manifest = await readManifest(file);
@@ -53,6 +57,18 @@ async function readSoftware(config: ClusterConfig, folder: string): Promise<Soft
   }
   const way = await readWay(directory);
   return { source: 'bundle', bundle: { directory, manifest }, ...(way.length === 0 ? {} : { way }) };
+}
+
+/** Reads a bundle of any Kubernetes version, and keeps only the programs of the container runtime. */
+async function readRuntime(directory: string): Promise<Bundle> {
+  const file = join(directory, 'bundle.json');
+  const manifest = await readManifest(file);
+  if (programOf(manifest, 'containerd') === undefined)
+    throw new KeelsonError('software.bundle', `${file} lists no containerd`, { where: file });
+  return {
+    directory,
+    manifest: { ...manifest, files: manifest.files.filter(({ name }) => isOfRuntime(name)), images: [] },
+  };
 }
 
 async function readManifest(file: string): Promise<BundleManifest> {

@@ -3,9 +3,11 @@ import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { OPERATOR } from '../../model/ids.ts';
+import { isSameMinor } from '../../model/version.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/backup-keys.ts';
 import { mendable } from '../../state/certificates.ts';
 import { wasCleared } from '../../state/control-plane.ts';
+import { wantedEtcd } from '../../state/etcd-change.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { isToJoin } from '../../state/new-member.ts';
@@ -38,7 +40,10 @@ export function restoreCandidates(
   const from = view.desired.cluster.etcdClusterId ?? '';
   const there = view.desired.members.filter(({ host }) => !isSilent(view, host));
   // Prefers a machine that has already joined: a machine that is new in cluster.yaml, or was cleared by hand, lacks the software or files that etcd needs.
-  const first = there.find(({ host }) => !isToJoin(view, host) && !wasCleared(view, host)) ?? there[0];
+  const able = there.filter(({ host }) => !isToJoin(view, host) && !wasCleared(view, host));
+  // In the middle of an upgrade, only some machines still have the backup's minor version of etcd.
+  const first =
+    able.find(({ host }) => isSameMinor(wantedEtcd(view, host) ?? '', backup.etcdVersion)) ?? able[0] ?? there[0];
   if (first === undefined) return found;
   const { file, sha256, bytes, createdAt, revision, etcdVersion } = backup;
   const params = { file, sha256, bytes: String(bytes), createdAt, revision, etcdVersion, from, restore: word };

@@ -27,6 +27,11 @@ export function runtime(): ReadCommand {
   return readCommand('runtime', script(text, []), { answers: [0, NOT_INSTALLED] });
 }
 
+/** Asks the running containerd for its version and its failed plug-ins. containerd keeps running without the plug-ins that the kubelet needs. */
+export function criPlugins(socket: string): ReadCommand {
+  return readCommand('cri-plugins', script(shellFile(import.meta.url, './cri-plugins.sh'), [socket]));
+}
+
 /** The exit code of {@link images} when no containerd runs. */
 export const NO_RUNTIME = 69;
 

@@ -171,15 +171,20 @@ export const etcdMemberRun = defineStep({
   },
   apply: async (_params, world, view, on) => {
     await placeMember(world, view, on);
-    // Without a quorum no member answers, so there is nothing to wait for.
-    if (waitsForPeers(view)) return;
-    await etcdStarts(world, view, on);
-    // The API server beside a stacked member has stopped too, and a busy machine needs minutes to start it. If it is still
-    // down after the wait, the safety rules refuse the next member.
-    const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
-    if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
+    await memberBack(world, view, on);
   },
 });
+
+/** Waits until a restarted member answers, and the API server beside it. */
+export async function memberBack(world: World, view: View, on: HostId): Promise<void> {
+  // Without a quorum no member answers, so there is nothing to wait for.
+  if (waitsForPeers(view)) return;
+  await etcdStarts(world, view, on);
+  // The API server beside a stacked member has stopped too, and a busy machine needs minutes to start it. If it is still
+  // down after the wait, the safety rules refuse the next member.
+  const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
+  if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
+}
 
 const RESTART_FOR_CA = 'restart etcd, which reads its trusted CAs only then';
 
@@ -257,7 +262,7 @@ function apiServerOf(view: View, on: HostId): HeldManifest | undefined {
 }
 
 /** Puts the API server's manifest back after an interrupted replacement of etcd. */
-async function bringApiServerBack(world: World, view: View, on: HostId): Promise<void> {
+export async function bringApiServerBack(world: World, view: View, on: HostId): Promise<void> {
   const content = factOf(view, on, 'files').text.get(paths.heldApiServer);
   if (content === undefined) return;
   await placeFiles(world, view, on, [{ path: paths.apiServerManifest, content, mode: '600' }]);
@@ -352,8 +357,18 @@ export async function exchangeMember(
   on: HostId,
   { config, text }: MadeMember,
 ): Promise<void> {
-  const prepared = { path: paths.preparedManifest, content: text, mode: '600' };
-  await placeFiles(world, view, on, [kubeadmFile(config), prepared]);
+  await swapMember(world, view, on, text, [kubeadmFile(config)]);
+}
+
+/** Restarts the member with the manifest `text`. `others` are placed with it. */
+export async function swapMember(
+  world: World,
+  view: View,
+  on: HostId,
+  text: string,
+  others: readonly FileSpec[] = [],
+): Promise<void> {
+  await placeFiles(world, view, on, [...others, { path: paths.preparedManifest, content: text, mode: '600' }]);
   const socket = socketPath(view.desired.criSocket);
   const kubelet = formerKubelet(view, on) === null ? '' : KUBELET;
   const beside = apiServerOf(view, on);

@@ -1,3 +1,4 @@
+import { stopBeforeNext } from '../../desired/etcd-versions.ts';
 import { socketPath } from '../../desired/paths.ts';
 import { lastWords } from '../../diagnosis/last-words.ts';
 import type { View } from '../../facts/types.ts';
@@ -17,15 +18,13 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   if (image === null) return;
   await mustReadLog(world, view, on, manifestVersion(manifest));
   const socket = socketPath(view.desired.criSocket);
-  const pulled = await world.host.run(pullImages(socket, [image]), world.signal);
-  if (pulled.exitCode !== 0) {
-    // The error is in the last line, because ctr may print warnings before it.
-    const why = pulled.stderr.trim().split('\n').at(-1) ?? '';
-    throw new KeelsonError('etcd.ends', `${on} cannot get the image ${why.replace(': ctr: ', ': ')}`, {
-      host: on,
-      action: `Correct spec.etcd.imageTag or spec.etcd.imageRepository in cluster.yaml, or bring the image to ${on} (ctr -n k8s.io images import FILE). Then run the same command again.`,
-    });
-  }
+  await pullMemberImage(
+    world,
+    view,
+    on,
+    image,
+    'Correct spec.etcd.imageTag or spec.etcd.imageRepository in cluster.yaml',
+  );
   const { exitCode, stdout, stderr } = await world.host.run(
     tryArguments(socket, image, manifestCommand(manifest)),
     world.signal,
@@ -42,11 +41,23 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   );
 }
 
+/** Pulls the image unless the machine has it. `way` begins the advice for a failure. */
+export async function pullMemberImage(world: World, view: View, on: HostId, image: string, way: string): Promise<void> {
+  const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
+  if (pulled.exitCode === 0) return;
+  // The error is in the last line, because ctr may print warnings before it.
+  const why = pulled.stderr.trim().split('\n').at(-1) ?? '';
+  throw new KeelsonError('etcd.ends', `${on} cannot get the image ${why.replace(': ctr: ', ': ')}`, {
+    host: on,
+    action: `${way}, or bring the image to ${on} (ctr -n k8s.io images import FILE). Then run the same command again.`,
+  });
+}
+
 /** The first minor version of etcd that cannot read the v2 requests of etcd 3.5. */
 const WITHOUT_V2 = 7;
 
 /** Rejects when the member is about to become etcd 3.7, and would crash on the requests that etcd 3.5 has left in its log. */
-async function mustReadLog(world: World, view: View, on: HostId, to: string | null): Promise<void> {
+export async function mustReadLog(world: World, view: View, on: HostId, to: string | null): Promise<void> {
   const from = statusOf(view, on)?.version;
   if (from === undefined || to === null || minorOf(from) >= WITHOUT_V2 || !(minorOf(to) >= WITHOUT_V2)) return;
   const { stdout } = await ask(world.host, etcdV2Requests(view.desired.config.spec.etcd.dataDir), world.signal);
@@ -56,7 +67,7 @@ async function mustReadLog(world: World, view: View, on: HostId, to: string | nu
     `etcd ${to} would crash on ${on}: the member has made no Raft snapshot since it was etcd 3.5, so it would replay requests that ${to} cannot read`,
     {
       host: on,
-      action: `Put etcd ${from} back into cluster.yaml, add { name: snapshot-count, value: "10" } to spec.etcd.extraArgs, and run keelson apply. Then take that argument out, together with the upgrade.`,
+      action: `Write spec.etcd.imageTag: v${stopBeforeNext(from) ?? from} into cluster.yaml, add { name: snapshot-count, value: "10" } to spec.etcd.extraArgs, and run keelson apply. Then take that argument out, together with the change to etcd ${to}.`,
     },
   );
 }

@@ -117,7 +117,7 @@ function ownFolders({ containerd, kubelet, files }: Remains): string[] {
     paths.pkiDirectory,
     '/etc/kubernetes',
     paths.kubeletDropInDirectory,
-    ...(files.includes(paths.proxyDropIn) ? [paths.containerdDropIns] : []),
+    ...(files.some((path) => path.startsWith(paths.containerdDropIns)) ? [paths.containerdDropIns] : []),
     ...registryFolders(files),
     ...programs,
   ];
@@ -259,6 +259,8 @@ async function removeSoftware(world: World, remains: Remains, socket: string): P
       output: placed.stderr,
     });
   for (const path of told(placed, 'kept')) world.note(`left in place, changed since keelson placed it: ${path}`);
+  // The package's own containerd takes over again.
+  if (containerd === null && files.includes(paths.runtimeDropIn)) await must(world, systemctl('restart', [CONTAINERD]));
 }
 
 /** Returns the values of all output lines in the form `WORD|value`. */

@@ -1,5 +1,5 @@
 import type { Role } from '../../config/schema.ts';
-import { type Bundle, programOf, sandboxImageOf } from '../../desired/bundle.ts';
+import { type Bundle, isOfRuntime, programOf, sandboxImageOf } from '../../desired/bundle.ts';
 import { balancerImages } from '../../desired/load-balancer.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import { CONTAINERD } from '../../desired/units.ts';
@@ -12,6 +12,7 @@ import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
 import { images } from '../../ports/commands/machine.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { importImage } from '../../ports/commands/software.ts';
+import type { Artefact } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
 import { containerdConfig } from '../../render/containerd-config.ts';
 import { containerdUnit, kubeletUnit } from '../../render/systemd.ts';
@@ -36,9 +37,13 @@ const STARTED_BY_NOBODY = 'kubeadm';
 export const bundlePrograms = placesPrograms('bundle-programs', 'programs', () => true);
 
 /** Installs only the bundle's container runtime. An upgrade does this before it replaces the Kubernetes programs. */
-export const runtimePrograms = placesPrograms('runtime-programs', 'container runtime', (name) =>
-  /^(?:containerd|ctr$|runc$)/.test(name),
-);
+export const runtimePrograms = placesPrograms('runtime-programs', 'container runtime', isOfRuntime);
+
+/** Returns a program of a bundle, with its place on a machine. */
+export function artefactOf({ directory }: Bundle, file: Bundle['manifest']['files'][number]): Artefact {
+  const { path, install, mode, sha256, sizeBytes } = file;
+  return { source: `${directory}/${path}`, path: install, mode: mode.replace(/^0/, ''), sha256, sizeBytes };
+}
 
 /**
  * Defines a step that installs the bundle's programs that `takes` selects. The step restarts nothing. It still counts as disruptive for a running etcd member,
@@ -78,21 +83,12 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
         : check;
     },
     apply: async (_params, world, view, on) => {
-      const { directory, manifest } = bundleOf(view);
+      const { manifest } = bundleOf(view);
       const placed = factOf(view, on, 'artefacts');
       const missing = manifest.files.filter((f) => takes(f.name) && placed.get(f.install) !== f.sha256);
       for (const [n, file] of missing.entries()) {
         world.note(`${file.name} ${file.version} (${n + 1} of ${missing.length})`);
-        await world.host.putArtefact(
-          {
-            source: `${directory}/${file.path}`,
-            path: file.install,
-            mode: file.mode.replace(/^0/, ''),
-            sha256: file.sha256,
-            sizeBytes: file.sizeBytes,
-          },
-          world.signal,
-        );
+        await world.host.putArtefact(artefactOf(bundleOf(view), file), world.signal);
       }
     },
   });

@@ -1,16 +1,19 @@
 import { type Component, components } from '../../desired/components.ts';
+import { ownEtcd } from '../../desired/etcd-versions.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { goneKubeletFlags, SERVER_ENDS_MS } from '../../desired/kubernetes-versions.ts';
 import { urlHost } from '../../desired/members.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { compareVersions, isSameMinor } from '../../model/version.ts';
 import { exchangeControlPlane } from '../../ports/commands/other-version.ts';
 import { argumentsDigest } from '../../state/arguments-digest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { nodeOf } from '../../state/cluster-view.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
 import { isClosed } from '../../state/cordoned.ts';
+import { etcdStop, presentEtcd } from '../../state/etcd-change.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { longShutdownDelayMs } from '../../state/shutdown-delay.ts';
@@ -97,7 +100,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
           ? []
           : [{ summary: `kubelet ${kubeletVersion(view, on) ?? 'unknown'} -> ${to}` }]),
         ...runtimeChanges(view, on, to),
-        ...(stacked ? [{ summary: `restart etcd with the image that belongs to ${to}` }] : []),
+        ...(stacked ? [{ summary: `restart etcd with ${etcdOfHop(view, on, to)}` }] : []),
         ...programChanges(view, on, to),
         ...manifestChanges(view, on, to),
         ...kubeletConfigChanges(view, on, to),
@@ -159,6 +162,17 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     await returnNode(world, view, on);
   },
 });
+
+/** Describes the etcd that the member gets with the Kubernetes version `to`. */
+function etcdOfHop(view: View, on: HostId, to: string): string {
+  const { etcd, kubernetesVersion } = view.desired.config.spec;
+  const own = ownEtcd(to);
+  const [latest = own] = [presentEtcd(view, on) ?? own, etcdStop(view) ?? own]
+    .filter((version) => isSameMinor(version, own))
+    .toSorted((a, b) => compareVersions(b, a));
+  const stays = to !== kubernetesVersion && etcd.imageTag === undefined && compareVersions(latest, own) > 0;
+  return stays ? `the image that belongs to ${to}, but not below ${latest}` : `the image that belongs to ${to}`;
+}
 
 /** Returns why the others cannot take over. Only what works is missed: after a restore, no API server runs. */
 function whyNotNow(view: View, on: HostId): string | null {

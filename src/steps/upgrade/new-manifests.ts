@@ -7,11 +7,13 @@ import { componentsOf } from '../../facts/components.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { compareVersions, isSameMinor } from '../../model/version.ts';
 import { ask } from '../../ports/answer.ts';
 import { componentManifests } from '../../ports/commands/components.ts';
 import { etcdManifest } from '../../ports/commands/etcd.ts';
 import { withProgramsOf } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
+import { manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 
@@ -40,9 +42,21 @@ export async function newManifests(world: World, view: View, on: HostId, version
   if (configs.etcd !== null) {
     const answer = await ask(world.host, withProgramsOf(folder, etcdManifest(configs.etcd)), world.signal);
     if (answer.exitCode !== 0) throw refuses(on, version, answer.exitCode, answer.stderr);
-    made.etcd = answer.stdout;
+    made.etcd =
+      version === view.desired.config.spec.kubernetesVersion ? answer.stdout : withLaterPatch(view, on, answer.stdout);
   }
   return made;
+}
+
+/**
+ * Returns etcd's manifest with the member's present image, if that is a later patch version. An intermediate version of
+ * Kubernetes must not undo the patch version that etcd needs for a later hop.
+ */
+function withLaterPatch(view: View, on: HostId, manifest: string): string {
+  const present = factOf(view, on, 'files').text.get(paths.manifest) ?? '';
+  const [own, next] = [manifestVersion(present) ?? '', manifestVersion(manifest) ?? ''];
+  const isLater = isSameMinor(own, next) && compareVersions(own, next) > 0;
+  return isLater ? manifest.replaceAll(manifestImage(manifest) ?? '', manifestImage(present) ?? '') : manifest;
 }
 
 const ETCD_SERVERS = /--etcd-servers=[^\s"']+/;

@@ -45,7 +45,7 @@ export const presentImages = defineStep({
 });
 
 /** Returns the bundle that contains the image. The search covers the new version's bundle, and the additional bundles in its subfolder `way`. */
-function bundleWith({ desired: { software } }: View, image: string): Bundle | undefined {
+export function bundleWith({ desired: { software } }: View, image: string): Bundle | undefined {
   if (software.source !== 'bundle') return undefined;
   return [software.bundle, ...(software.way ?? [])].find(({ manifest }) =>
     manifest.images.some(({ name }) => name === image),

@@ -15,8 +15,8 @@ import { changeConfigMap } from '../lib/config-map.ts';
 import type { Change } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-// kubeadm's phase for kube-proxy is not used. It takes no patches, replaces the whole DaemonSet and ConfigMap, and creates
-// them again where they were deleted. From v1.33 to v1.36 its DaemonSet differs only in the image.
+// kubeadm's phase for kube-proxy is not used. It replaces the whole DaemonSet and ConfigMap, and creates
+// them again where they were deleted. From v1.33 to v1.38 its DaemonSet differs only in the image.
 
 /** The time for each new pod. Its node has the image already. */
 const STARTS_MS = 180_000;

@@ -2,13 +2,17 @@ import type { Bundle } from '../../desired/bundle.ts';
 import { components } from '../../desired/components.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
+import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { compareVersions } from '../../model/version.ts';
 import { tryArguments, tryServer } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
-import { manifestCommand, manifestImage, manifestMounts } from '../../render/manifest.ts';
+import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
+import { etcdObstacle, etcdStop } from '../../state/etcd-change.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { hasReached, isControlPlaneAt, kubeletVersion, minorsOnTheWay } from '../../state/upgrade.ts';
+import { mustReadLog } from '../etcd/try-member.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { fileChanges } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';
@@ -128,8 +132,17 @@ async function prepareManifests(world: World, view: View, on: HostId, to: string
   }
   const image = made.etcd === null ? null : manifestImage(made.etcd);
   if (made.etcd === null || image === null) return;
+  await mustTakeData(world, view, on, manifestVersion(made.etcd));
   world.note('trying the arguments of etcd');
   await mustRead(world, on, `the etcd of ${to}`, tryArguments(socket, image, manifestCommand(made.etcd)));
+}
+
+/** Rejects when the member cannot become the etcd that the new kubeadm has really chosen. */
+async function mustTakeData(world: World, view: View, on: HostId, version: string | null): Promise<void> {
+  const obstacle = version === null ? null : etcdObstacle(view, on, version, etcdStop(view));
+  if (obstacle !== null && isUnknown(view.desired.config.spec.kubernetesVersion))
+    throw new KeelsonError('upgrade.etcd', obstacle.message, { host: on, action: obstacle.action });
+  await mustReadLog(world, view, on, version);
 }
 
 /** Writes the new manifests to the upgrade folder of their version. A single command later moves all of them into place. */

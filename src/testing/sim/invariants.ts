@@ -32,7 +32,7 @@ export function checkState(sim: SimCluster): [Invariant, string][] {
     'one-authority': authorities(sim),
     'one-virtual-ip': separateHolders(sim),
     'others-left-alone': foreign(sim),
-    'versions-fit': [...sim.kube.skews],
+    'versions-fit': [...sim.kube.skews, ...sim.etcd.version.skews],
     'servers-back': [...sim.kube.endedTooEarly],
   };
   return Object.entries(found).flatMap(([name, lines]) =>

@@ -1,5 +1,7 @@
+import { bundleIn } from '../../desired/bundle.ts';
 import type { Software } from '../../desired/types.ts';
 import type { KnownArtefact, SimMachine } from './machine.ts';
+import { etcdTagOf } from './versions.ts';
 import { installPackage } from './write-handlers.ts';
 
 const VERSIONS = {
@@ -11,7 +13,6 @@ const VERSIONS = {
   age: '1.1.1',
 };
 const CONTAINERD_CONFIG = "version = 3\nsandbox = 'registry.k8s.io/pause:3.10.2'\nSystemdCgroup = true\n";
-export const ETCD_IMAGE = 'registry.k8s.io/etcd:3.6.8-0';
 
 const FOREIGN = new Map([
   ['/etc/sysctl.d/10-theirs.conf', 'vm.swappiness = 10\n'],
@@ -29,18 +30,18 @@ export function installSoftware(machine: SimMachine, software: Software, kuberne
     machine.putFile('/etc/containerd/config.toml', CONTAINERD_CONFIG, '644', wallMs / 1000);
     const versions = { ...VERSIONS, kubeadm: kubernetes.slice(1), kubelet: kubernetes.slice(1) };
     for (const [tool, version] of Object.entries(versions)) installPackage(machine, tool, version, wallMs);
-    machine.images.add(ETCD_IMAGE);
+    machine.images.add(`registry.k8s.io/etcd:${etcdTagOf(kubernetes)}`);
   }
-  if (software.source !== 'bundle') return;
   learnArtefacts(machine, software);
-  machine.registry = false;
+  if (software.source === 'bundle') machine.registry = false;
 }
 
 /** Registers the files of a bundle by their hashes, so that the machine recognises them as programs or images. Files of earlier bundles stay registered. */
 export function learnArtefacts(machine: SimMachine, software: Software): void {
-  if (software.source !== 'bundle') return;
+  const bundle = bundleIn(software);
+  if (bundle === undefined) return;
   const known = new Map<string, KnownArtefact>(machine.artefacts);
-  for (const { manifest } of [software.bundle, ...(software.way ?? [])]) {
+  for (const { manifest } of [bundle, ...(software.source === 'bundle' ? (software.way ?? []) : [])]) {
     for (const file of manifest.files) known.set(file.sha256, { program: { name: file.name, version: file.version } });
     for (const image of manifest.images) known.set(image.sha256, { image: image.name });
   }

@@ -84,6 +84,13 @@ export const readHandlers = {
       ]),
     );
   },
+  'cri-plugins': (m) => {
+    const { state, version = '', readAtStart } = unitOf(m, 'containerd.service');
+    // The CRI plug-in refuses a snapshotter that it does not have.
+    const fails = /snapshotter = "aufs"/.test(readAtStart.get('/etc/containerd/config.toml') ?? '');
+    const lines = [`version|${version.replace(/^v/, '')}`, ...(fails ? ['failed|io.containerd.cri.v1.images'] : [])];
+    return ok(text(state === 'active' ? lines : []));
+  },
   images: (m) => {
     if (m.program('containerd') === null) return fail(127);
     return unitOf(m, 'containerd.service').state === 'active'

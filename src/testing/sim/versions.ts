@@ -5,7 +5,14 @@ import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 // The differences between Kubernetes versions that the simulation models. They were taken from the real programs, not from keelson's own tables.
 
 /** kubeadm's default tag for the etcd image, by Kubernetes minor version. */
-const etcdTags: Readonly<Record<number, string>> = { 33: '3.5.24-0', 34: '3.6.5-0', 35: '3.6.6-0', 36: '3.6.8-0' };
+const etcdTags: Readonly<Record<number, string>> = {
+  33: '3.5.24-0',
+  34: '3.6.5-0',
+  35: '3.6.6-0',
+  36: '3.6.8-0',
+  37: '3.7.0-0',
+  38: '3.7.3-0',
+};
 
 /** Feature gates that were removed from the control plane components, by the minor version that removed them. */
 const goneGates: Readonly<Record<number, readonly string[]>> = { 36: ['WatchFromStorageWithoutResourceVersion'] };
@@ -20,8 +27,9 @@ const fatalGates: Readonly<Record<number, readonly string[]>> = { 35: ['AllAlpha
 /** Flags that were removed from the kubelet, by the minor version that removed them. */
 const goneKubeletFlags: Readonly<Record<number, readonly string[]>> = { 35: ['pod-infra-container-image'] };
 
+/** A later kubeadm is assumed to bring another minor version of etcd. */
 export function etcdTagOf(kubeadm: string): string {
-  return etcdTags[minorOf(kubeadm)] ?? '3.6.8-0';
+  return etcdTags[minorOf(kubeadm)] ?? '3.8.0-0';
 }
 
 /** Returns the flags that this version of kubeadm sets for every kubelet. */

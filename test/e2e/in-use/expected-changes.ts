@@ -42,6 +42,8 @@ export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[]
   { by: ['control-plane-upgraded'], name: /^\/etc\/kubernetes\/manifests\//, field: / > image$/ },
   { by: ['cluster-settings-upgraded'], name: /^(DaemonSet kube-proxy|Deployment coredns)$/, field: / > image$/ },
   { by: ['cluster-settings-upgraded'], name: /^ConfigMap kubeadm-config$/, field: / > kubernetesVersion$/ },
+  // A new controller manager creates an account for each of its new controllers.
+  { by: ['control-plane-upgraded'], name: /^ServiceAccount /, field: /^created$/ },
   // kubeadm 1.34 gives the ports of probes a name. They keep their numbers.
   {
     by: ['control-plane-upgraded', 'cluster-settings-upgraded'],

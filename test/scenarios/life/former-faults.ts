@@ -33,7 +33,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'a restore goes to the first machine, whatever it lacks': {
     lives: 'life',
     file: 'plan/workflows/restore.ts',
-    edits: [['there.find(({ host }) => !isToJoin(view, host) && !wasCleared(view, host)) ?? there[0]', 'there[0]']],
+    edits: [['there.filter(({ host }) => !isToJoin(view, host) && !wasCleared(view, host))', 'there.slice(0, 1)']],
   },
   'the member of a cleared control plane is replaced before kubeadm has joined it': {
     lives: 'life',

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { BundleManifest } from '../../../src/desired/bundle.ts';
+import { stopOnTheWayTo } from '../../../src/desired/etcd-versions.ts';
 import { etcdTagOf } from '../../../src/testing/sim/versions.ts';
 
 type Entry = readonly [name: string, version: string, folder: string];
@@ -13,6 +14,7 @@ const ETCD_PROGRAMS = (kubernetes: string, containerd = 'v2.4.2'): Entry[] => [
 
 const ETCD_IMAGES = (kubernetes: string, tag = etcdTagOf(kubernetes), sandbox = '3.10.2'): [string, string][] => [
   ['registry.k8s.io/etcd', tag],
+  ...[stopOnTheWayTo(kubernetes) ?? []].flat().map((stop): [string, string] => ['registry.k8s.io/etcd', `v${stop}`]),
   ['registry.k8s.io/pause', sandbox],
 ];
 

@@ -1,5 +1,6 @@
 import { configDigest } from '../../../src/config/digest.ts';
 import { ClusterConfig } from '../../../src/config/schema.ts';
+import { isOfRuntime } from '../../../src/desired/bundle.ts';
 import { desire } from '../../../src/desired/desire.ts';
 import { nodesOf } from '../../../src/desired/nodes.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
@@ -21,7 +22,7 @@ export interface Shape {
   version?: string;
   /** The tag of etcd's image; by default the one that kubeadm brings. */
   etcdTag?: string;
-  /** The version of the bundle's containerd; by default v2.4.2. */
+  /** The version of the bundle's containerd; by default v2.4.2. With packages it stands for `software.containerdFrom`. */
   containerd?: string;
   /** The tag of the bundle's sandbox image; by default 3.10.2. */
   sandbox?: string;
@@ -307,7 +308,13 @@ function softwareOf({ source, nodes, version = 'v1.36.3', etcdTag, containerd, s
   if (source === 'packages') {
     const way = through?.map((stop) => ({ version: stop, url: `https://packages.example/${stop}/` }));
     const repository = { url: 'https://packages.example/', signingKey: 'a public key\n' };
-    return { source, repository, ...(way === undefined ? {} : { way }) };
+    const manifest = clusterBundle(version, undefined, containerd);
+    const files = manifest.files.filter(({ name }) => isOfRuntime(name));
+    const runtime =
+      containerd === undefined
+        ? {}
+        : { runtime: { directory: '/bundle', manifest: { ...manifest, files, images: [] } } };
+    return { source, repository, ...runtime, ...(way === undefined ? {} : { way }) };
   }
   return { source };
 }

@@ -18,6 +18,7 @@ import { nodeSystem } from '../../../steps/machine/node-system.ts';
 import { packages } from '../../../steps/machine/packages.ts';
 import { podNetworkFile } from '../../../steps/machine/pod-network-file.ts';
 import { machineProxy } from '../../../steps/machine/proxy.ts';
+import { runtimeBesidePackages } from '../../../steps/machine/runtime-beside-packages.ts';
 import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from '../../../steps/machine/software.ts';
 import type { Add } from '../../candidate.ts';
 import { giveFiles } from './component-files.ts';
@@ -54,9 +55,10 @@ export function bringSoftware(view: View, on: HostId, claimed: readonly string[]
     const runtime = add(containerRuntime, on, [programs], 'the kubelet runs containers through it');
     return [add(bundleImages, on, [runtime], 'no registry is needed')];
   }
-  if (view.desired.software.source === 'packages')
-    return [add(packages, on, begin, 'spec.software.source is packages')];
-  return begin;
+  if (view.desired.software.source !== 'packages') return begin;
+  const installed = [add(packages, on, begin, 'spec.software.source is packages')];
+  if (view.desired.software.runtime === undefined) return installed;
+  return [add(runtimeBesidePackages, on, installed, 'spec.software.containerdFrom names it')];
 }
 
 /** Lists the import of the bundle's images. A containerd that does not run is first replaced by the bundle's. */
@@ -70,9 +72,17 @@ export function bringImages(view: View, on: HostId, after: readonly string[], ad
 
 /** Lists the steps that install the bundle's containerd on a node before its kubelet changes, if it runs another one. */
 export function renewRuntime(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
-  return runsOtherContainerd(view, on)
-    ? bringRuntime(on, after, 'the new kubelet may need the new containerd', add)
-    : after;
+  const why = 'the new kubelet may need the new containerd';
+  if (!renewsRuntime(view, on)) return after;
+  return view.desired.software.source === 'bundle'
+    ? bringRuntime(on, after, why, add)
+    : [add(runtimeBesidePackages, on, after, why)];
+}
+
+/** Whether a node may need another containerd. With packages, the step itself finds that out. */
+export function renewsRuntime(view: View, on: HostId): boolean {
+  const { software } = view.desired;
+  return software.source === 'packages' ? software.runtime !== undefined : runsOtherContainerd(view, on);
 }
 
 function bringRuntime(on: HostId, after: readonly string[], why: string, add: Add): readonly string[] {

@@ -2,7 +2,6 @@ import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { compareVersions } from '../../../model/version.ts';
 import { isAwaited } from '../../../state/awaited-programs.ts';
-import { runsOtherContainerd } from '../../../state/bundle-runtime.ts';
 import { isClosed } from '../../../state/cordoned.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { hasReached, isWayBack, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
@@ -14,7 +13,7 @@ import { upgradeRemoved } from '../../../steps/upgrade/upgrade-removed.ts';
 import { workerUpgraded } from '../../../steps/upgrade/worker-upgraded.ts';
 import type { Add } from '../../candidate.ts';
 import { inBatches } from '../batches.ts';
-import { renewRuntime } from './machines.ts';
+import { renewRuntime, renewsRuntime } from './machines.ts';
 
 /** Lists the upgrades of the workers that are behind. They come last, so that no other work waits for a drain. */
 export function upgradeBehind(view: View, held: ReadonlySet<HostId>, after: readonly string[], add: Add): void {
@@ -46,7 +45,7 @@ export function upgradeWorkers(
   // containerd does not reach all workers. In a downgrade, containerd changes in the next plan.
   const renewed: string[] = [];
   const addWorker = (on: HostId, before: readonly string[]): string => {
-    const isRenewed = !isWayBack(hop) && runsOtherContainerd(view, on);
+    const isRenewed = !isWayBack(hop) && renewsRuntime(view, on);
     const begin = [prepared.get(on) ?? '', ...before];
     const needs = isRenewed ? renewRuntime(view, on, begin.concat(renewed[renewed.length - atOnce] ?? []), add) : begin;
     const key = add(workerUpgraded, on, needs, 'a kubelet must not be newer than an API server', hop);

@@ -4,10 +4,12 @@ import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { awaitedOn } from '../../../state/awaited-programs.ts';
 import { componentProblem, isBroken, notAtWork } from '../../../state/components-at-work.ts';
 import { isClosed } from '../../../state/cordoned.ts';
+import { etcdStop } from '../../../state/etcd-change.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { joinsOrLeaves } from '../../../state/lost-control-plane.ts';
 import { memberHealth } from '../../../state/member-health.ts';
-import { leaderOf } from '../../../state/quorum.ts';
+import { isToJoin } from '../../../state/new-member.ts';
+import { careOrder, leaderOf } from '../../../state/quorum.ts';
 import { situationOf } from '../../../state/situation.ts';
 import {
   hasToJoinAgain,
@@ -20,6 +22,7 @@ import {
 import { workersBehind } from '../../../state/workers-behind.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneUpgraded } from '../../../steps/upgrade/control-plane-upgraded.ts';
+import { etcdPatched } from '../../../steps/upgrade/etcd-patch.ts';
 import { versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../../../steps/upgrade/settings-upgraded.ts';
 import { versionRecorded } from '../../../steps/upgrade/version-recorded.ts';
@@ -40,14 +43,17 @@ import { installPackages, prepare, removeStaged, upgradeWorkers } from './upgrad
  * Nothing is stopped until the new programs have accepted the present settings on every machine. The engine ensures
  * this: it runs all ready safe steps first, and starts no disruptive step after a failure.
  *
- * Control planes are upgraded one by one, and then the cluster's settings. This repeats for each intermediate minor
+ * If etcd changes its minor version, its members first get the patch version that it demands for that. Control planes are
+ * upgraded one by one, and then the cluster's settings. This repeats for each intermediate minor
  * version. Then the version is recorded, so that workers are only behind if the run ends among them. In a downgrade,
  * workers come first, because a kubelet must never be newer than an API server.
  */
 export function upgradeCluster(view: View, change: VersionChange, held: ReadonlySet<HostId>, add: Add): void {
   const care = careFirst(view, add);
   if (care === null) return;
-  const waits = heldControlPlanes(view, held).length > 0;
+  // A renewal of certificates upgrades nothing, also on machines that are no nodes.
+  const onlyRenews = view.desired.renewal !== undefined && view.desired.nodes.length === 0;
+  const waits = onlyRenews || heldControlPlanes(view, held).length > 0;
   const way = hopsOf(view, change);
   const hop = way.at(-1) ?? change;
   // API servers may be only one minor version apart, so the others stop at the first hop while one is held.
@@ -71,6 +77,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   // The preparation of workers is left out here: with a thousand workers, each later step would need all of them.
   let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready]), add);
   last = restartComponents(view, hop, last, add);
+  if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
   // No worker can be drained while no API server answers, as after a restore.
   const workersFirst = isWayBack(hop) && situationOf(view).api !== 'silent';
   const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
@@ -101,6 +108,15 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   if (!isRecorded) return;
   for (const on of servers) removeStaged(on, last, add);
   for (const [on, key] of done) removeStaged(on, [...last, key], add);
+}
+
+/** Lists the steps that bring each member to the patch version that etcd demands before its next minor version. */
+function patchEtcd(view: View, after: readonly string[], add: Add): readonly string[] {
+  const version = etcdStop(view);
+  if (version === null) return after;
+  return careOrder(view)
+    .filter(({ host }) => !isToJoin(view, host))
+    .reduce((last, { host }) => [add(etcdPatched, host, last, 'one member at a time', { version })], after);
 }
 
 /** Lists restarts, with the present settings, of components that already have the new version but do not work. */

@@ -1,0 +1,45 @@
+import { bundleIn, programOf } from '../../desired/bundle.ts';
+import { advisedContainerd, OLDEST_CONTAINERD } from '../../desired/kubernetes-versions.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { compareVersions } from '../../model/version.ts';
+import { versionChangeOf } from '../../state/upgrade.ts';
+import { said } from '../text.ts';
+import { ofEachKubelet } from './types.ts';
+
+const ADVICE = {
+  bundle: 'Make the bundle again with a newer containerd: keelson bundle create.',
+  packages: 'Make a bundle with keelson bundle create, and name it in spec.software.containerdFrom.',
+  preinstalled: 'Install a newer containerd on the machine.',
+};
+
+/** An upgrade has the same finding among its own checks. */
+export const containerdVersion = ofEachKubelet('check.runtime', ({ id, node, view }) =>
+  node === null || versionChangeOf(view) !== null ? [] : oldContainerd(view, id),
+);
+
+/**
+ * Finds a containerd with which the kubelet of cluster.yaml does not start (an error), or which the containerd project does not
+ * support with it (a warning). If a bundle brings containerd, its version is checked.
+ */
+export function oldContainerd({ desired: { software, config }, facts }: View, host: HostId): readonly Finding[] {
+  const tools = facts.hosts.get(host)?.tools;
+  const bundle = bundleIn(software);
+  const installed = tools?.is === 'known' ? tools.value.get('containerd') : undefined;
+  const version = ((bundle === undefined ? undefined : programOf(bundle.manifest, 'containerd')) ?? installed)?.version;
+  const { kubernetesVersion } = config.spec;
+  const advised = advisedContainerd(kubernetesVersion);
+  if (version === undefined || compareVersions(version, advised) >= 0) return [];
+  const starts = compareVersions(version, OLDEST_CONTAINERD) >= 0;
+  const why = starts
+    ? `its project supports only ${advised} and later with Kubernetes ${kubernetesVersion}`
+    : `the kubelet of ${kubernetesVersion} needs ${OLDEST_CONTAINERD} or later`;
+  const action = ADVICE[bundle === undefined ? software.source : 'bundle'];
+  return [
+    finding('check.runtime', starts ? 'warning' : 'error', `containerd on ${host} is ${said(version)}, and ${why}`, {
+      host,
+      action,
+    }),
+  ];
+}

@@ -1,0 +1,27 @@
+import { type Finding, finding } from '../../model/finding.ts';
+import { versionChangeOf } from '../../state/upgrade.ts';
+import { refusedInConfig } from '../upgrade/settings.ts';
+import type { Check } from './types.ts';
+
+/** Finds settings in cluster.yaml that its version of Kubernetes has removed, or that a later one will remove. */
+export const kubernetesSettings: Check = {
+  code: 'check.setting',
+  judge: ({ view }) => {
+    if (view.desired.nodes.length === 0) return [];
+    // An upgrade has the same findings among its own checks.
+    const refused = versionChangeOf(view) === null ? refusedInConfig(view) : [];
+    const { kubeProxy } = view.desired.config.spec;
+    return [
+      ...refused.map((one): Finding => ({ ...one, code: 'check.setting' })),
+      ...(kubeProxy.mode === 'ipvs' ? [IPVS] : []),
+    ];
+  },
+};
+
+// Source: cmd/kube-proxy/app/server_linux.go of Kubernetes v1.38.
+const IPVS = finding(
+  'check.setting',
+  'warning',
+  'spec.kubeProxy.mode is ipvs, which Kubernetes has deprecated: it is off by default in v1.40, and removed in v1.43',
+  { action: 'Choose nftables, or iptables on kernels before 5.13.' },
+);

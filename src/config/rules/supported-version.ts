@@ -1,0 +1,22 @@
+import { isUnknown } from '../../model/kubernetes/minors.ts';
+import { supportedVersions, unsupportedVersion } from '../fields/kubernetes-policy.ts';
+import type { ConfigRule } from './types.ts';
+
+/** Refuses a version of Kubernetes that keelson does not know. With a reason, it accepts one minor version more. */
+export const supportedVersion: ConfigRule = ({ spec = {} }) => {
+  const { kubernetesVersion = '' } = spec;
+  const why = unsupportedVersion(kubernetesVersion, 'allowUntestedVersion' in spec ? 1 : 0);
+  if (why === null) return [];
+  const mayTry = unsupportedVersion(kubernetesVersion, 1) === null;
+  const newer = mayTry
+    ? ', install a newer keelson, or try it with a reason in spec.allowUntestedVersion'
+    : ', or install a newer keelson';
+  return [
+    {
+      code: 'config.kubernetes-version',
+      path: ['spec', 'kubernetesVersion'],
+      message: `"${kubernetesVersion}" ${why}`,
+      action: `choose a version from ${supportedVersions}${isUnknown(kubernetesVersion) ? newer : ''}`,
+    },
+  ];
+};

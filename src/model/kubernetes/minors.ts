@@ -1,0 +1,88 @@
+import { minorOf, withoutCandidate } from '../version.ts';
+import { type MinorRecord, namesIn } from './record.ts';
+import { record as v133 } from './v1-33.ts';
+import { record as v134 } from './v1-34.ts';
+import { record as v135 } from './v1-35.ts';
+import { record as v136 } from './v1-36.ts';
+import { record as v137 } from './v1-37.ts';
+import { record as v138 } from './v1-38.ts';
+
+/** A minor version of Kubernetes: its generated record, and the facts that a person has to read. */
+export interface Minor extends MinorRecord {
+  /** The day on which the project ends its support. Source: kubernetes.io/releases. */
+  readonly supportedUntil: string;
+  /** Flags that an older kubeadm has written for the kubelet. kubeadm removes them only in the upgrade to exactly this version. */
+  readonly kubeadmDrops?: readonly string[];
+  /** The oldest etcd that accepts the arguments that this version's kubeadm writes. Later versions inherit it. */
+  readonly oldestEtcd?: string;
+  /** The oldest containerd that the containerd project supports with this version. Source: its RELEASES.md. Later versions inherit it. */
+  readonly advisedContainerd?: string;
+  /** The "Urgent Upgrade Notes" that no check can judge. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
+  readonly advice?: readonly { note: string; ifSet?: RegExp }[];
+}
+
+/** The supported versions, the oldest first. CONTRIBUTING.md says how to add one. */
+export const minors: readonly [Minor, ...Minor[]] = [
+  { ...v133, supportedUntil: '2026-06-28' },
+  { ...v134, supportedUntil: '2026-10-27' },
+  { ...v135, supportedUntil: '2027-02-28', kubeadmDrops: ['pod-infra-container-image'] },
+  { ...v136, supportedUntil: '2027-06-28', oldestEtcd: '3.6.0' },
+  {
+    ...v137,
+    supportedUntil: '2027-10-28',
+    advisedContainerd: '2.3.0',
+    advice: [
+      { note: 'on nodes with SELinux, pods with different labels can no longer share a volume' },
+      {
+        note: 'objects of scheduling.k8s.io/v1alpha2 must be deleted before the upgrade',
+        ifSet: /api\/(?:all|alpha)=true|scheduling\.k8s\.io\/v1alpha2/,
+      },
+      { note: 'eventRecordQPS: 0 now means no limit, and 50 keeps the former one', ifSet: /"eventRecordQPS":0/ },
+    ],
+  },
+  {
+    ...v138,
+    supportedUntil: '2028-02-28',
+    advice: [{ note: 'a kubelet does not start if its range in /etc/subuid ends at 4294967295' }],
+  },
+];
+
+export const OLDEST_MINOR = minorOf(minors[0].release);
+export const NEWEST_MINOR = OLDEST_MINOR + minors.length - 1;
+
+/** The version of `init`, the demo and the tests: the newest one that was recorded from a release, not from a candidate. */
+export const DEFAULT_VERSION = (minors.findLast(({ release }) => release === withoutCandidate(release)) ?? minors[0])
+  .release;
+
+/** Returns the minor versions up to that of `version`, the oldest first. */
+export function minorsUpTo(version: string): readonly Minor[] {
+  return minors.filter(({ release }) => minorOf(release) <= minorOf(version));
+}
+
+/** Returns the minor version of `version`, or the nearest one that keelson knows. */
+export function nearestMinor(version: string): Minor {
+  return minorsUpTo(version).at(-1) ?? minors[0];
+}
+
+/** Whether the version is newer than all that keelson knows. */
+export function isUnknown(version: string): boolean {
+  return minorOf(version) > NEWEST_MINOR;
+}
+
+/** Selects one list of names from a record. */
+export type List = (record: MinorRecord) => string;
+
+/** Returns the names that an older minor version had and `version` lacks, each with the first minor version without it. */
+export function goneFrom(list: List, version: string): ReadonlyMap<string, number> {
+  const gone = new Map<string, number>();
+  for (const minor of minorsUpTo(version))
+    for (const name of namesIn(list(minor))) gone.set(name, minorOf(minor.release) + 1);
+  for (const name of namesIn(list(nearestMinor(version)))) gone.delete(name);
+  return gone;
+}
+
+/** Returns the first minor version that has the name; undefined when none has it. */
+export function firstWith(list: List, name: string): number | undefined {
+  const found = minors.find((minor) => namesIn(list(minor)).includes(name));
+  return found === undefined ? undefined : minorOf(found.release);
+}

@@ -1,0 +1,167 @@
+import { type Bundle, programOf } from '../../desired/bundle.ts';
+import { paths, socketPath } from '../../desired/paths.ts';
+import { CONTAINERD } from '../../desired/units.ts';
+import { lastWords } from '../../diagnosis/last-words.ts';
+import { readContainerdConfig } from '../../facts/containerd-config.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { FileSpec } from '../../model/file.ts';
+import { type Finding, refusal } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
+import { criPlugins, runtime } from '../../ports/commands/machine.ts';
+import { pullImages } from '../../ports/commands/next-packages.ts';
+import { withProgramsOf } from '../../ports/commands/other-version.ts';
+import { systemctl } from '../../ports/commands/services.ts';
+import type { World } from '../../ports/world.ts';
+import { containerdDropIn } from '../../render/systemd.ts';
+import { factOf, isThere } from '../../state/fact.ts';
+import { isKnownMachine } from '../../state/known-machine.ts';
+import { fileChanges, needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { defineStep } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
+import { artefactOf } from './software.ts';
+
+const STARTS_MS = 60_000;
+
+/**
+ * Runs the containerd of a bundle instead of the distribution's. The package stays installed, and its configuration and data
+ * stay in use. The new programs come before the package's in PATH, and a drop-in starts the new containerd.
+ */
+export const runtimeBesidePackages = defineStep({
+  kind: 'runtime-beside-packages',
+  traits: { sparesEtcd: true },
+  risk: 'disruptive',
+  attempts: 1,
+  settleMs: 60_000,
+  parse: noParams,
+  stops: () => [],
+  title: (_params, on) => `run the bundle’s containerd on ${on}`,
+  reads: (_params, on) => [
+    { on, fact: 'artefacts' },
+    { on, fact: 'foundSoftware' },
+    { on, fact: 'files' },
+    { on, fact: 'units' },
+    'vault',
+  ],
+  judge: (_params, view, on) => {
+    const changes = [
+      ...missing(view, on).map(({ install, name, version }) => ({ summary: `place ${install} (${name} ${version})` })),
+      ...fileChanges(factOf(view, on, 'files'), dropIn(view)),
+    ];
+    const unit = factOf(view, on, 'units').get(CONTAINERD);
+    const runs = unit?.active === 'active' && unit.argv[0] === programPath(view) && unit.former === undefined;
+    if (changes.length > 0 || !runs || isThere(factOf(view, on, 'files'), paths.runtimeTrial))
+      changes.push({ summary: `restart ${CONTAINERD} (containers keep running)` });
+    const finding = changes.length === 0 ? null : foreignFile(view, on);
+    if (finding !== null) return { is: 'blocked', finding };
+    return needed(changes, isKnownMachine(view, on) ? 'disruptive' : 'safe');
+  },
+  apply: async (_params, world, view, on) => {
+    const files = missing(view, on);
+    await must(world, makeDirectory(paths.runtimeTrial, '700'));
+    const next = files.find(({ name }) => name === 'containerd');
+    if (next !== undefined && isKnownMachine(view, on)) await tryContainerd(world, view, on, next);
+    for (const file of files) await world.host.putArtefact(artefactOf(bundleOf(view), file), world.signal);
+    await placeFiles(world, view, on, [dropIn(view)]);
+    await must(world, systemctl('daemon-reload'));
+    await must(world, systemctl('restart', [CONTAINERD]));
+    await mustServe(world, view, on);
+    await must(world, removePaths([paths.runtimeTrial]));
+  },
+});
+
+type BundleFile = Bundle['manifest']['files'][number];
+
+function bundleOf({ desired: { software } }: View): Bundle {
+  if (software.source !== 'packages' || software.runtime === undefined) throw new Error('no bundle for containerd');
+  return software.runtime;
+}
+
+function programPath(view: View): string {
+  return programOf(bundleOf(view).manifest, 'containerd')?.install ?? '';
+}
+
+function dropIn(view: View): FileSpec {
+  return { path: paths.runtimeDropIn, mode: '644', content: containerdDropIn(programPath(view)) };
+}
+
+function missing(view: View, on: HostId): readonly BundleFile[] {
+  const placed = factOf(view, on, 'artefacts');
+  return bundleOf(view).manifest.files.filter(({ install, sha256 }) => placed.get(install) !== sha256);
+}
+
+/** Finds a program that the step would replace, or a drop-in that it would overrule. */
+function foreignFile(view: View, on: HostId): Finding | null {
+  const { programs } = factOf(view, on, 'foundSoftware');
+  const path =
+    missing(view, on).find(({ install, sha256 }) => (programs.get(install) ?? sha256) !== sha256)?.install ??
+    factOf(view, on, 'units')
+      .get(CONTAINERD)
+      ?.execStartFrom.find((file) => file !== paths.runtimeDropIn);
+  if (path === undefined) return null;
+  return {
+    ...refusal(
+      'software.foreign',
+      `${path} on ${on} is not from keelson, and is in the way of the bundle’s containerd`,
+      on,
+    ),
+    action: `If nobody needs it, remove ${path}. To keep it, take spec.software.containerdFrom out of cluster.yaml.`,
+  };
+}
+
+/** Lets the new containerd read the present configuration, and pulls its sandbox image. Nothing that runs has changed yet. */
+async function tryContainerd(world: World, view: View, on: HostId, file: BundleFile): Promise<void> {
+  await world.host.putArtefact(
+    { ...artefactOf(bundleOf(view), file), path: `${paths.runtimeTrial}/containerd` },
+    world.signal,
+  );
+  const { stdout, stderr } = await ask(world.host, withProgramsOf(paths.runtimeTrial, runtime()), world.signal).catch(
+    (error: unknown) => {
+      if (!(error instanceof KeelsonError) || error.code !== 'host.command-failed') throw error;
+      const { output = '' } = error.details;
+      const message = `containerd ${file.version} on ${on} refuses ${paths.containerdConfig}: ${lastWords(output.split('\n'))}`;
+      const action = 'Correct that file. Then run the same command again.';
+      throw new KeelsonError('check.runtime', message, { host: on, action, output });
+    },
+  );
+  const lost = /Ignoring unknown key.* key="(registry [^"]+)"/.exec(stderr)?.[1];
+  if (lost !== undefined) {
+    const message = `containerd ${file.version} on ${on} would ignore "${lost}" in ${paths.containerdConfig}`;
+    const action = `Move the settings of registries to spec.registries, or to ${paths.registryFolder}. Then run the same command again.`;
+    throw new KeelsonError('check.runtime', message, { host: on, action, output: stderr });
+  }
+  const image = readContainerdConfig(stdout)?.sandboxImage ?? '';
+  if (image === '' || factOf(view, on, 'units').get(CONTAINERD)?.active !== 'active') return;
+  const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
+  if (pulled.exitCode === 0) return;
+  throw new KeelsonError(
+    'check.images',
+    `containerd ${file.version} starts each pod with ${image}, which ${on} cannot pull`,
+    {
+      host: on,
+      action: `Put that image into your registry, or import it on ${on}. Then run the same command again.`,
+      output: pulled.stderr,
+    },
+  );
+}
+
+/** Waits until the new containerd answers, with all plug-ins that the kubelet needs. */
+async function mustServe(world: World, view: View, on: HostId): Promise<void> {
+  const wanted = `version|${programOf(bundleOf(view).manifest, 'containerd')?.version.replace(/^v/, '')}`;
+  const problem = await waitUntil(world, { withinMs: STARTS_MS, everyMs: 500, mayStop: false }, async () => {
+    const { stdout } = await ask(world.host, criPlugins(socketPath(view.desired.criSocket)), world.signal);
+    if (!stdout.split('\n').includes(wanted)) return 'it does not answer';
+    const failed = /^failed\|(.+)/m.exec(stdout)?.[1];
+    return failed === undefined ? null : `its plug-in ${failed} has failed`;
+  });
+  if (problem === null) return;
+  throw new KeelsonError('check.runtime', `the new containerd on ${on} cannot serve the kubelet: ${problem}`, {
+    host: on,
+    action: `Read journalctl -u containerd on ${on}, and correct ${paths.containerdConfig}. Then run the same command again.`,
+  });
+}

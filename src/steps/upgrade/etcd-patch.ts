@@ -1,0 +1,105 @@
+import { etcdImageOf } from '../../desired/etcd-versions.ts';
+import { paths } from '../../desired/paths.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import { compareVersions, parseVersion } from '../../model/version.ts';
+import type { World } from '../../ports/world.ts';
+import { manifestImage, manifestVersion } from '../../render/manifest.ts';
+import { presentEtcd } from '../../state/etcd-change.ts';
+import { lacksRoom } from '../../state/etcd-room.ts';
+import { factOf, isThere } from '../../state/fact.ts';
+import { lossOf } from '../../state/lost-member.ts';
+import { memberHealth } from '../../state/member-health.ts';
+import { bringApiServerBack, makeManifest, memberBack, swapMember } from '../etcd/etcd-member.ts';
+import { letAnotherLead } from '../etcd/leadership.ts';
+import { pullMemberImage, tryMember } from '../etcd/try-member.ts';
+import { defineStep } from '../lib/types.ts';
+import { importImages } from '../machine/software.ts';
+import { bundleWith } from './present-images.ts';
+
+type Params = Readonly<Record<'version', string>>;
+
+/**
+ * Brings a member to the patch version that etcd demands before its next minor version. Only the image changes. cluster.yaml
+ * never names this version, so the member keeps it only until the upgrade gives it the next one.
+ */
+export const etcdPatched = defineStep<Params, Params>({
+  kind: 'etcd-patched',
+  risk: 'disruptive',
+  attempts: 2,
+  settleMs: 300_000,
+  parse: (params) => {
+    const { version, ...others } = Object(params) as Record<string, unknown>;
+    if (typeof version !== 'string' || parseVersion(version) === null || Object.keys(others).length > 0)
+      throw new Error('params have to be a version of etcd: version');
+    return { version };
+  },
+  stops: (_params, { desired }) => (desired.config.spec.etcd.topology === 'stacked' ? ['kube-apiserver'] : []),
+  title: ({ version }, on) => `bring etcd on ${on} to ${version}`,
+  reads: (_params, on) => [
+    { on, fact: 'files' },
+    { on, fact: 'images' },
+    { on, fact: 'manifests' },
+    { on, fact: 'etcdData' },
+    { on, fact: 'etcdProcess' },
+    { on, fact: 'units' },
+    { on, fact: 'tools' },
+    'etcd',
+    'vault',
+  ],
+  judge: ({ version }, view, on) => {
+    if (isPatched(view, on, version)) return { is: 'satisfied' };
+    // If a running member were stopped now, it could not start again on the full disk.
+    const full = lacksRoom(view, on);
+    if (full !== null) return { is: 'blocked', finding: full };
+    const present = presentEtcd(view, on) ?? version;
+    return {
+      is: 'needed',
+      changes: [
+        { summary: present === version ? `restart etcd ${version}` : `etcd ${present} -> ${version}` },
+        { summary: `replace the image in ${paths.manifest}` },
+      ],
+      effect: `etcd demands at least ${version} on all members before its next minor version.`,
+    };
+  },
+  apply: async ({ version }, world, view, on) => {
+    const present = manifestOn(view, on) ?? (await makeManifest(world, view, on, 'running')).text;
+    const former = manifestImage(present);
+    if (former === null) throw new KeelsonError('etcd.ends', `${paths.manifest} on ${on} names no image`, { host: on });
+    const image = etcdImageOf(former, version);
+    const text = present.replaceAll(former, image);
+    await bringImage(world, view, on, image);
+    await tryMember(world, view, on, text);
+    await bringApiServerBack(world, view, on);
+    await letAnotherLead(world, view, on);
+    await swapMember(world, view, on, text);
+    await memberBack(world, view, on);
+  },
+});
+
+function manifestOn(view: View, on: HostId): string | undefined {
+  return factOf(view, on, 'files').text.get(paths.manifest);
+}
+
+function isPatched(view: View, on: HostId, version: string): boolean {
+  const present = presentEtcd(view, on);
+  // A member that has lost its data begins anew before this step, with the version of the machine's kubeadm.
+  if (present === null || compareVersions(present, version) < 0 || lossOf(view, on) !== null) return false;
+  if (manifestVersion(manifestOn(view, on) ?? '') !== version) return true;
+  return memberHealth(view, on) === null && !isThere(factOf(view, on, 'files'), paths.heldApiServer);
+}
+
+/** Imports the image if a bundle has it, and otherwise pulls it. */
+async function bringImage(world: World, view: View, on: HostId, image: string): Promise<void> {
+  const bundle = bundleWith(view, image);
+  if (bundle !== undefined) {
+    const images = bundle.manifest.images.filter(({ name }) => name === image);
+    return importImages(world, view, on, { ...bundle, manifest: { ...bundle.manifest, images } });
+  }
+  const way =
+    view.desired.software.source === 'bundle'
+      ? 'Make the bundle again with keelson bundle create, and name the cluster’s present version in --from'
+      : `Put ${image} into the registry`;
+  await pullMemberImage(world, view, on, image, way);
+}
