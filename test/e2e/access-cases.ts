@@ -74,11 +74,12 @@ export function testAccess(running: () => TestCluster): void {
     await expect.poll(() => as('all', ...root), soon).toContain('violates PodSecurity');
     expect(await may('all', 'get nodes', token(['system:masters']))).toMatch(/no$/);
 
-    const { demands } = await running().document(0, ['production']);
-    const found = new Map(demands.map((one: { id: string; found: string }) => [one.id, one.found]));
-    // The second worker has left the cluster in an earlier case.
-    expect(found.get('workers.enough')).toBe('one node takes ordinary pods');
-    expect(found.get('people.administrators')).toMatch(/^only those of cluster\.yaml/);
+    const found = async (demand: string) =>
+      (await running().document(0, ['production'])).demands.find(({ id }: { id: string }) => id === demand)?.found;
+    // The second worker has left the cluster in an earlier case. The other one may still have a taint from its kubelet's
+    // restart, because the controller manager has only just started.
+    await expect.poll(() => found('workers.enough'), soon).toBe('one node takes ordinary pods');
+    expect(await found('people.administrators')).toMatch(/^only those of cluster\.yaml/);
 
     running().editConfig(({ spec }) => {
       spec.namespaces = [{ name: 'payments' }];
