@@ -477,6 +477,11 @@ const found: readonly Found[] = [
       applies,
     ],
   },
+  {
+    what: 'the only control plane is replaced by one with another port, in an apply that comes to no end',
+    shape: of('external-3+1+1'),
+    events: [givenAway('worker-0'), edits({ changes: 'the port of the API server' }), givenAway('cp-0')],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

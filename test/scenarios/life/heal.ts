@@ -10,7 +10,7 @@ import { renewAll } from '../sim/kubeadm-certs.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import { rotate } from '../sim/rotation.ts';
 import { otherVersions, present } from '../sim/versions.ts';
-import { policy } from '../sim/world.ts';
+import { configOf, policy } from '../sim/world.ts';
 import { allListed, corrected, edited, listed, membersOf } from './edits.ts';
 import { checkThefts, replaceStolenKeys } from './keys.ts';
 import { type Life, records } from './life.ts';
@@ -37,6 +37,7 @@ const ways: readonly (readonly [RegExp, (life: Life) => Promise<boolean> | boole
     takeBack,
   ],
   [/^change\.kubernetes-version$/, newerVersion],
+  [/^change\.setting$/, withPortInUse],
   [/^(?:leave\.not-dead|safety\.founding-members)$/, sameNames],
   [/./, withoutDead],
   [/^safety\.quorum$/, withLeavers],
@@ -171,6 +172,21 @@ function newestCheckout(life: Life): boolean {
 function takeBack(life: Life): boolean {
   if (life.shape === life.applied) return false;
   life.write(life.applied);
+  return true;
+}
+
+/** If all control planes were lost, new ones may have got another port in an apply that came to no end. The refusal names the port that they have. */
+function withPortInUse(life: Life): boolean {
+  const { sim, shape } = life;
+  const manifests = listed(shape, 'cp').flatMap(
+    (host) => sim.machines.get(hostId(host))?.files.get(paths.apiServerManifest) ?? [],
+  );
+  const other = edited(shape, { changes: 'the port of the API server' });
+  if (other === null || manifests.length === 0) return false;
+  const flag = `--secure-port=${configOf(other).spec.controlPlane?.apiServerPort}`;
+  if (!manifests.every(({ content }) => content.includes(flag))) return false;
+  life.applied = other;
+  life.write(other);
   return true;
 }
 
