@@ -11,6 +11,7 @@ import { mendable } from '../../state/certificates.ts';
 import { clusterOf, isNodeOf } from '../../state/cluster-view.ts';
 import { isKnown } from '../../state/last-applied.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
+import { formerPeerUrl, isUnheard } from '../../state/moved-member.ts';
 import { illVoters } from '../rules/leaving.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -35,11 +36,10 @@ export const leaving: PlanRefusal = (view) => {
 
 /**
  * Whether the plan repairs or removes the unhealthy member on `on` before a healthy member leaves. The plan removes the member if it is leaving too. The plan
- * repairs the member if it does not run, or if other members refuse its certificate.
+ * repairs the member if it does not run, if it has another address now, or if other members refuse its certificate.
  */
 function mendedFirst(view: View, on: HostId): boolean {
-  const process = view.facts.hosts.get(on)?.etcdProcess;
-  const isDown = process?.is === 'known' && process.value.is === 'absent';
+  const isDown = isUnheard(view, on) || formerPeerUrl(view, on) !== null;
   return isDown || view.desired.leaving.some(({ host }) => host === on) || mendable(view, on);
 }
 

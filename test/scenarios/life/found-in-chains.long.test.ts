@@ -482,6 +482,11 @@ const found: readonly Found[] = [
     shape: of('external-3+1+1'),
     events: [givenAway('worker-0'), edits({ changes: 'the port of the API server' }), givenAway('cp-0')],
   },
+  ...['3', '5'].map((text) => ({
+    what: `one of ${text} members leaves, and another one gets a new address in the same edit`,
+    shape: of(text),
+    events: [edits({ removes: 'etcd-2' }), edits({ changes: 'the address of etcd-1' })],
+  })),
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
