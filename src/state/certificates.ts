@@ -179,11 +179,15 @@ export function ofMember({ name }: CertificateFault): boolean {
   return name === 'etcd-server' || name === 'etcd-peer' || name === 'etcd-ca';
 }
 
+/** Whether the member has damaged or expired certificates. */
+export function hasUselessCertificate(view: View, on: HostId): boolean {
+  const faults = certificateFaults(view, on).filter(ofMember);
+  return faults.some(({ is }) => is === 'damaged' || is === 'expired' || isCutOff(view, on));
+}
+
 /** Whether the member has damaged or expired certificates, and they can be replaced without affecting any client. */
 export function mendable(view: View, on: HostId): boolean {
-  const faults = certificateFaults(view, on).filter(ofMember);
-  const isUseless = faults.some(({ is }) => is === 'damaged' || is === 'expired' || isCutOff(view, on));
-  return isUseless && mendsOnly(view, on);
+  return hasUselessCertificate(view, on) && mendsOnly(view, on);
 }
 
 /**

@@ -5,7 +5,7 @@ import type { HostId } from '../../model/ids.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { isSameMinor } from '../../model/version.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/backup-keys.ts';
-import { mendable } from '../../state/certificates.ts';
+import { hasUselessCertificate } from '../../state/certificates.ts';
 import { wasCleared } from '../../state/control-plane.ts';
 import { wantedEtcd } from '../../state/etcd-change.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
@@ -50,7 +50,7 @@ export function restoreCandidates(
   // Damaged certificates are replaced here, because no client could connect to the restored member with them. `apply` cannot repair them first, because it
   // refuses to run while etcd has no data.
   const mended =
-    mendable(view, first.host) || isHalfAdded(view, first.host)
+    hasUselessCertificate(view, first.host) || isHalfAdded(view, first.host)
       ? [add(etcdCertificates, first.host, [], 'the restored member needs certificates that work')]
       : [];
   const brought = add(

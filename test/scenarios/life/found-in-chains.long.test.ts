@@ -487,6 +487,11 @@ const found: readonly Found[] = [
     shape: of(text),
     events: [edits({ removes: 'etcd-2' }), edits({ changes: 'the address of etcd-1' })],
   })),
+  ...[[wipe('etcd-0')], []].map((loss) => ({
+    what: `a member ${loss.length > 0 ? 'without' : 'with'} data is restored while one key is missing and other certificates are due`,
+    shape: of('1'),
+    events: [days(310), strikes({ is: 'drift', host: 'etcd-0', drift: 'remove peer.key' }), ...loss, restores],
+  })),
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {
