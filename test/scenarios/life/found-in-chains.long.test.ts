@@ -492,6 +492,16 @@ const found: readonly Found[] = [
     shape: of('1'),
     events: [days(310), strikes({ is: 'drift', host: 'etcd-0', drift: 'remove peer.key' }), ...loss, restores],
   })),
+  {
+    what: 'all members are replaced while their backups reach no target',
+    shape: of('3'),
+    events: [
+      edits({ changes: 'backups by the machines' }),
+      applies,
+      days(1),
+      edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-2'] }),
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

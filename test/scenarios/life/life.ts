@@ -8,7 +8,7 @@ import { MemberWatch } from '../sim/member-watch.ts';
 import { Restores } from '../sim/restoring.ts';
 import { newCluster, type Shape, shapeText, subjectOf } from '../sim/world.ts';
 import { type Checkout, Desks, type Takeover } from './desks.ts';
-import { allListed } from './edits.ts';
+import { allListed, membersOf } from './edits.ts';
 import { Timers } from './timers.ts';
 import { UseWatch } from './use-watch.ts';
 import { overloaded } from './workloads.ts';
@@ -101,6 +101,8 @@ export class Life {
   applies({ isDone = true } = {}): void {
     // Machines that are to leave may wait for a second plan.
     const waits = this.sim.vault.inventory?.hosts.some(({ name }) => !this.sim.lists(name)) === true;
+    // The records of backups leave with their machines, and the first backup that apply starts on new ones is not simulated.
+    if (!membersOf(this.applied).some((host) => membersOf(this.shape).includes(host))) this.backsUpSince = null;
     if (!waits) this.applied = this.shape;
     this.restores.over();
     const backsUp = subjectOf(this.shape).config.spec.backup !== undefined && (isDone || this.timers.makeBackups);
