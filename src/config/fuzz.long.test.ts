@@ -55,6 +55,7 @@ function stringFields(schema: JsonSchema, path: Path): Path[] {
 /** Fields with words for people, or with values of flags: their text is carried as data, on one line. */
 const dataFields = new Set([
   'spec.etcd.allowEvenMembers',
+  'spec.allowUntestedVersion',
   // Names of accounts.
   'spec.registries.0.user',
   'spec.proxy.user',
@@ -215,7 +216,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca)$/;
+  /\.(?:identityFile|bundle|containerdFrom|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;

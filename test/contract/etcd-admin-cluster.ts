@@ -23,7 +23,7 @@ export interface EtcdPrograms {
 /** Returns the programs of the bundle's etcd. They are in its image alone, so they are taken out of the archive. */
 export async function etcdPrograms(folder: string): Promise<EtcdPrograms> {
   const { dir, manifest } = await ensureBundleWithoutStore();
-  const image = manifest.images.find((i) => /\/etcd:/.test(i.name));
+  const image = manifest.images.find((i) => /\/etcd:\d/.test(i.name));
   if (image === undefined) throw new Error('the bundle has no etcd image');
   const archive = join(dir, image.path);
   const { stdout } = await run('tar', ['-xOf', archive, 'manifest.json']);

@@ -59,7 +59,7 @@ export const dnsLabel = text(
 
 /** The namespace and name of an object, in which `*` stands for any characters. */
 export const namePattern = text(
-  /^[a-z0-9*-]+\/[a-z0-9*.-]+$/,
+  /^[a-z0-9*][a-z0-9*-]*\/[a-z0-9*.-]+$/,
   'is not a namespace and a name',
   'write both, such as db/primary; * stands for any characters, as in ci/runner-*',
   317,
