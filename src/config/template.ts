@@ -124,7 +124,7 @@ const ONLY_WITH_OTHERS = [
   'spec.network.withoutKubeProxy',
 ];
 
-/** Returns the schema without the fields in `ONLY_WITH_OTHERS`. These are valid only when another field has a certain value. */
+/** Returns the schema without the fields in `ONLY_WITH_OTHERS`. These are valid, or of use, only when another field has a certain value. */
 function made(schema: JsonSchema, path: string): JsonSchema {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties)

@@ -1873,7 +1873,7 @@ export const errorCodes = {
     exit: 5,
     when: 'The backup cannot be restored, because it was made with a different minor version of etcd than the machines have.',
     action:
-      'Restore the backup with the Kubernetes version that it was made with, and upgrade afterwards. If the machines have a newer one, read “The way back” in the guide to upgrades.',
+      'Restore the backup with the Kubernetes version that it was made with, and upgrade afterwards. If the machines have a newer one, read “Rollback” in the guide to upgrades.',
   },
 
   // --- restore

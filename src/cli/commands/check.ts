@@ -15,5 +15,6 @@ export const check: Handler = async (session) =>
       return report.ready ? 0 : UNHEALTHY;
     },
     // If the bundle or the repository is unavailable, that is reported as a finding, and the machines are still checked.
-    { software: 'if-readable' },
+    // A version that apply would refuse is refused here too.
+    { software: 'if-readable', anyVersion: false },
   );

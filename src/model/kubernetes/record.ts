@@ -4,7 +4,7 @@ type Names = string;
 export const recordedPrograms = ['kubelet', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 export type RecordedProgram = (typeof recordedPrograms)[number];
 
-/** What one minor version of Kubernetes has. `npm run kubernetes` reads it from a release's Go module and programs. */
+/** A record lists what one minor version of Kubernetes has. `npm run kubernetes` reads it from a release's Go module and programs. */
 export interface MinorRecord {
   /** The release that was read: `v1.37.3`, or a release candidate. */
   readonly release: string;

@@ -52,6 +52,8 @@ export interface OpenOptions {
    * unreadable. With `if-readable`, only planning fails, which suits a monitoring computer. `unread` does not read them at all.
    */
   software?: 'required' | 'if-readable' | 'unread';
+  /** Whether to accept a version of Kubernetes that keelson does not know. By default only work that installs software refuses it. */
+  anyVersion?: boolean;
 }
 
 export interface Located {
@@ -108,8 +110,8 @@ export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: str
 }
 
 /** Reads the configuration and returns where the cluster's own files are, without opening them. */
-export async function locate(options: OpenOptions, anyVersion = true): Promise<Located> {
-  const { config, folder, text } = await readConfig(options, anyVersion);
+export async function locate(options: OpenOptions): Promise<Located> {
+  const { config, folder, text } = await readConfig(options, options.anyVersion ?? true);
   const vaultFolder = vaultFolderOf(options, folder, config.metadata.name);
   const identityFile = identityFileOf(options);
   return { config, text, folder, vaultFolder, identityFile, knownHostsFile: join(vaultFolder, 'known_hosts') };
@@ -150,7 +152,7 @@ interface HostLogin {
 export async function openContext(options: OpenOptions): Promise<Context> {
   // Only work that installs software needs a version that keelson knows. The version never blocks status, backups or renewals.
   const installs = (options.software ?? 'required') === 'required' && options.renew === undefined;
-  const located = await locate(options, !installs);
+  const located = await locate({ anyVersion: !installs, ...options });
   const { config, folder, knownHostsFile } = located;
   const { software: named, softwareUnread } = await softwareOf(options.software, config, folder);
   const software = await withOffered(named, located);

@@ -62,7 +62,7 @@ function targetOf({ name }: PatchFile): string | undefined {
   return parsePatchName(name)?.target;
 }
 
-/** An older kubeadm refuses the whole folder if it does not know the target of one file. */
+/** Finds a patch whose target the cluster's kubeadm does not know yet. */
 function tooNew(file: PatchFile, version: string): string | null {
   const since = firstWith(({ patchTargets }) => patchTargets, targetOf(file) ?? '') ?? OLDEST_MINOR;
   return since > Math.max(OLDEST_MINOR, minorOf(version))

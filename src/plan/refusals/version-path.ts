@@ -101,7 +101,7 @@ export function versionPath(view: View): readonly Finding[] {
   }
   if (minors < 0 && !isWayOpen(view, to)) {
     const saved = `${savedBeforeUpgrade(view.desired.cluster.name, from)}TIME.backup`;
-    const action = `Put ${from} back into cluster.yaml. The only way to ${to} loses all data since the upgrade: keelson restore of the oldest file ${saved} beside cluster.yaml, as docs/guides/upgrading.md describes under "The way back".`;
+    const action = `Put ${from} back into cluster.yaml. The only way to ${to} loses all data since the upgrade: keelson restore of the oldest file ${saved} beside cluster.yaml, as docs/guides/upgrading.md describes under "Rollback".`;
     const message = `all control planes have ${from}, and their data may no longer fit ${to}`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }

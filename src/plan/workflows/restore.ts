@@ -49,14 +49,14 @@ export function restoreCandidates(
   const params = { file, sha256, bytes: String(bytes), createdAt, revision, etcdVersion, from, restore: word };
   // Damaged certificates are replaced here, because no client could connect to the restored member with them. `apply` cannot repair them first, because it
   // refuses to run while etcd has no data.
-  const mended =
+  const repaired =
     hasUselessCertificate(view, first.host) || isHalfAdded(view, first.host)
       ? [add(etcdCertificates, first.host, [], 'the restored member needs certificates that work')]
       : [];
   const brought = add(
     etcdDataBrought,
     first.host,
-    [...mended, ...startKubelet(view, first.host, add)],
+    [...repaired, ...startKubelet(view, first.host, add)],
     'etcd goes on until it is known that the data can be used',
     params,
   );

@@ -177,7 +177,7 @@ export const etcdMemberRun = defineStep({
 
 /** Waits until a restarted member answers, and the API server beside it. */
 export async function memberBack(world: World, view: View, on: HostId): Promise<void> {
-  // Without a quorum no member answers, so there is nothing to wait for.
+  // No member answers without a quorum, so there is nothing to wait for.
   if (waitsForPeers(view)) return;
   await etcdStarts(world, view, on);
   // The API server beside a stacked member has stopped too, and a busy machine needs minutes to start it. If it is still

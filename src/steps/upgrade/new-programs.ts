@@ -9,6 +9,7 @@ import { factOf } from '../../state/fact.ts';
 import { kubeletVersion } from '../../state/upgrade.ts';
 import type { Change } from '../lib/types.ts';
 import { KUBERNETES } from '../machine/packages.ts';
+import { artefactOf } from '../machine/software.ts';
 import { folderOf } from './new-manifests.ts';
 
 /** The programs that have the same version as Kubernetes. */
@@ -20,7 +21,7 @@ export function placedPrograms(view: View, on: HostId, version: string): readonl
     const tools = factOf(view, on, 'tools');
     return KUBERNETES.map((name) => ({ name, path: tools.get(name)?.path ?? `/usr/bin/${name}` }));
   }
-  return artefacts(view, version).map(({ name, install }) => ({ name, path: install }));
+  return artefacts(view, version).map(({ name, artefact }) => ({ name, path: artefact.path }));
 }
 
 /** Returns the files that the exchange of the programs overwrites. */
@@ -41,7 +42,7 @@ export function waitingPrograms(view: View, version: string): readonly Artefact[
 
 /** Returns the bundle's new programs, each with its final installation path. */
 export function installedPrograms(view: View, version: string): readonly Artefact[] {
-  return artefacts(view, version).map(({ install, artefact }) => ({ ...artefact, path: install }));
+  return artefacts(view, version).map(({ artefact }) => artefact);
 }
 
 /** Returns the bundle for an intermediate version of a multi-minor upgrade; undefined when there is no such bundle, or when `version` is the final version. */
@@ -69,12 +70,9 @@ export function versionOnTheWay({ desired: { software } }: View, minor: number):
 function artefacts(view: View, version: string) {
   const { software } = view.desired;
   if (software.source !== 'bundle') return [];
-  const { directory, manifest } = bundleOnTheWay(view, version) ?? software.bundle;
+  const bundle = bundleOnTheWay(view, version) ?? software.bundle;
   return PROGRAMS.flatMap((name) => {
-    const file = programOf(manifest, name);
-    if (file === undefined) return [];
-    const { install, path, mode, sha256, sizeBytes } = file;
-    const artefact = { source: `${directory}/${path}`, mode: mode.replace(/^0/, ''), sha256, sizeBytes };
-    return [{ name, install, artefact }];
+    const file = programOf(bundle.manifest, name);
+    return file === undefined ? [] : [{ name, artefact: artefactOf(bundle, file) }];
   });
 }
