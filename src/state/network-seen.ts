@@ -1,8 +1,17 @@
-import type { KubeNodeFact } from '../facts/types.ts';
+import type { KubeNodeFact, MachineFacts } from '../facts/types.ts';
 
 /** The annotation that marks a Node whose network has passed keelson's test. Its value is the Node's uid, so a recreated Node is tested again. */
 export const NETWORK_SEEN = 'keelson.dev/network-seen';
+/** The id of the machine that was tested. A restore brings the Node back with its uid, also for a new machine. Earlier versions did not write it. */
+const SEEN_ON = 'keelson.dev/network-seen-on';
 
-export function isNetworkSeen({ annotations, uid }: KubeNodeFact): boolean {
-  return annotations[NETWORK_SEEN] === uid;
+export function isNetworkSeen(node: KubeNodeFact, machine: MachineFacts | null): boolean {
+  const { annotations } = node;
+  if (annotations[NETWORK_SEEN] !== node.uid) return false;
+  return machine === null || (annotations[SEEN_ON] ?? machine.machineId) === machine.machineId;
+}
+
+/** Returns the annotations that record a passed test. */
+export function networkSeenOn(node: KubeNodeFact, machine: MachineFacts | null): Readonly<Record<string, string>> {
+  return { [NETWORK_SEEN]: node.uid, [SEEN_ON]: machine?.machineId ?? node.machineId };
 }

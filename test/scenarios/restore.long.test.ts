@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { RunEvent } from '../../src/model/events.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { lastSaved } from '../../src/operations/backup/before-restore.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
@@ -163,6 +164,26 @@ describe('when all machines are gone', () => {
     expect([checkMade(sim), sim.violations, sim.vault.identity?.seed]).toEqual([[], [], undefined]);
     expect(sim.etcd.serving()).toEqual(members);
     for (const host of members) expect(sim.etcd.data(host)?.log.map(({ key }) => key)).toContain('before');
+  });
+
+  it('each new machine must reach Services and DNS, although the backup has its Node', async () => {
+    const shape = shapeOf('stacked-1+1', 'preinstalled');
+    const sim = await runningCluster(shape, 1);
+    const file = await backUp(sim, shape, own);
+    sim.ending = true;
+    sim.stopClients();
+    for (const host of sim.machines.keys()) {
+      sim.replace(host);
+      sim.powerOn(host);
+    }
+    await restoreAnew(sim, shape, file, own);
+    const events: RunEvent[] = [];
+    const request = { event: (event: RunEvent) => void events.push(event) };
+    await sim.clock.drive(apply(sim.process(), shape, { request }), 3_600_000);
+    const done = events.flatMap((one) => (one.type === 'step.finished' && one.outcome === 'changed' ? [one.step] : []));
+    const steps = events.flatMap((one) => (one.type === 'run.started' ? one.plan.steps : []));
+    const checked = steps.filter(({ id, kind }) => kind === 'node-network' && done.includes(id));
+    expect(checked.map(({ on }) => on)).toEqual([...sim.machines.keys()]);
   });
 });
 

@@ -10,6 +10,7 @@ import { nodeFactOf } from '../../state/cluster-view.ts';
 import { isNetworkSeen } from '../../state/network-seen.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { formerSubnet } from '../../state/pod-subnet.ts';
+import { machineFacts } from '../../state/reboot.ts';
 import { list, said } from '../text.ts';
 import { MISSING, nodeStateOf } from './kubernetes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -164,7 +165,7 @@ export const nodeNetworks = ofCluster(({ view, plan }) => {
       const details = { host, action: 'Run keelson apply, which starts them again.', ...insteadOfApply(plan) };
       return [finding('node.network', 'error', message, details)];
     }
-    if (isNetworkSeen(node)) return [];
+    if (isNetworkSeen(node, machineFacts(view, host))) return [];
     const message = `the node ${name} is new: keelson has not checked yet whether other machines reach its pods`;
     const details = { host, action: 'Run keelson apply, which checks this.', ...insteadOfApply(plan) };
     return [finding('node.network', 'warning', message, details)];

@@ -7,7 +7,8 @@ import { ask, ifTold } from '../../../ports/answer.ts';
 import { reachProblem, serviceReach } from '../../../ports/commands/service-reach.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
-import { isNetworkSeen, NETWORK_SEEN } from '../../../state/network-seen.ts';
+import { isNetworkSeen, networkSeenOn } from '../../../state/network-seen.ts';
+import { machineFacts } from '../../../state/reboot.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
@@ -19,8 +20,8 @@ const LIMIT_MS = 120_000;
 const PAUSE_MS = 1_000;
 
 /**
- * Checks once for each node that the node reaches the cluster's Services and DNS through its own kube-proxy and the pod network. A node can be Ready even if
- * kube-proxy cannot write the node's network rules.
+ * Checks once for each node and machine that the node reaches the cluster's Services and DNS through its own kube-proxy and the pod network. A node can be
+ * Ready even if kube-proxy cannot write the node's network rules.
  */
 export const nodeNetwork = defineStep({
   kind: 'node-network',
@@ -34,7 +35,7 @@ export const nodeNetwork = defineStep({
   judge: (_params, view, on) => {
     const node = nodeFactOf(view, nodeOf(view, on).name);
     return needed(
-      node !== undefined && isNetworkSeen(node)
+      node !== undefined && isNetworkSeen(node, machineFacts(view, on))
         ? []
         : [{ summary: 'ask the cluster’s DNS for kubernetes.default, through a Service' }],
     );
@@ -62,7 +63,8 @@ export const nodeNetwork = defineStep({
     if (node === undefined) throw nodeVanished(on, nodeOf(view, on).name);
     const ref = { apiVersion: 'v1', kind: 'Node', name: nodeOf(view, on).name };
     const call = { on: cluster.through, signal: world.signal };
-    const patched = await world.kube.mergePatch(call, ref, { metadata: { annotations: { [NETWORK_SEEN]: node.uid } } });
+    const annotations = networkSeenOn(node, machineFacts(view, on));
+    const patched = await world.kube.mergePatch(call, ref, { metadata: { annotations } });
     if (patched.is === 'ok') return;
     throw new KeelsonError('kube.refused', `the API server refused to change the node ${on}`, { host: on });
   },
