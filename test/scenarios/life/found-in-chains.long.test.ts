@@ -502,6 +502,21 @@ const found: readonly Found[] = [
       edits({ replaces: ['etcd-0', 'etcd-1', 'etcd-2'] }),
     ],
   },
+  {
+    what: 'stolen keys are replaced after a colleague’s rotation has left its lock',
+    shape: of('external-3+2+1@kube-vip'),
+    events: [
+      { ...applies, is: 'run', intent: { kind: 'rotate', stolen: true, keys: ['kubernetes-ca', 'service-account'] } },
+      {
+        ...applies,
+        is: 'run',
+        intent: { kind: 'rotate', keys: ['kubernetes-ca', 'service-account'] },
+        cuts: [{ at: 81, form: 'host-gone' }],
+      },
+      colleague('desk-2'),
+      { ...restores, file: 'latest', whole: true },
+    ],
+  },
 ];
 
 it.each(found)('$what', async ({ shape, isNew = false, events }) => {

@@ -2,7 +2,7 @@ import { paths } from '../../../src/desired/paths.ts';
 import { asKeelsonError } from '../../../src/model/errors.ts';
 import { type RotatedName, rotate } from '../../../src/operations/rotate.ts';
 import type { IntentOf } from '../../../src/plan/types.ts';
-import { fresh } from '../sim/commands.ts';
+import { fresh, releaseLock } from '../sim/commands.ts';
 import { targetIn } from '../sim/target.ts';
 import { policy, subjectOf } from '../sim/world.ts';
 import type { Kinds } from './kind.ts';
@@ -62,9 +62,10 @@ export async function replaceStolenKeys(life: Life): Promise<boolean> {
   if (words === undefined) return false;
   const before = { ...sim.vault };
   const request = { names: words.split(' ') as RotatedName[], stolen: true, confirm: async () => true };
-  await sim.clock
-    .drive(rotate(target, request), HOURS)
-    .catch((error: unknown) => sim.note(`rotate fails: ${asKeelsonError(error).message}`));
+  const failure = await sim.clock.drive(rotate(target, request), HOURS).then(() => null, asKeelsonError);
+  if (failure !== null) sim.note(`rotate fails: ${failure.message}`);
+  // An apply with nothing to do does not meet the lock of a run that has failed.
+  if (failure?.code === 'lock.held') await sim.clock.drive(releaseLock(sim, sim.desk));
   life.compare(before);
   return true;
 }
