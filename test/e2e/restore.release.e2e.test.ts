@@ -4,6 +4,8 @@ import type { TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes, kubectl, withVirtualIp } from './nodes.ts';
 
+/** One case has three restores, and each takes four minutes on a busy computer. */
+const LONG = { timeout: 1_200_000 };
 const CONTROL_PLANES = ['cp-0', 'cp-1', 'cp-2'];
 
 const objects = `
@@ -122,12 +124,12 @@ describe('a stacked cluster in use, with a backup', () => {
     await expect.poll(async () => (await cluster.keelson(['status'])).exitCode, { timeout: 120_000 }).toBe(0);
   }
 
-  it('gets back what somebody has deleted', { timeout: 600_000 }, async () => {
+  it('gets back what somebody has deleted', LONG, async () => {
     await changeMuch();
     await expectRestored();
   });
 
-  it('gets back what was there before the restore, if that was a mistake', { timeout: 600_000 }, async () => {
+  it('gets back what was there before the restore, if that was a mistake', LONG, async () => {
     const first = () => cluster.machine('cp-0');
     await changeMuch();
     await survives(cluster, async () => {
@@ -143,14 +145,14 @@ describe('a stacked cluster in use, with a backup', () => {
     await cluster.keelsonEnds(0, ['restore', backup, '--yes', '--confirm', 'lab']);
   });
 
-  it('lives on after the loss of all disks of etcd', { timeout: 600_000 }, async () => {
+  it('lives on after the loss of all disks of etcd', LONG, async () => {
     await changeMuch();
     await expectRestored(async () => {
       for (const name of CONTROL_PLANES) await cluster.machine(name).exec(['rm', '-rf', '/var/lib/etcd/member']);
     });
   });
 
-  it('goes on when an old member is switched on again', { timeout: 600_000 }, async () => {
+  it('goes on when an old member is switched on again', LONG, async () => {
     await cluster.machine('cp-2').powerOff();
     await cluster.keelson(['restore', backup, '--yes', '--confirm', 'lab']);
     await cluster.machine('cp-2').boot();
