@@ -164,6 +164,12 @@ it('is one document of each kind', () => {
   expect(Object.keys(read(kubeadmJoinConfig(worker)))).toEqual(['JoinConfiguration']);
 });
 
+it('longer timeouts leave the one that kubeadm writes into the manifests', () => {
+  const { timeouts } = read(kubeadmInitConfig(full)).InitConfiguration ?? {};
+  expect(timeouts).toHaveProperty('kubernetesAPICall', '150s');
+  expect(timeouts).not.toHaveProperty('controlPlaneComponentHealthCheck');
+});
+
 it('tells no taints from an empty list of them', () => {
   const registration = (taints?: KubeadmNode['taints']) =>
     read(kubeadmJoinConfig({ ...worker, node: { ...node, ...(taints === undefined ? {} : { taints }) } }))

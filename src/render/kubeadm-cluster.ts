@@ -151,9 +151,13 @@ export interface KubeadmJoin {
  */
 const DISCOVERY_SECONDS = 20;
 
-/** kubeadm's default timeouts for init and join, in seconds. Source: app/constants/constants.go of kubeadm. */
+/**
+ * kubeadm's default timeouts for init and join, in seconds. Source: app/constants/constants.go of kubeadm.
+ *
+ * `controlPlaneComponentHealthCheck` keeps its default. kubeadm writes it into the startup probes of the static pods, so a change of `spec.timeouts` would
+ * restart etcd and the control plane.
+ */
 const TIMEOUT_SECONDS = {
-  controlPlaneComponentHealthCheck: 240,
   kubeletHealthCheck: 240,
   kubernetesAPICall: 60,
   etcdAPICall: 120,
