@@ -9,7 +9,7 @@ import { withLock } from './locks.ts';
 import { cacheDirectory } from './paths.ts';
 
 /** The Debian packages of every machine: what a Kubernetes host needs. */
-const packages = [
+export const packages = [
   'systemd',
   'systemd-sysv',
   'dbus',
@@ -114,14 +114,29 @@ export function baseDirectory(release: DebianRelease = 12): string {
 
 /** Returns the folder of the base file system, and builds it first where it is missing (about a minute). */
 export async function ensureBase(progress: (line: string) => void, release: DebianRelease = 12): Promise<string> {
-  const directory = baseDirectory(release);
+  return ensureFileSystem({ directory: baseDirectory(release), release, packages, adapt: forContainers }, progress);
+}
+
+/** A Debian file system that machines begin with. */
+export interface FileSystem {
+  /** A directory of `base/` in the cache. */
+  readonly directory: string;
+  readonly release: DebianRelease;
+  readonly packages: readonly string[];
+  /** Changes the installed system for one kind of machine. */
+  readonly adapt: (root: string) => void | Promise<void>;
+}
+
+/** Returns the directory of a file system, and builds it first where it is missing. */
+export async function ensureFileSystem(wanted: FileSystem, progress: (line: string) => void): Promise<string> {
+  const { directory } = wanted;
   if (existsSync(directory)) return directory;
   const parent = join(cacheDirectory(), 'base');
   await withLock(join(parent, '.lock'), async () => {
     if (existsSync(directory)) return;
     removeAbandoned(parent);
     const building = join(parent, `.building-${process.pid}`);
-    await build(building, release, progress);
+    await build(building, wanted, progress);
     renameSync(building, directory);
   });
   return directory;
@@ -134,7 +149,8 @@ function removeAbandoned(parent: string): void {
   }
 }
 
-async function build(root: string, release: DebianRelease, progress: (line: string) => void): Promise<void> {
+async function build(root: string, wanted: FileSystem, progress: (line: string) => void): Promise<void> {
+  const { release, packages } = wanted;
   const suite = suites[release];
   const mirror = await debianMirror(suite);
   progress(`building the Debian ${release} base file system from ${mirror.host} (about a minute, once)`);
@@ -154,23 +170,28 @@ async function build(root: string, release: DebianRelease, progress: (line: stri
     );
   }
   finish(root);
+  await wanted.adapt(root);
   progress('the base file system is ready');
 }
 
-function finish(root: string): void {
+function forContainers(root: string): void {
   const at = (path: string): string => join(root, path);
-  const remove = (path: string): void => rmSync(at(path), { recursive: true, force: true });
   for (const unit of masked) link('/dev/null', at(`etc/systemd/system/${unit}`));
-  for (const unit of [...disabled, ...disabledTimers]) {
-    for (const target of ['multi-user.target', 'sysinit.target', 'timers.target']) {
-      remove(`etc/systemd/system/${target}.wants/${unit}`);
-    }
-  }
   write(at('etc/systemd/system/keelson-lab.service'), labUnit);
   mkdirSync(at('etc/systemd/system/sysinit.target.wants'), { recursive: true });
   link('../keelson-lab.service', at('etc/systemd/system/sysinit.target.wants/keelson-lab.service'));
   mkdirSync(at('usr/lib/keelson-lab'), { recursive: true });
   write(at('usr/lib/keelson-lab/early'), earlyScript);
+}
+
+function finish(root: string): void {
+  const at = (path: string): string => join(root, path);
+  const remove = (path: string): void => rmSync(at(path), { recursive: true, force: true });
+  for (const unit of [...disabled, ...disabledTimers]) {
+    for (const target of ['multi-user.target', 'sysinit.target', 'timers.target']) {
+      remove(`etc/systemd/system/${target}.wants/${unit}`);
+    }
+  }
   // No mirror is configured: each test says where its machine installs from.
   write(at('etc/apt/sources.list'), '');
   write(at('etc/default/locale'), 'LANG=C.UTF-8\n');
@@ -180,7 +201,7 @@ function finish(root: string): void {
     }
   }
   // Each machine gets its own host keys, machine id, host name and resolv.conf.
-  for (const name of readdirSync(at('etc/ssh'))) {
+  for (const name of existsSync(at('etc/ssh')) ? readdirSync(at('etc/ssh')) : []) {
     if (name.startsWith('ssh_host_')) remove(`etc/ssh/${name}`);
   }
   for (const path of ['etc/machine-id', 'var/lib/dbus/machine-id', 'etc/hostname', 'etc/resolv.conf']) remove(path);

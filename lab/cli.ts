@@ -10,6 +10,7 @@ import type { Partition } from './network.ts';
 import type { MachineSpec } from './options.ts';
 import { cacheDirectory } from './paths.ts';
 import { installPrerequisites, type MissingPrerequisite, missingPrerequisites } from './prerequisites.ts';
+import { readState } from './state.ts';
 
 interface UpOptions {
   readonly machine?: readonly MachineSpec[];
@@ -22,6 +23,7 @@ interface UpOptions {
   readonly ipv6?: boolean;
   readonly disk?: number;
   readonly debian?: keyof typeof releases;
+  readonly kernel?: 'own';
 }
 
 interface FaultOptions {
@@ -71,6 +73,11 @@ program
   )
   .addOption(
     new Option('--debian <release>', 'the Debian of new machines (12 by default)').choices(Object.keys(releases)),
+  )
+  .addOption(
+    new Option('--kernel <kernel>', 'own: new machines are virtual machines with Debian 13 and its kernel')
+      .choices(['own'])
+      .conflicts('disk'),
   )
   .action(up);
 
@@ -157,6 +164,7 @@ async function up(name: string, options: UpOptions): Promise<void> {
     bundle: bundle ?? newestBundle(cacheDirectory()),
     machines,
     software: options.software,
+    hasContainers: readState(name)?.machines.some(({ kernel }) => kernel !== 'own') ?? true,
   };
   note('\nfor cluster.yaml, under spec:');
   for (const line of linesForClusterYaml(known)) note(`  ${line}`);
@@ -170,7 +178,8 @@ function machinesOf(options: UpOptions): MachineSpec[] {
   const numbered = Array.from({ length: options.count }, (_none, index) => ({ name: `${options.prefix}-${index}` }));
   const disk = options.disk === undefined ? {} : { disk: { sizeMiB: options.disk } };
   const debian = options.debian === undefined ? {} : { debian: releases[options.debian] };
-  return (options.machine ?? numbered).map((machine) => ({ ...machine, ...disk, ...debian }));
+  const kernel = options.kernel === undefined ? {} : { kernel: options.kernel };
+  return (options.machine ?? numbered).map((machine) => ({ ...machine, ...disk, ...debian, ...kernel }));
 }
 
 async function down(name: string | undefined, options: { readonly all?: boolean }): Promise<void> {

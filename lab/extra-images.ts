@@ -1,4 +1,4 @@
-import { copyFile, mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TarEntry } from '../src/files/tar.ts';
@@ -49,8 +49,6 @@ async function addImage(machines: readonly Machine[], reference: string, program
 
 /** Brings an image to a machine, where there may be no internet to pull it from. */
 export async function importImage(machine: Machine, archive: string): Promise<void> {
-  const there = join(machine.rootDir, 'root/image.tar');
-  await copyFile(archive, there);
-  await machine.exec(['ctr', '--namespace=k8s.io', 'images', 'import', '/root/image.tar'], { timeoutMs: 120_000 });
-  await rm(there);
+  const stdin = await readFile(archive);
+  await machine.exec(['ctr', '--namespace=k8s.io', 'images', 'import', '-'], { stdin, timeoutMs: 600_000 });
 }

@@ -10,7 +10,13 @@ it.each([
   ['stacked', ['cp-0', 'worker-0'], null],
 ])('what is printed for an etcd that is %s makes a whole cluster.yaml', (topology, names, bundle) => {
   const machines = names.map((name, n) => ({ name, address: `10.78.0.1${n}` }));
-  const lines = linesForClusterYaml({ identityFile: '/lab/id_ed25519', bundle, machines, software: 'bare' });
+  const lines = linesForClusterYaml({
+    identityFile: '/lab/id_ed25519',
+    bundle,
+    machines,
+    software: 'bare',
+    hasContainers: true,
+  });
   const head = ['apiVersion: keelson.dev/v1alpha1', 'kind: Cluster', 'metadata: { name: mine }', 'spec:'];
   const own = ['kubernetesVersion: v1.36.3', `etcd: { topology: ${topology} }`, ...lines].map((line) => `  ${line}`);
   const parsed = parseConfig([...head, ...own, ''].join('\n'), 'cluster.yaml');

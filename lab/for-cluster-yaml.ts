@@ -7,10 +7,12 @@ interface ForLab {
   bundle: string | null;
   machines: readonly { name: string; address: string }[];
   software: 'bare' | 'images' | 'preinstalled';
+  /** False if each machine has its own kernel. */
+  hasContainers: boolean;
 }
 
 /** Returns the lines that a lab's machines need below `spec` of cluster.yaml: key, programs, and what their shared kernel asks for. */
-export function linesForClusterYaml({ identityFile, bundle, machines, software }: ForLab): string[] {
+export function linesForClusterYaml({ identityFile, bundle, machines, software, hasContainers }: ForLab): string[] {
   const source =
     software === 'preinstalled'
       ? ['software: { source: preinstalled }']
@@ -23,8 +25,8 @@ export function linesForClusterYaml({ identityFile, bundle, machines, software }
   return [
     `ssh: { user: root, identityFile: ${identityFile} }`,
     ...source,
-    'kubelet: { failCgroupV1: false, failSwapOn: false }',
-    ...(machines.some(({ name }) => roleOf(name) !== 'etcd')
+    ...(hasContainers ? ['kubelet: { failCgroupV1: false, failSwapOn: false }'] : []),
+    ...(hasContainers && machines.some(({ name }) => roleOf(name) !== 'etcd')
       ? [
           'kubeProxy: { conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s } }',
           'kubeadm: { ignorePreflightErrors: [SystemVerification] }',

@@ -9,6 +9,7 @@ import { createMachine, type Machine, type MachineCondition } from './machine.ts
 import { prepareMachine } from './machine-disk.ts';
 import { ensureBridge } from './network.ts';
 import type { LabOptions, MachineSpec } from './options.ts';
+import { prepareDisk } from './own-kernel/disk.ts';
 import { refuseForeign } from './ownership.ts';
 import { cacheDirectory, kernelNames, labPaths } from './paths.ts';
 import { ensureBases, preparePlatform, refuseOtherPlatform } from './platform.ts';
@@ -200,7 +201,7 @@ async function prepareAll(state: LabState, progress: Progress): Promise<LabState
   await Promise.all(
     missing.map(async (record) => {
       await discardMachine(state.name, record.name);
-      await prepareMachine(state, record, publicKey);
+      await (record.kernel === 'own' ? prepareDisk : prepareMachine)(state, record, publicKey);
       progress(`${record.name}: disk ready`);
     }),
   );

@@ -101,7 +101,13 @@ async function cloneContainerdStore(store: string, target: string): Promise<void
   await runBound(['find', target, '-name', '*.db', '-exec', 'sh', '-c', replace, 'copy', '{}', '+']);
 }
 
-async function writeIdentity(state: LabState, record: MachineRecord, root: string, publicKey: string): Promise<void> {
+/** Writes the machine's id, names, resolver and SSH keys below `root`. */
+export async function writeIdentity(
+  state: LabState,
+  record: MachineRecord,
+  root: string,
+  publicKey: string,
+): Promise<void> {
   const { name, address, address6 } = record;
   const gateway = gatewayOf(state.subnet);
   const write = (path: string, text: string, mode = 0o644): void => {

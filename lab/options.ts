@@ -8,6 +8,8 @@ export interface MachineSpec {
   readonly disk?: DiskSpec;
   /** The release of Debian; 12 by default. */
   readonly debian?: DebianRelease;
+  /** `own` makes a virtual machine with Debian 13 and its kernel. By default the machine is a container, and shares this computer's kernel. */
+  readonly kernel?: 'own';
 }
 
 export interface LabOptions {

@@ -3,6 +3,7 @@ import { baseDirectory, ensureBase } from './base-image.ts';
 import { LabError } from './errors.ts';
 import { allowInotify } from './inotify.ts';
 import type { LabOptions, MachineSpec } from './options.ts';
+import { ensureServer } from './own-kernel/server.ts';
 import { ensureSoftwareLayer } from './software-layer.ts';
 import type { LabState, Software } from './state.ts';
 
@@ -30,7 +31,10 @@ export async function preparePlatform(options: LabOptions, progress: (line: stri
 
 /** Builds the base file systems of these machines where they are missing. */
 export async function ensureBases(machines: readonly MachineSpec[], progress: (line: string) => void): Promise<void> {
-  for (const release of new Set(machines.map(({ debian }) => debian))) await ensureBase(progress, release);
+  for (const machine of machines) {
+    if (machine.kernel === 'own') await ensureServer(machine, progress);
+    else await ensureBase(progress, machine.debian);
+  }
 }
 
 export function refuseOtherPlatform(state: LabState, platform: Platform): void {

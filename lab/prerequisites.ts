@@ -191,7 +191,7 @@ async function works(...argv: string[]): Promise<boolean> {
   }
 }
 
-function isProgram(name: string): boolean {
+export function isProgram(name: string): boolean {
   return folders.some((folder) => existsSync(join(folder, name)));
 }
 

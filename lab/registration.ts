@@ -3,6 +3,7 @@ import { baseDirectory } from './base-image.ts';
 import { LabError } from './errors.ts';
 import { withLock } from './locks.ts';
 import type { LabOptions, MachineSpec } from './options.ts';
+import { serverDirectory } from './own-kernel/server.ts';
 import { labsDirectory } from './paths.ts';
 import type { Platform } from './platform.ts';
 import { identifyProcess } from './process-identity.ts';
@@ -66,6 +67,7 @@ export function withMachines(state: LabState, specs: readonly MachineSpec[]): La
       address,
       ...(state.ipv6 ? { address6: ipv6Twin(address) } : {}),
       ...(spec.disk === undefined ? {} : { disk: spec.disk }),
+      ...(spec.kernel === undefined ? {} : { kernel: spec.kernel }),
       ...otherBase(state, spec),
       prepared: false,
     };
@@ -73,21 +75,22 @@ export function withMachines(state: LabState, specs: readonly MachineSpec[]): La
   return { ...state, machines: [...state.machines, ...added] };
 }
 
-/** Throws when a machine is there already with another Debian than asked for. */
+/** Throws when a machine is there already with another Debian or kernel than asked for. */
 export function refuseOtherRelease(state: LabState, specs: readonly MachineSpec[]): void {
   const wrong = specs.find((spec) => {
     const existing = state.machines.find(({ name }) => name === spec.name);
-    return spec.debian !== undefined && existing !== undefined && existing.base !== otherBase(state, spec).base;
+    const isAsked = spec.debian !== undefined || spec.kernel !== undefined;
+    return isAsked && existing !== undefined && existing.base !== otherBase(state, spec).base;
   });
   if (wrong === undefined) return;
   throw new LabError(
     'lab-differs',
-    `${wrong.name} of lab "${state.name}" is another Debian than ${wrong.debian}.`,
+    `${wrong.name} of lab "${state.name}" ${wrong.kernel === 'own' ? 'has no kernel of its own' : `is another Debian than ${wrong.debian}`}.`,
     `Remove the lab first: "lab down ${state.name}".`,
   );
 }
 
-function otherBase(state: LabState, { debian }: MachineSpec): Pick<MachineRecord, 'base'> {
-  const base = baseDirectory(debian);
+function otherBase(state: LabState, { debian, kernel }: MachineSpec): Pick<MachineRecord, 'base'> {
+  const base = kernel === 'own' ? serverDirectory() : baseDirectory(debian);
   return base === state.base ? {} : { base };
 }

@@ -21,7 +21,8 @@ export interface MachineRecord {
   readonly address: string;
   readonly address6?: string;
   readonly disk?: DiskSpec;
-  /** The base file system of a machine of another Debian release than the lab's. */
+  readonly kernel?: 'own';
+  /** The base file system of a machine that has another one than the lab. */
   readonly base?: string;
   /** False until the machine's file system is complete. */
   readonly prepared: boolean;

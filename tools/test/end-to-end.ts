@@ -12,12 +12,10 @@ import { describeMissing, prepareLabComputer } from '../lib/lab-computer.ts';
 import { runCommand } from '../lib/run-command.ts';
 import { watchProcessors } from './processors.ts';
 import { runVitest } from './run-vitest.ts';
-import { idlestFirst, longestFirst, partOf } from './schedule.ts';
+import { idlestFirst, limitOf, longestFirst, partOf } from './schedule.ts';
 import { report, say } from './terminal.ts';
 import { sum, type Tally } from './vitest-report.ts';
 
-/** A file that takes longer hangs, or should be two: on a computer that is half as fast as it should be the longest needs 16 minutes. */
-const FILE_LIMIT_MS = 30 * 60_000;
 /** Files without Kubernetes clusters mostly wait. */
 const LANES = 3;
 /** From here on a deadline can be missed for want of processors: in some ten seconds others had a quarter of them. */
@@ -83,7 +81,7 @@ async function runLane(options: EndToEndOptions, left: string[]): Promise<readon
 /** With what others took of the processors, of 100. */
 async function runFile({ root, deadline }: EndToEndOptions, file: string): Promise<{ tally: Tally; stolen: number }> {
   const started = performance.now();
-  const timeoutMs = Math.min(FILE_LIMIT_MS, deadline - started);
+  const timeoutMs = Math.min(limitOf(file) * 60_000, deadline - started);
   if (timeoutMs <= 0) return { tally: failed(`${file}: not run, no time is left`), stolen: 0 };
   say(`\n${file}`);
   const stop = watchProcessors();

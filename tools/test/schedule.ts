@@ -1,12 +1,13 @@
-/** Rough minutes on two quiet processors. For the order of files and the parts of a release alone: the figures need not be exact. */
+/** Rough minutes on two quiet processors. They give the order of files, their time limits and the parts of a release, and need not be exact. */
 const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-faults.release.e2e.test.ts': 25,
+  'test/e2e/own-kernel.release.e2e.test.ts': 25,
   'test/e2e/upgrade-path.release.e2e.test.ts': 15,
   'test/e2e/released-version.release.e2e.test.ts': 20,
   'test/e2e/etcd-set-changes.release.e2e.test.ts': 7,
   'test/e2e/etcd-set-faults.release.e2e.test.ts': 7,
   'test/e2e/etcd-set-worlds.release.e2e.test.ts': 7,
-  'test/e2e/restore.release.e2e.test.ts': 7,
+  'test/e2e/restore.release.e2e.test.ts': 15,
   'test/e2e/etcd-set-restore.release.e2e.test.ts': 5,
   'test/e2e/upgrade.e2e.test.ts': 10,
   'test/e2e/cluster.e2e.test.ts': 7,
@@ -35,6 +36,9 @@ const OTHERS = 1;
 const LARGE_CLUSTER = 25;
 
 const minutesOf = (file: string): number => MINUTES[file] ?? OTHERS;
+
+/** Returns the minutes after which a file hangs, also on a slow computer. */
+export const limitOf = (file: string): number => Math.max(30, 3 * minutesOf(file));
 
 /** The long ones first, so that at the end nobody waits for one. */
 export function longestFirst(files: readonly string[]): string[] {

@@ -17,8 +17,8 @@ const CONTROLLERS = [
 ];
 /** A name that only the changed Corefile resolves. */
 const LEGACY = { name: 'legacy.example.com', address: '192.0.2.7' };
-/** The kubelet updates a mounted ConfigMap within 90 s, and CoreDNS reloads it within 45 s more. */
-const PATIENT = { timeout: 180_000, interval: 1_000 };
+/** The kubelet updates a mounted ConfigMap within 90 s, and CoreDNS reloads it within 45 s more. An emulated node needs minutes to start its pods. */
+const PATIENT = { timeout: 600_000, interval: 1_000 };
 
 const inUse = (machine: Machine, ...args: readonly string[]): Promise<string> =>
   kubectl(machine, '-n', 'in-use', ...args);
@@ -92,8 +92,8 @@ webhooks:
 }
 
 async function allReady(machine: Machine): Promise<void> {
-  await inUse(machine, 'rollout', 'status', ...CONTROLLERS, '--timeout=180s');
-  await inUse(machine, 'wait', '--for=condition=Ready', 'pod/debug', '--timeout=180s');
+  await inUse(machine, 'rollout', 'status', ...CONTROLLERS, '--timeout=600s');
+  await inUse(machine, 'wait', '--for=condition=Ready', 'pod/debug', '--timeout=600s');
 }
 
 /** Expects that every workload does its job, and that the kubelets' patch and the changed Corefile are in effect. */

@@ -1,0 +1,121 @@
+import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { quote } from '../../src/model/shell-word.ts';
+import { type CgroupTrees, endProcesses, processesIn } from '../cgroups.ts';
+import { attempt, CommandError } from '../command.ts';
+import { labPaths } from '../paths.ts';
+import { launch, type Runner, unplug, waitForBoot } from '../runner.ts';
+import { makeHostKeys } from '../ssh.ts';
+import type { LabState, MachineRecord } from '../state.ts';
+import { mountDisk, unmountDisk } from './disk.ts';
+import { QEMU } from './server.ts';
+
+const script = join(import.meta.dirname, 'run-virtual-machine.sh');
+/** An emulated machine boots in about a minute, and in ten on a busy computer. */
+const bootTimeoutMs = 900_000;
+const BOOT_ID = '/proc/sys/kernel/random/boot_id';
+
+/** Returns whether this computer runs virtual machines at full speed. Otherwise qemu emulates their processor. */
+export function hasHardwareVirtualisation(): boolean {
+  try {
+    accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Runs a machine in qemu, with its own kernel. */
+export function virtualMachine(trees: CgroupTrees, state: LabState, record: MachineRecord): Runner {
+  const { name } = record;
+  const paths = labPaths(state.name).machine(name);
+  const isOn = (): boolean => processesIn(trees, state.name, name).length > 0;
+
+  const exec: Runner['exec'] = async (argv, { allowFailure = false, ...options } = {}) => {
+    if (!isOn()) await mountDisk(paths);
+    const output = await attempt(isOn() ? overSsh(state, record, argv) : ['chroot', paths.root, ...argv], options);
+    if (output.code !== 0 && !allowFailure) throw new CommandError([`${name}:`, ...argv], output);
+    return output;
+  };
+  const bootId = async (): Promise<string> => (await exec(['cat', BOOT_ID], { allowFailure: true })).stdout;
+  const waitForOtherBoot = (before: string): Promise<void> => {
+    const isUp = async (): Promise<boolean> => isOn() && !['', before].includes(await bootId());
+    return waitForBoot(trees, state.name, name, { timeoutMs: bootTimeoutMs, intervalMs: 1_000, isUp });
+  };
+
+  return {
+    isOn,
+    exec,
+    boot: async () => {
+      if (!isOn()) {
+        await unmountDisk(paths);
+        await unplug(state.name, name);
+        await launch(trees, state, name, [script, ...qemuCommand(record.base ?? state.base, paths.diskImage)]);
+      }
+      await waitForOtherBoot('');
+    },
+    powerOff: async () => {
+      await endProcesses(trees, state.name, name);
+      await unplug(state.name, name);
+      await mountDisk(paths);
+    },
+    reboot: async () => {
+      const before = await bootId();
+      await exec(['systemctl', 'reboot'], { allowFailure: true });
+      await waitForOtherBoot(before);
+    },
+    makeHostKeys: async () => {
+      await makeHostKeys(paths.upper, name);
+      const directory = join(paths.upper, 'etc/ssh');
+      for (const file of readdirSync(directory)) {
+        await exec(['tee', `/etc/ssh/${file}`], { stdin: readFileSync(join(directory, file)) });
+      }
+    },
+    hostKeysRoot: paths.upper,
+  };
+}
+
+function qemuCommand(base: string, diskImage: string): string[] {
+  const kernelArguments = [
+    'root=LABEL=root ro console=ttyS0 quiet',
+    // These settings spare an emulated processor much work.
+    'mitigations=off nokaslr norandmaps init_on_alloc=0 cryptomgr.notests nowatchdog tsc=reliable',
+    // On a busy computer, systemd would give up on journald and udev after 90 s.
+    'systemd.default_timeout_start_sec=600 systemd.default_device_timeout_sec=600 systemd.service_watchdogs=0',
+    'systemd.ssh_auto=0 systemd.getty_auto=0',
+  ];
+  // Two emulated processors spend much of their time waiting for each other.
+  const processors = hasHardwareVirtualisation()
+    ? '-accel kvm -cpu host -smp 2'
+    : '-accel tcg,tb-size=1024 -cpu qemu64 -smp 1';
+  return [
+    QEMU,
+    ...`${processors} -machine q35 -m 4096 -nodefaults -display none -serial stdio -device virtio-rng-pci`.split(' '),
+    '-kernel',
+    join(base, 'vmlinuz'),
+    '-initrd',
+    join(base, 'initrd.img'),
+    '-append',
+    kernelArguments.join(' '),
+    // A power cut ends qemu. What the machine has written until then is in this computer's page cache, and stays.
+    '-drive',
+    `file=${diskImage},format=raw,if=virtio,cache=unsafe`,
+  ];
+}
+
+/** Returns the command that runs `argv` as root. It checks no host key: tests change these, and only the lab's machine has this address. */
+function overSsh(state: LabState, record: MachineRecord, argv: readonly string[]): [string, ...string[]] {
+  const options = [
+    'BatchMode=yes',
+    'IdentitiesOnly=yes',
+    'StrictHostKeyChecking=no',
+    'UserKnownHostsFile=/dev/null',
+    'LogLevel=ERROR',
+    'ConnectTimeout=60',
+    'ServerAliveInterval=20',
+    // The default key exchange takes seconds in emulation.
+    'KexAlgorithms=curve25519-sha256',
+  ].flatMap((option) => ['-o', option]);
+  const command = argv.map(quote).join(' ');
+  return ['ssh', '-F', 'none', '-i', labPaths(state.name).identityFile, ...options, `root@${record.address}`, command];
+}
