@@ -4,6 +4,8 @@ export interface ContainerdConfig {
   runc: string;
   /** False when root may not lower oom_score_adj, as in some containers. containerd then gets `restrict_oom_score_adj`, without which no pod would start. */
   mayLowerOomScore: boolean;
+  /** Whether cluster.yaml configures registries. */
+  hasRegistries?: boolean;
 }
 
 export const CONTAINERD_DROP_INS = '/etc/containerd/conf.d/*.toml';
@@ -36,6 +38,12 @@ ${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_a
 `;
 }
 
+/** containerd's default is a list of two folders. When it pulls for a pod, it takes that list for one path, and finds no mirror, account or CA. */
+const REGISTRY_FOLDER = `
+[plugins.'io.containerd.cri.v1.images'.registry]
+  config_path = '/etc/containerd/certs.d'
+`;
+
 /** Returns `/etc/containerd/config.toml` for containerd 2. All settings that it does not contain have containerd's defaults. */
 export function containerdConfig(config: ContainerdConfig): string {
   return `# Written by keelson.
@@ -43,7 +51,7 @@ version = 3
 
 [plugins.'io.containerd.cri.v1.images'.pinned_images]
   sandbox = '${config.sandboxImage}'
-
+${config.hasRegistries === true ? REGISTRY_FOLDER : ''}
 [plugins.'io.containerd.cri.v1.runtime']
 ${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_adj (no CAP_SYS_RESOURCE).\n  restrict_oom_score_adj = true\n'}
 [plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.runc]

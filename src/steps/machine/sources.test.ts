@@ -89,3 +89,14 @@ capabilities = ["pull", "resolve"]
   expect(left).toEqual([]);
   expect(await summaries(sim, without)).toEqual([]);
 });
+
+it('the containerd of a bundle is told the folder of the registries, and only if cluster.yaml has some', async () => {
+  const bundled: Shape = { members: 3, source: 'bundle' };
+  const sim = await runningCluster(bundled, 1);
+  expect(text(sim, '/etc/containerd/config.toml')).not.toContain('config_path');
+  const { config, ...rest } = subjectOf(bundled);
+  const registries = [{ name: '*', mirrors: ['https://mirror.example.com'] }];
+  const subject = { ...rest, config: { ...config, spec: { ...config.spec, registries } } };
+  expect((await sim.clock.drive(apply(sim.process(), bundled, { subject }))).is).toBe('done');
+  expect(text(sim, '/etc/containerd/config.toml')).toContain("config_path = '/etc/containerd/certs.d'\n");
+});
