@@ -15,6 +15,8 @@ export interface GoBuild {
   readonly module: PinnedModule;
   readonly package: string;
   readonly architecture: string;
+  /** Builds the package's tests, instead of its program. */
+  readonly tests?: true;
 }
 
 const oldestGo = { major: 1, minor: 26 };
@@ -54,7 +56,8 @@ export async function buildGoProgram(build: GoBuild, workDir: string, output: st
   await writeFile(join(workDir, 'go.mod'), goMod);
   const flags = linkerFlags(build.module, info.time);
   const cgo = build.module.cgo === true;
-  await goBuild({ workDir, output, architecture: build.architecture, target: build.package, flags, cgo });
+  const { architecture, tests = false } = build;
+  await goBuild({ workDir, output, architecture, target: build.package, flags, cgo, tests });
 }
 
 /** Builds a single source file that needs the standard library alone. */
@@ -143,6 +146,7 @@ interface BuildCall {
   readonly target: string;
   readonly flags: string;
   readonly cgo: boolean;
+  readonly tests?: boolean;
 }
 
 /** Build tags that replace the C library's look-ups of names and users, which a static program cannot load. */
@@ -152,7 +156,8 @@ const staticLink = '-linkmode external -extldflags -static';
 async function goBuild(call: BuildCall): Promise<void> {
   const ldflags = [smallBinary, ...(call.cgo ? [staticLink] : []), call.flags].join(' ').trim();
   const tags = call.cgo ? ['-tags', staticTags] : [];
-  await run(['nice', '-n', '5', 'go', 'build', ...tags, '-ldflags', ldflags, '-o', call.output, call.target], {
+  const verb = call.tests === true ? ['test', '-c', '-vet=off'] : ['build'];
+  await run(['nice', '-n', '5', 'go', ...verb, ...tags, '-ldflags', ldflags, '-o', call.output, call.target], {
     cwd: call.workDir,
     env: { ...goEnvironment, GOARCH: call.architecture, CGO_ENABLED: call.cgo ? '1' : '0' },
   });

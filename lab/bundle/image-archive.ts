@@ -10,6 +10,8 @@ export interface ImageSpec {
   readonly reference: string;
   readonly architecture: string;
   readonly entrypoint: readonly string[];
+  /** The arguments of the entry point, unless the container gives others. */
+  readonly command?: readonly string[];
   readonly user?: string;
   readonly environment?: readonly string[];
   readonly entries: readonly TarEntry[];
@@ -53,6 +55,7 @@ function imageConfig(spec: ImageSpec, layerSha256: string) {
       ...(spec.user === undefined ? {} : { User: spec.user }),
       Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', ...(spec.environment ?? [])],
       Entrypoint: spec.entrypoint,
+      ...(spec.command === undefined ? {} : { Cmd: spec.command }),
       WorkingDir: '/',
     },
     rootfs: { type: 'layers', diff_ids: [`sha256:${layerSha256}`] },

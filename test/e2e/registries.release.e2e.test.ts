@@ -5,7 +5,7 @@ import { ensureBundle } from '../../lab/bundle/index.ts';
 import { shellOn } from './certificate-reader.ts';
 import type { TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';
-import { serveProxy, serveRegistry, type TestProxy, type TestRegistry } from './registry-server.ts';
+import { imagesOf, serveProxy, serveRegistry, type TestProxy, type TestRegistry } from './registry-server.ts';
 
 const atRegistry = { user: 'robot$keelson', password: "re'g 1" };
 const atProxy = { user: 'keelson', password: 'pr0xy' };
@@ -26,7 +26,7 @@ describe('a bare Debian that gets packages through a proxy, and images from a re
       machines: [{ name: 'cp-0' }, { name: 'site' }],
       config: async (file, lab) => {
         const site = lab.machine('site');
-        registry = await serveRegistry(site, bundle, atRegistry);
+        registry = await serveRegistry(site, imagesOf(bundle), atRegistry);
         proxy = await serveProxy(site, atProxy);
         file.spec.hosts.pop();
         file.spec.registries = [

@@ -27,10 +27,19 @@ export interface TestRegistry {
   ca: string;
 }
 
-/** Runs an image registry on a machine, with TLS and for one account alone, and puts the images of a bundle into it. Their names begin without a host. */
+export interface ImageArchive {
+  readonly name: string;
+  readonly path: string;
+}
+
+export function imagesOf({ dir, manifest }: ReadyBundle): ImageArchive[] {
+  return manifest.images.map(({ name, path }) => ({ name, path: join(dir, path) }));
+}
+
+/** Runs an image registry on a machine, with TLS and for one account alone, and puts the images into it. Their names begin without a host. */
 export async function serveRegistry(
   machine: Machine,
-  { dir, manifest }: ReadyBundle,
+  images: readonly ImageArchive[],
   account: Account,
 ): Promise<TestRegistry> {
   const unpacked = await ensureUnpacked('docker-registry', ['docker-registry']);
@@ -53,9 +62,9 @@ auth: { htpasswd: { realm: test, path: /srv/htpasswd } }
   await machine.exec(['systemd-run', '--unit=registry', '/usr/local/bin/registry', 'serve', '/srv/registry.yml']);
   const registry = { host: `${machine.address}:${PORT}`, ca: await machine.readFile('/srv/registry.crt') };
   const send = sender(registry, account);
-  for (const { name, path } of manifest.images) {
+  for (const { name, path } of images) {
     const names = name.includes('/pause:') ? [name, ...sandboxNames] : [name];
-    for (const one of names) await pushArchive(join(dir, path), one, send);
+    for (const one of names) await pushArchive(path, one, send);
   }
   return registry;
 }
