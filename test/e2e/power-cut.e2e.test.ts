@@ -8,31 +8,34 @@ import { createNodes, kubectl } from './nodes.ts';
 
 const LONG = { timeout: 600_000 };
 
+const disk = { sizeMiB: 8192, holds: 'root' } as const;
+const EMPTY_FILES = 'find /etc/kubernetes /var/lib/kubelet/pki /var/lib/kubelet/*.* -type f -empty ! -name ".*"';
+
 // containerd, kubeadm and the kubelet do not sync what they write. The cases follow one another in one installation.
-describe('a control plane that loses in a power cut what was not synced', () => {
+describe('machines that lose in a power cut what was not synced', () => {
   let cluster: TestCluster;
   const cp = () => cluster.machine('cp-0');
   const sizeOf = (path: string): number => statSync(join(cp().rootDir, path)).size;
 
   beforeAll(async () => {
-    const machines = [{ name: 'cp-0', disk: { sizeMiB: 8192, holds: 'root' as const } }];
+    const machines = [{ name: 'cp-0', disk }];
     cluster = await createNodes({ name: 'e2e-power-cut', source: 'bundle', machines });
     await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
   });
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   /** Runs `apply` until a step of this kind is done, and cuts the power. */
-  async function cutAfter(kind: string): Promise<void> {
+  async function cutAfter(kind: string, machine = cp()): Promise<void> {
     let id: string | undefined;
     const { exitCode, stderr } = await applyKilledAt(cluster, ({ type, step, outcome, plan }) => {
       id ??= plan?.steps.find((one) => one.kind === kind)?.id;
       return type === 'step.finished' && step === id && outcome === 'changed';
     }).done;
     expect(exitCode, stderr).toBe(KILLED);
-    await cp().powerOff();
+    await machine.powerOff();
   }
 
-  it('keeps the programs of the images that were just imported', LONG, async () => {
+  it('keep the programs of the images that were just imported', LONG, async () => {
     await cutAfter('bundle-images');
     const snapshots = '/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots';
     const programs = ['(', '-name', 'pause', '-o', '-name', 'etcd', '-o', '-name', 'kube-*', ')'];
@@ -42,7 +45,7 @@ describe('a control plane that loses in a power cut what was not synced', () => 
     await cp().boot();
   });
 
-  it('has empty keys after a cut in the middle of kubeadm init', LONG, async () => {
+  it('have empty keys after a cut in the middle of kubeadm init', LONG, async () => {
     const running = applyKilledAt(cluster, () => false);
     const isConfigured = () => existsSync(join(cp().rootDir, '/var/lib/kubelet/config.yaml'));
     await vi.waitUntil(isConfigured, { timeout: 500_000, interval: 20 });
@@ -53,20 +56,31 @@ describe('a control plane that loses in a power cut what was not synced', () => 
     await cp().boot();
   });
 
-  it('repeats that init, and keeps its files through the next cut', LONG, async () => {
+  it('repeat that init, and keep its files through the next cut', LONG, async () => {
     await cutAfter('kubeadm-init');
-    const { stdout } = await cp().exec([
-      'sh',
-      '-c',
-      'find /etc/kubernetes /var/lib/kubelet/pki /var/lib/kubelet/*.* -type f -empty ! -name ".*"',
-    ]);
-    expect(stdout).toBe('');
+    expect((await cp().exec(['sh', '-c', EMPTY_FILES])).stdout).toBe('');
     await cp().boot();
   });
 
-  it('becomes a cluster with the same command', LONG, async () => {
+  it('become a cluster with the same command', LONG, async () => {
     await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 500_000 });
     await kubectl(cp(), '-n', 'kube-system', 'rollout', 'status', 'deployment/coredns', '--timeout=180s');
     expect((await cluster.document(0, ['plan'])).steps).toEqual([]);
+  });
+
+  it('keep the files of a join, and the worker becomes Ready without a second one', LONG, async () => {
+    await cluster.lab.addMachines([{ name: 'worker-0', disk }]);
+    const worker = cluster.machine('worker-0');
+    cluster.editConfig(({ spec }) =>
+      spec.hosts.push({ name: worker.name, address: worker.address, roles: ['worker'] }),
+    );
+    await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
+    await cutAfter('worker-join', worker);
+    expect((await worker.exec(['sh', '-c', EMPTY_FILES])).stdout).toBe('');
+    await worker.boot();
+    const { steps } = await cluster.document(0, ['plan']);
+    expect(steps).not.toContainEqual(expect.objectContaining({ kind: 'worker-join' }));
+    await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 500_000 });
+    await kubectl(cp(), 'wait', '--for=condition=Ready', 'node/worker-0', '--timeout=180s');
   });
 });
