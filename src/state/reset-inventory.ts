@@ -184,10 +184,11 @@ function foreignData(dataDir: string, name: string): string {
 
 /**
  * Returns the files in keelson's folders that keelson has not created. Hidden files are left out. Packages use them to keep empty folders, and keelson's own
- * hidden files are partial uploads, which are removed anyway.
+ * hidden files are partial uploads, which are removed anyway. The patches are removed with /etc/keelson.
  */
 function foreignEntries(files: FilesFact, ours: readonly string[]): string[] {
   return files.entries
     .filter(({ path }) => path !== paths.etcdPkiDirectory && !ours.includes(path) && !/\/\.[^/]*$/.test(path))
-    .map((entry) => entry.path);
+    .map((entry) => entry.path)
+    .filter((path) => !path.startsWith(paths.patchDirectory));
 }

@@ -202,6 +202,11 @@ describe('what a reset takes from a node', () => {
     ]);
   });
 
+  it('does not say that the patches stay', () => {
+    const patched = { ...worker, others: [`${paths.patchDirectory}/kubeletconfiguration.yaml`] };
+    expect(planned(viewOf(stacked, { 'worker-0': patched }), ['worker-0'])).toMatchObject({ ok: true, warnings: [] });
+  });
+
   it('nothing by the name alone: a machine that keelson has only claimed keeps what is on it', () => {
     const { [paths.nodeSysctls]: _, [paths.nodeModules]: __, ...text } = { ...controlPlane.text };
     const changes = changesOf(viewOf(stacked, { 'cp-0': { ...controlPlane, text } }), 'cp-0');
