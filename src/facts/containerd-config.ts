@@ -17,6 +17,8 @@ export interface ContainerdConfig {
   cniPlugins: readonly string[];
   /** Folders with settings of registries; empty when the text has no such setting. */
   registryFolders: readonly string[];
+  /** Whether pods get their images through the transfer service. That service takes a list of registry folders for one path. Known only in a dump. */
+  pullsByTransfer: boolean;
   /** Whether the file itself configures registry mirrors, in the deprecated form. containerd then ignores the registry folders. */
   namesMirrors: boolean;
   /** Whether containerd also reads the files in `/etc/containerd/conf.d`, which other programs may have written. */
@@ -54,6 +56,9 @@ export const readContainerdConfig = remembered((text): ContainerdConfig | null =
     registryFolders: valuesOf('cri.registry.config_path')
       .flatMap((text) => String(text).split(':'))
       .filter(isSaid),
+    pullsByTransfer:
+      Object.entries(FOR_TRANSFER).every(([path, value]) => valuesOf(path).includes(value)) &&
+      !settings.some(({ path }) => /^cri\.registry\.(mirrors|configs|auths)\./.test(path)),
     namesMirrors: settings.some(({ path }) => path.startsWith('cri.registry.mirrors.')),
     readsDropIns: valuesOf('imports').includes(CONTAINERD_DROP_INS),
     settings: settings.filter(({ path }) => path !== 'version'),
@@ -68,6 +73,15 @@ const CRI_PLUGINS: readonly string[] = [
   'io.containerd.cri.v1.runtime',
   'io.containerd.cri.v1.images',
 ];
+
+/** containerd 2.1 and later pulls through the transfer service unless one of these differs. See `CheckLocalImagePullConfigs` in its source. */
+const FOR_TRANSFER: Readonly<Record<string, unknown>> = {
+  'cri.use_local_image_pull': false,
+  'cri.disable_snapshot_annotations': true,
+  'cri.discard_unpacked_layers': false,
+  'cri.max_concurrent_downloads': 3,
+  'cri.image_pull_with_sync_fs': false,
+};
 
 /** Maps the new name of each renamed setting to its old name. */
 const RENAMED: Readonly<Record<string, string>> = {

@@ -191,6 +191,7 @@ bin_dirs = ['/usr/lib/cni', '/opt/cni/bin']
     disablesCri: false,
     cniPlugins: ['/usr/lib/cni', '/opt/cni/bin'],
     registryFolders: ['/etc/containerd/certs.d', '/etc/docker/certs.d'],
+    pullsByTransfer: false,
     namesMirrors: false,
   });
   const before = `version = 2
@@ -210,6 +211,7 @@ SystemdCgroup = false
     disablesCri: true,
     cniPlugins: [],
     registryFolders: [],
+    pullsByTransfer: false,
     namesMirrors: true,
   });
   expect(() => read(runtimeProbe, said('version = = 2'))).toThrow('no TOML');

@@ -119,6 +119,8 @@ export type RuntimeFact =
       cniPlugins?: readonly string[];
       /** Folders with settings of registries. */
       registryFolders?: readonly string[];
+      /** Whether pods get their images through the transfer service, which reads only one such folder. */
+      pullsByTransfer?: boolean;
       /** Whether containerd's own configuration contains registry mirrors. */
       namesMirrors?: boolean;
     };

@@ -428,7 +428,7 @@ export const errorCodes = {
     exit: 5,
     when: 'cluster.yaml configures mirrors, accounts or CAs for image registries. containerd on a machine would ignore these settings, because it does not read the folder /etc/containerd/certs.d, where keelson writes them.',
     action:
-      'In /etc/containerd/config.toml, set config_path = "/etc/containerd/certs.d" in the registry section, and remove the mirrors there. Then restart containerd.',
+      'In /etc/containerd/config.toml, set config_path = "/etc/containerd/certs.d" in the registry section, without a second folder, and remove the mirrors there. Then restart containerd.',
   },
   'software.no-package': {
     exit: 1,

@@ -10,6 +10,7 @@ import { sweepFolders } from '../../ports/commands/reset.ts';
 import { registryHosts } from '../../render/registry-hosts.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { registryFiles, registryFolders } from '../../state/registry-files.ts';
+import { keepsContainerdConfig } from '../kubernetes/kubelet/node-runtime.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -29,7 +30,13 @@ export const imageRegistries = defineStep({
   settleMs: 0,
   parse: noParams,
   title: (_params, on) => `tell containerd on ${on} of the image registries`,
-  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'runtime' }, { on, fact: 'tools' }, 'vault'],
+  reads: (_params, on) => [
+    { on, fact: 'files' },
+    { on, fact: 'machine' },
+    { on, fact: 'runtime' },
+    { on, fact: 'tools' },
+    'vault',
+  ],
   judge: (_params, view, on) => {
     const blocked = withoutPassword(view, loginsOf({ registries: view.desired.config.spec.registries }));
     const unread = blocked ?? unheard(view, on);
@@ -107,21 +114,30 @@ function obsoleteFiles(view: View, on: HostId): readonly string[] {
 /** The first version of containerd that reads the registries folder by default. */
 const READS_BY_ITSELF = [2, 2];
 
-/**
- * Returns a finding when containerd would ignore keelson's registry files. This happens when containerd's configuration does not name their folder, or
- * configures mirrors itself.
- */
+/** Returns a finding when containerd would ignore keelson's registry files, and keelson does not write its configuration. */
 function unheard(view: View, on: HostId): Finding | null {
-  const runtime = factOf(view, on, 'runtime');
-  if (registriesOf(view.desired).length === 0 || runtime.is === 'absent' || runtime.registryFolders === undefined)
-    return null;
-  if (runtime.registryFolders.includes(paths.registryFolder)) return null;
-  const version = (factOf(view, on, 'tools').get('containerd')?.version ?? '').split('.').map(Number);
-  const [major = 0, minor = 0] = version;
-  const [sinceMajor = 0, sinceMinor = 0] = READS_BY_ITSELF;
-  const isNew = major > sinceMajor || (major === sinceMajor && minor >= sinceMinor);
-  if (isNew && runtime.registryFolders.length === 0 && runtime.namesMirrors !== true) return null;
+  if (registriesOf(view.desired).length === 0 || readsFolder(view, on) || getsConfig(view, on)) return null;
   return finding('registry.unheard', 'error', `containerd on ${on} would not read ${paths.registryFolder}`, {
     host: on,
   });
+}
+
+function readsFolder(view: View, on: HostId): boolean {
+  const runtime = factOf(view, on, 'runtime');
+  if (runtime.is === 'absent' || runtime.registryFolders === undefined) return true;
+  const folders = runtime.registryFolders;
+  if (folders.length > 0)
+    return folders.includes(paths.registryFolder) && (folders.length === 1 || runtime.pullsByTransfer !== true);
+  const [major = 0, minor = 0] = (factOf(view, on, 'tools').get('containerd')?.version ?? '').split('.').map(Number);
+  const [sinceMajor = 0, sinceMinor = 0] = READS_BY_ITSELF;
+  const isNew = major > sinceMajor || (major === sinceMajor && minor >= sinceMinor);
+  // The default is a list of two folders.
+  return isNew && runtime.namesMirrors !== true && runtime.pullsByTransfer !== true;
+}
+
+/** Whether another step writes a configuration for containerd that names the folder. */
+function getsConfig(view: View, on: HostId): boolean {
+  const { software, nodes } = view.desired;
+  if (software.source !== 'packages') return software.source === 'bundle';
+  return nodes.some(({ host }) => host === on) && !keepsContainerdConfig(view, on);
 }
