@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { Machine } from '../../lab/index.ts';
 import { type ApiAccess, type ApiClient, apiClient, operatorAccess } from './api-client.ts';
-import { type ApiLoad, startApiLoad } from './api-load.ts';
+import { type ApiLoad, type ApiLoadOptions, startApiLoad } from './api-load.ts';
 import type { ClusterYaml, TestCluster, TestClusterOptions } from './harness.ts';
 import { createNodes, holderOf, withVirtualIp } from './nodes.ts';
 
@@ -33,10 +33,13 @@ export interface HaCluster extends AsyncDisposable {
   readonly expectNothingLost: (among?: readonly ApiClient[]) => Promise<void>;
 }
 
+export type HaClusterOptions = Pick<TestClusterOptions, 'source' | 'config' | 'kubernetesVersion' | 'machines'> &
+  Pick<ApiLoadOptions, 'pauseMs'>;
+
 /** `config` changes cluster.yaml before it is written. */
 export async function createHaCluster(
   name: string,
-  { config, ...options }: Pick<TestClusterOptions, 'source' | 'config' | 'kubernetesVersion' | 'machines'> = {},
+  { config, pauseMs = 100, ...options }: HaClusterOptions = {},
 ): Promise<HaCluster> {
   let virtualIp = '';
   const cluster = await createNodes({
@@ -57,7 +60,7 @@ export async function createHaCluster(
     const servers = CONTROL_PLANES.map((one) =>
       apiClient({ ...access, server: `https://${machine(one).address}:6443` }, { label: name, timeoutMs: 5_000 }),
     );
-    const load = await startApiLoad(access, { name });
+    const load = await startApiLoad(access, { name, pauseMs });
 
     const measured = async (fault: string, strike: () => Promise<unknown>): Promise<void> => {
       load.begin();

@@ -2,8 +2,8 @@ import { expect } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import type { Machine } from '../../lab/index.ts';
-import { createHaCluster, type HaCluster } from './ha-cluster.ts';
-import type { TestCluster, TestClusterOptions } from './harness.ts';
+import { createHaCluster, type HaCluster, type HaClusterOptions } from './ha-cluster.ts';
+import type { TestCluster } from './harness.ts';
 import { kubectl } from './nodes.ts';
 
 /** The version to which tests upgrade. */
@@ -13,7 +13,7 @@ export const NEWEST = defaultKubernetesVersion;
 export function createOlderCluster(
   name: string,
   kubernetesVersion: string,
-  options: Pick<TestClusterOptions, 'machines' | 'config'> = {},
+  options: Pick<HaClusterOptions, 'machines' | 'config' | 'pauseMs'> = {},
 ): Promise<HaCluster> {
   return createHaCluster(name, { source: 'bundle', kubernetesVersion, ...options });
 }

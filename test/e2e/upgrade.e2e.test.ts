@@ -17,6 +17,8 @@ describe('three control planes and two workers of an older version, in use', () 
     ha = await createOlderCluster('upgrade', olderKubernetesVersion, {
       machines: [...CONTROL_PLANES, 'worker-0', 'worker-1'].map((name) => ({ name })),
       config: configureForUse,
+      // Ten writes a second would take a third of a slow computer from the upgrade.
+      pauseMs: 400,
     });
     // The upgrade's plan has to show that this flag, which somebody has added by hand, is lost.
     const addFlag = 'umask 077; sed "/- kube-scheduler$/a\\    - --v=1" "$0" >/root/edited && mv /root/edited "$0"';

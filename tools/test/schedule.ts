@@ -9,7 +9,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/etcd-set-worlds.release.e2e.test.ts': 7,
   'test/e2e/restore.release.e2e.test.ts': 15,
   'test/e2e/etcd-set-restore.release.e2e.test.ts': 5,
-  'test/e2e/upgrade.e2e.test.ts': 10,
+  'test/e2e/upgrade.e2e.test.ts': 15,
   'test/e2e/cluster.e2e.test.ts': 7,
   'test/e2e/etcd-set.e2e.test.ts': 5,
   'test/e2e/rotation-etcd.release.e2e.test.ts': 5,

@@ -25,8 +25,21 @@ export function configureForUse({ spec }: ClusterYaml): void {
 
 /** Starts the workloads on the last two nodes, and waits until each node's agent reaches the Deployment. */
 export async function putToUse(cluster: TestCluster): Promise<void> {
-  await startWorkloads(cluster.machine('cp-0'), (await nodesOf(cluster)).slice(-2));
+  const first = cluster.machine('cp-0');
+  await requestCpuForProxy(first);
+  await startWorkloads(first, (await nodesOf(cluster)).slice(-2));
+  await kubectl(first, '-n', 'kube-system', 'rollout', 'status', 'daemonset/kube-proxy', '--timeout=600s');
   await servedLogs(cluster);
+}
+
+/**
+ * kubeadm's kube-proxy has no CPU request. On a busy control plane it then gets no CPU time for many seconds, and keeps
+ * sending requests to pods that have ended. Each operation must also keep this edit by hand.
+ */
+async function requestCpuForProxy(machine: Machine): Promise<void> {
+  await kubectl(machine, '-n', 'kube-system', 'set', 'resources', 'daemonset/kube-proxy', '--requests=cpu=250m');
+  // This replaces all pods at once. Their rules stay meanwhile.
+  await kubectl(machine, '-n', 'kube-system', 'delete', 'pods', '--selector=k8s-app=kube-proxy', '--wait=false');
 }
 
 /**
