@@ -123,7 +123,7 @@ export const commands: readonly CommandSpec[] = [
         fallback: 'Cluster',
       },
       { flags: '--name <NAME>', description: 'the cluster’s name' },
-      { flags: '--kubernetes-version <VERSION>', description: 'for example v1.36.3' },
+      { flags: '--kubernetes-version <VERSION>', description: 'for example v1.37.3' },
       {
         flags: '--host <NAME=ADDRESS>',
         description: 'a machine for etcd, for example etcd-0=10.77.0.10; repeatable',
@@ -518,7 +518,7 @@ export const commands: readonly CommandSpec[] = [
           },
         ],
         examples: [
-          { says: 'For a cluster of etcd', line: 'keelson bundle create --kubernetes v1.36.3 --out ./bundle' },
+          { says: 'For a cluster of etcd', line: 'keelson bundle create --kubernetes v1.37.3 --out ./bundle' },
           {
             says: 'For a whole cluster on ARM machines',
             line: 'keelson bundle create --content cluster --arch arm64 --out ./bundle-arm64',

@@ -923,9 +923,9 @@ export const errorCodes = {
   },
   'check.runtime': {
     exit: 3,
-    when: 'The container runtime of a machine is not usable: it is missing, is not running, is not the expected runtime, or is not configured correctly for Kubernetes.',
+    when: 'The container runtime of a machine is not usable: it is missing, is not running, is not the expected runtime, or is not configured correctly for Kubernetes. As a warning: containerd works, but its project does not support it with this Kubernetes.',
     action:
-      'Install and start containerd, or change its configuration as the message says, or choose another spec.software.source.',
+      'Install and start containerd, or change its configuration as the message says, or choose another spec.software.source. For a newer containerd, name a bundle in spec.software.containerdFrom.',
   },
   'check.oom-score': {
     exit: 3,

@@ -9,7 +9,7 @@ export const supportedVersion: ConfigRule = ({ spec = {} }) => {
   if (why === null) return [];
   const mayTry = unsupportedVersion(kubernetesVersion, 1) === null;
   const newer = mayTry
-    ? ', install a newer keelson, or try it with a reason in spec.allowUntestedVersion'
+    ? ', install a newer keelson, or write it into cluster.yaml with a reason in spec.allowUntestedVersion'
     : ', or install a newer keelson';
   return [
     {

@@ -73,7 +73,7 @@ spec:
   const reason = 'allowUntestedVersion: it has a fix that we need';
 
   it('is refused without a reason, and two minor versions ahead', async () => {
-    await expect(open(1, '')).rejects.toThrow('try it with a reason in spec.allowUntestedVersion');
+    await expect(open(1, '')).rejects.toThrow('with a reason in spec.allowUntestedVersion');
     await expect(open(2, reason)).rejects.toThrow(/, or install a newer keelson$/);
   });
 
