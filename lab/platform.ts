@@ -16,6 +16,8 @@ export interface Platform {
 }
 
 export async function preparePlatform(options: LabOptions, progress: (line: string) => void): Promise<Platform> {
+  // The machines' services must be able to read the files that are made for them.
+  process.umask(0o022);
   allowInotify(progress);
   await ensureBases(options.machines, progress);
   const base = baseDirectory();

@@ -30,7 +30,8 @@ export async function startWorkloads(machine: Machine, racks: readonly Machine[]
     await kubectl(machine, 'label', 'node', node.name, `example.com/rack=${'ab'[n]}`);
   await changeCorefile(machine);
   await machine.writeFile('/root/in-use.yaml', readFileSync(join(import.meta.dirname, 'workloads.yaml')));
-  await kubectl(machine, 'apply', '-f', '/root/in-use.yaml');
+  // While all pods start, a slow API server can fail the load balancer's check, which ends its connections.
+  await vi.waitFor(() => kubectl(machine, 'apply', '-f', '/root/in-use.yaml'), PATIENT);
   await startWebhook(machine);
   await writeData(machine);
 }
