@@ -374,7 +374,7 @@ const Timeouts = z
     }),
     nodeReady: wait.default('5m').meta({
       description:
-        'How long a node may take to become Ready after it joined, and an API server to answer. A value above 5m also multiplies the time that kubeadm and keelson wait for programs to start.',
+        'How long a node may take to become Ready after it joined, and an API server to answer. A value above 5m also multiplies the time that keelson waits for programs to start, and most of kubeadm’s time limits.',
       examples: ['5m'],
     }),
     drain: wait.default('10m').meta({

@@ -1,5 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
+import { unheardRegistries } from '../../state/unheard-registries.ts';
 import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { awaitedOnWorkers } from '../refusals/awaited-programs.ts';
@@ -48,7 +49,10 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     refusals: applyRefusals,
     stages: (view, intent, { desire }) =>
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
-    warnings: heldWarnings,
+    warnings: (view, intent) => [
+      ...heldWarnings(view, intent),
+      ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
+    ],
     awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),
   },
   reset: {

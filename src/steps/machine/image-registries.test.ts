@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { paths } from '../../desired/paths.ts';
 import { readContainerdConfig } from '../../facts/containerd-config.ts';
 import { hostId } from '../../model/ids.ts';
+import { packagedContainerdConfig } from '../../render/containerd-config.ts';
 import { filesFact } from '../../testing/views/facts.ts';
 import { CLUSTER_HOSTS, STACKED } from '../../testing/views/nodes.ts';
 import { openVault, scene } from '../../testing/views/scene.ts';
@@ -53,4 +54,9 @@ it.each([
 
 it('accepts a containerd whose configuration keelson is about to write', () => {
   expect(judged(dump('2.4'))).toBe('needed');
+});
+
+it('sees a drop-in that overrules keelson’s configuration', () => {
+  const ours = packagedContainerdConfig({ cgroupDriver: 'systemd', mayLowerOomScore: true });
+  expect(judged(naming(TWO), ours)).toBe('registry.unheard');
 });

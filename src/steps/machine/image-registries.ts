@@ -2,7 +2,6 @@ import { paths } from '../../desired/paths.ts';
 import { CA, HOSTS, loginsOf, passwordName, type Registry, registriesOf } from '../../desired/registries.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
-import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
 import { removePaths } from '../../ports/commands/files.ts';
@@ -10,7 +9,7 @@ import { sweepFolders } from '../../ports/commands/reset.ts';
 import { registryHosts } from '../../render/registry-hosts.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { registryFiles, registryFolders } from '../../state/registry-files.ts';
-import { keepsContainerdConfig } from '../kubernetes/kubelet/node-runtime.ts';
+import { unheardRegistries } from '../../state/unheard-registries.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -32,25 +31,27 @@ export const imageRegistries = defineStep({
   title: (_params, on) => `tell containerd on ${on} of the image registries`,
   reads: (_params, on) => [
     { on, fact: 'files' },
-    { on, fact: 'machine' },
+
     { on, fact: 'runtime' },
     { on, fact: 'tools' },
     'vault',
   ],
   judge: (_params, view, on) => {
     const blocked = withoutPassword(view, loginsOf({ registries: view.desired.config.spec.registries }));
-    const unread = blocked ?? unheard(view, on);
-    if (unread !== null) return { is: 'blocked', finding: unread };
+    if (blocked !== null) return { is: 'blocked', finding: blocked };
     const files = factOf(view, on, 'files');
     const obsolete = obsoleteFiles(view, on).map((path) => ({ summary: `remove ${path}` }));
     const registries = registriesOf(view.desired);
     if (registries.length === 0) return needed(obsolete);
     const record = recordOf(view, registries);
-    return needed([
+    const changes = [
       ...registries.flatMap((registry) => pathsOf(registry).flatMap((path) => opaqueChanges(view, on, path))),
       ...fileChanges(files, record),
       ...obsolete,
-    ]);
+    ];
+    // With its files in place, the machine gets only a warning. It must not block a renewal or a restore.
+    const unheard = changes.length === 0 ? null : unheardRegistries(view, on, 'error');
+    return unheard === null ? needed(changes) : { is: 'blocked', finding: unheard };
   },
   apply: async (_params, world, view, on) => {
     const registries = registriesOf(view.desired);
@@ -109,35 +110,4 @@ function obsoleteFiles(view: View, on: HostId): readonly string[] {
   const wanted = new Set(registriesOf(view.desired).flatMap(pathsOf));
   const left = registryFiles(files).filter((path) => !wanted.has(path));
   return wanted.size === 0 && isThere(files, paths.registries) ? [...left, paths.registries] : left;
-}
-
-/** The first version of containerd that reads the registries folder by default. */
-const READS_BY_ITSELF = [2, 2];
-
-/** Returns a finding when containerd would ignore keelson's registry files, and keelson does not write its configuration. */
-function unheard(view: View, on: HostId): Finding | null {
-  if (registriesOf(view.desired).length === 0 || readsFolder(view, on) || getsConfig(view, on)) return null;
-  return finding('registry.unheard', 'error', `containerd on ${on} would not read ${paths.registryFolder}`, {
-    host: on,
-  });
-}
-
-function readsFolder(view: View, on: HostId): boolean {
-  const runtime = factOf(view, on, 'runtime');
-  if (runtime.is === 'absent' || runtime.registryFolders === undefined) return true;
-  const folders = runtime.registryFolders;
-  if (folders.length > 0)
-    return folders.includes(paths.registryFolder) && (folders.length === 1 || runtime.pullsByTransfer !== true);
-  const [major = 0, minor = 0] = (factOf(view, on, 'tools').get('containerd')?.version ?? '').split('.').map(Number);
-  const [sinceMajor = 0, sinceMinor = 0] = READS_BY_ITSELF;
-  const isNew = major > sinceMajor || (major === sinceMajor && minor >= sinceMinor);
-  // The default is a list of two folders.
-  return isNew && runtime.namesMirrors !== true && runtime.pullsByTransfer !== true;
-}
-
-/** Whether another step writes a configuration for containerd that names the folder. */
-function getsConfig(view: View, on: HostId): boolean {
-  const { software, nodes } = view.desired;
-  if (software.source !== 'packages') return software.source === 'bundle';
-  return nodes.some(({ host }) => host === on) && !keepsContainerdConfig(view, on);
 }

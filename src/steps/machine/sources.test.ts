@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { apply, planOf } from '../../../test/scenarios/sim/apply.ts';
 import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
-import { type Shape, subjectOf } from '../../../test/scenarios/sim/world.ts';
+import { policy, type Shape, subjectOf } from '../../../test/scenarios/sim/world.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { hostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import type { Subject } from '../../operations/run.ts';
+import { makePlan, type Subject } from '../../operations/run.ts';
 import type { SimCluster } from '../../testing/sim/cluster.ts';
 
 const shape: Shape = { members: 3, source: 'packages' };
@@ -99,4 +99,20 @@ it('the containerd of a bundle is told the folder of the registries, and only if
   const subject = { ...rest, config: { ...config, spec: { ...config.spec, registries } } };
   expect((await sim.clock.drive(apply(sim.process(), bundled, { subject }))).is).toBe('done');
   expect(text(sim, '/etc/containerd/config.toml')).toContain("config_path = '/etc/containerd/certs.d'\n");
+});
+
+it('a containerd that stops reading the folder gets a warning, and blocks only a change of the registries', async () => {
+  const sim = await runningCluster(shape, 1);
+  const mirrored = (url: string) => subjectWith({ registries: [{ name: '*', mirrors: [url] }] });
+  const subject = mirrored('https://mirror.example.com');
+  expect((await run(sim, subject)).is).toBe('done');
+  const content = `version = 3\n[plugins.'io.containerd.cri.v1.images'.registry]\nconfig_path = '/etc/docker/certs.d'\n`;
+  sim.machines.get(hostId('etcd-1'))?.putFile('/etc/containerd/config.toml', content, '644', 0);
+  const planning = makePlan(subject, sim.process().ports, { kind: 'apply' }, new AbortController().signal, policy);
+  expect((await sim.clock.drive(planning)).result).toMatchObject({
+    plan: { steps: [] },
+    warnings: [{ code: 'registry.unheard', severity: 'warning', host: 'etcd-1' }],
+  });
+  const changed = await run(sim, mirrored('https://other.example.com'));
+  expect(changed).toMatchObject({ is: 'failed', error: { code: 'registry.unheard' } });
 });

@@ -71,10 +71,13 @@ export const readHandlers = {
     const config = m.files.get('/etc/containerd/config.toml')?.content ?? '';
     const systemd = /^\s*SystemdCgroup\s*=\s*true\b/m.test(config);
     const sandbox = /^\s*sandbox\s*=\s*'([^']+)'/m.exec(config)?.[1] ?? 'registry.k8s.io/pause:3.10.1';
+    const folders = /^\s*config_path\s*=\s*["']([^"']+)/m.exec(config)?.[1] ?? '';
     const cri = "plugins.'io.containerd.cri.v1.runtime'";
     return ok(
       text([
         'version = 3',
+        "[plugins.'io.containerd.cri.v1.images'.registry]",
+        `config_path = '${folders}'`,
         "[plugins.'io.containerd.cri.v1.images'.pinned_images]",
         `sandbox = '${sandbox}'`,
         `[${cri}.cni]`,

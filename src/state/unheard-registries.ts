@@ -1,0 +1,48 @@
+import { paths } from '../desired/paths.ts';
+import { registriesOf } from '../desired/registries.ts';
+import { readContainerdConfig } from '../facts/containerd-config.ts';
+import type { View } from '../facts/types.ts';
+import { type Finding, finding, type Severity } from '../model/finding.ts';
+import type { HostId } from '../model/ids.ts';
+import { compareVersions } from '../model/version.ts';
+import { isKeelsonsToWrite, isSomebodysConfig } from './containerd-owner.ts';
+import { isKnownMachine } from './known-machine.ts';
+
+/** The first version of containerd that reads the registries folder by default. */
+const READS_BY_ITSELF = '2.2.0';
+
+/** Returns a finding when containerd would ignore keelson's registry files. Unknown facts give none. */
+export function unheardRegistries(view: View, on: HostId, severity: Severity): Finding | null {
+  if (registriesOf(view.desired).length === 0 || readsFolder(view, on) || getsFolder(view, on)) return null;
+  return finding('registry.unheard', severity, `containerd on ${on} would not read ${paths.registryFolder}`, {
+    host: on,
+  });
+}
+
+function readsFolder(view: View, on: HostId): boolean {
+  const { runtime, tools } = view.facts.hosts.get(on) ?? {};
+  if (runtime?.is !== 'known' || tools?.is !== 'known' || runtime.value.is === 'absent') return true;
+  const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
+  if (folders === undefined) return true;
+  // A machine with only etcd gets its images from keelson, which names the folder itself.
+  const readsLists = pullsByTransfer !== true || !isNode(view, on);
+  if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
+  const version = tools.value.get('containerd')?.version;
+  // The default is a list of two folders.
+  return version !== undefined && compareVersions(version, READS_BY_ITSELF) >= 0 && namesMirrors !== true && readsLists;
+}
+
+/** Whether keelson has yet to write a configuration for containerd that names the folder. */
+function getsFolder(view: View, on: HostId): boolean {
+  const files = view.facts.hosts.get(on)?.files;
+  if (files?.is !== 'known') return true;
+  const text = files.value.text.get(paths.containerdConfig);
+  if (readContainerdConfig(text ?? '')?.registryFolders.join() === paths.registryFolder) return false;
+  const { source } = view.desired.software;
+  if (source !== 'packages') return source === 'bundle';
+  return isNode(view, on) && (isKeelsonsToWrite(text) || !(isKnownMachine(view, on) || isSomebodysConfig(text)));
+}
+
+function isNode({ desired }: View, on: HostId): boolean {
+  return desired.nodes.some(({ host }) => host === on);
+}
