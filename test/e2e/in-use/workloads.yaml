@@ -173,7 +173,8 @@ apiVersion: v1
 kind: Pod
 metadata: { name: debug, namespace: in-use }
 spec:
-  tolerations: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
+  # It also stays while its node is away for more than five minutes.
+  tolerations: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }, { effect: NoExecute, operator: Exists }]
   nodeSelector: { example.com/rack: b }
   # The account `default` may not exist yet, and no controller would try again.
   serviceAccountName: operator
