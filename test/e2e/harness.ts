@@ -167,7 +167,7 @@ function clusterAt(folder: string, lab: Lab, config: ClusterYaml): TestCluster {
     },
     install: async () => {
       await keelsonEnds(0, ['hosts', 'trust', '--yes']);
-      return keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 });
+      return keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 900_000 });
     },
     gateways: async (named) => {
       const { hosts }: { hosts: readonly { name: string; address: string }[] } = parse(

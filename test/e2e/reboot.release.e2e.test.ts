@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CONTROL_PLANES, createHaCluster, type HaCluster, tell } from './ha-cluster.ts';
 import type { ClusterYaml, TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { bootIdsOf, createNodes, kubectl } from './nodes.ts';
@@ -61,4 +62,28 @@ describe('a control plane and a worker, in use', () => {
     const { steps }: { steps: readonly { kind: string }[] } = await cluster.document(0, ['plan']);
     expect(steps.filter(({ kind }) => kind !== 'dns-spread')).toEqual([]);
   });
+});
+
+describe('three control planes and two workers, in use', () => {
+  let ha: HaCluster;
+  beforeAll(async () => {
+    ha = await createHaCluster('reboot-ha', {
+      machines: [...CONTROL_PLANES, 'worker-0', 'worker-1'].map((name) => ({ name })),
+      config: configureForUse,
+      pauseMs: 400,
+    });
+    await putToUse(ha.cluster);
+  }, 1_200_000);
+  afterAll(() => ha?.[Symbol.asyncDispose]());
+
+  it('reboot the holder of the virtual IP and both workers, and pods go on', async () => {
+    const named = [(await ha.holder()).name, 'worker-0', 'worker-1'];
+    const before = await bootIdsOf(ha.cluster);
+    const { stdout } = await survives(ha.cluster, () =>
+      ha.cluster.keelsonEnds(0, ['reboot', ...named, '--yes'], { timeoutMs: 900_000 }),
+    );
+    tell(stdout);
+    const after = await bootIdsOf(ha.cluster);
+    expect(ha.cluster.machines().flatMap(({ name }, n) => (after[n] === before[n] ? [] : [name]))).toEqual(named);
+  }, 1_200_000);
 });

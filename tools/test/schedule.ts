@@ -15,6 +15,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/rotation-etcd.release.e2e.test.ts': 5,
   'test/e2e/upgrade-steered.release.e2e.test.ts': 8,
   'test/e2e/upgrade-external.release.e2e.test.ts': 12,
+  'test/e2e/reboot.release.e2e.test.ts': 12,
   'test/e2e/drift.release.e2e.test.ts': 6,
   'test/e2e/etcd-upkeep.release.e2e.test.ts': 3,
   'test/e2e/data-loss.release.e2e.test.ts': 3,
