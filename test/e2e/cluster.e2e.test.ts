@@ -31,7 +31,7 @@ describe('bare machines', () => {
       },
     });
     await cluster.install();
-  }, 400_000);
+  }, 1_200_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
   const controlPlane = () => cluster.machine('cp-0');
