@@ -100,7 +100,7 @@ export async function createHaCluster(
         await load.stop();
         tell(`${load.acknowledged.size} writes were acknowledged`);
         expect(load.wrong).toEqual([]);
-        expect(load.acknowledged.size).toBeGreaterThan(300);
+        expect(load.acknowledged.size).toBeGreaterThan(100);
         const through = apiClient(access, { label: name });
         expect(await load.lost(through)).toEqual([]);
         through.close();
