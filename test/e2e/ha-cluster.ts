@@ -97,10 +97,11 @@ export async function createHaCluster(
       measured,
       status: async () => JSON.parse((await cluster.keelson(['status', '-o', 'json'])).stdout),
       expectNothingLost: async (among = servers) => {
+        // A fast computer ends the cases before a client with long pauses has written enough.
+        await expect.poll(() => load.acknowledged.size, { timeout: 180_000 }).toBeGreaterThan(300);
         await load.stop();
         tell(`${load.acknowledged.size} writes were acknowledged`);
         expect(load.wrong).toEqual([]);
-        expect(load.acknowledged.size).toBeGreaterThan(100);
         const through = apiClient(access, { label: name });
         expect(await load.lost(through)).toEqual([]);
         through.close();

@@ -49,7 +49,7 @@ export const imageRegistries = defineStep({
       ...fileChanges(files, record),
       ...obsolete,
     ];
-    // With its files in place, the machine gets only a warning. It must not block a renewal or a restore.
+    // A machine that has its files gets only a warning, so that it blocks no renewal and no restore.
     const unheard = changes.length === 0 ? null : unheardRegistries(view, on, 'error');
     return unheard === null ? needed(changes) : { is: 'blocked', finding: unheard };
   },
