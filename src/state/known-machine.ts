@@ -47,3 +47,8 @@ export function isNodeGone(view: View, host: HostId): boolean {
     clusterOf(view) !== null && nodeFactOf(view, nodeOf(view, host).name) === undefined && isKnownMachine(view, host)
   );
 }
+
+/** Whether cluster.yaml lists the machine as a Kubernetes node. If so, kubeadm manages its etcd. */
+export function isListedNode({ desired }: View, on: HostId): boolean {
+  return desired.nodes.some((node) => node.host === on);
+}

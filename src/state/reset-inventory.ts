@@ -9,6 +9,7 @@ import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { chainsTo, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { factOf, isThere } from './fact.ts';
+import { isListedNode } from './known-machine.ts';
 import { isMarked, type NodeRemains, nodeRemainsOf } from './node-remains.ts';
 import { registryFiles } from './registry-files.ts';
 
@@ -146,11 +147,6 @@ function balancerRemains(
       files: isMarked(files, paths.haproxyConfig) ? [paths.haproxyConfig] : [],
     },
   ].filter((part) => part.files.length > 0);
-}
-
-/** Whether cluster.yaml lists the machine as a Kubernetes node. If so, kubeadm manages its etcd. */
-function isListedNode({ desired }: View, on: HostId): boolean {
-  return desired.nodes.some((node) => node.host === on);
 }
 
 /**

@@ -6,7 +6,7 @@ import { type Finding, finding, type Severity } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { compareVersions } from '../model/version.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from './containerd-owner.ts';
-import { isKnownMachine } from './known-machine.ts';
+import { isKnownMachine, isListedNode } from './known-machine.ts';
 
 /** The first version of containerd that reads the registries folder by default. */
 const READS_BY_ITSELF = '2.2.0';
@@ -25,7 +25,7 @@ function readsFolder(view: View, on: HostId): boolean {
   const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
   if (folders === undefined) return true;
   // A machine with only etcd gets its images from keelson, which names the folder itself.
-  const readsLists = pullsByTransfer !== true || !isNode(view, on);
+  const readsLists = pullsByTransfer !== true || !isListedNode(view, on);
   if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
   const version = tools.value.get('containerd')?.version;
   // The default is a list of two folders.
@@ -40,9 +40,5 @@ function getsFolder(view: View, on: HostId): boolean {
   if (readContainerdConfig(text ?? '')?.registryFolders.join() === paths.registryFolder) return false;
   const { source } = view.desired.software;
   if (source !== 'packages') return source === 'bundle';
-  return isNode(view, on) && (isKeelsonsToWrite(text) || !(isKnownMachine(view, on) || isSomebodysConfig(text)));
-}
-
-function isNode({ desired }: View, on: HostId): boolean {
-  return desired.nodes.some(({ host }) => host === on);
+  return isListedNode(view, on) && (isKeelsonsToWrite(text) || !(isKnownMachine(view, on) || isSomebodysConfig(text)));
 }

@@ -29,13 +29,7 @@ export const imageRegistries = defineStep({
   settleMs: 0,
   parse: noParams,
   title: (_params, on) => `tell containerd on ${on} of the image registries`,
-  reads: (_params, on) => [
-    { on, fact: 'files' },
-
-    { on, fact: 'runtime' },
-    { on, fact: 'tools' },
-    'vault',
-  ],
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'runtime' }, { on, fact: 'tools' }, 'vault'],
   judge: (_params, view, on) => {
     const blocked = withoutPassword(view, loginsOf({ registries: view.desired.config.spec.registries }));
     if (blocked !== null) return { is: 'blocked', finding: blocked };
