@@ -341,7 +341,12 @@ describe('many machines', () => {
   test('connects that sshd drops are tried again', async () => {
     await sshd.restart(['MaxStartups 2:100:3']);
     const ids = Array.from({ length: 6 }, (_, n) => hostId(`h${n}`));
-    const machines = await open(ids.map((id) => target(id)));
+    // Each pause lasts until sshd accepts connections again, because a login takes seconds on a busy computer.
+    const sleep = () => until('no login is pending', () => sshd.startups() === 0, 60_000);
+    const machines = await open(
+      ids.map((id) => target(id)),
+      { clock: { ...clock, sleep } },
+    );
     await Promise.all(ids.map((id) => machines.connect(id, never)));
     expect(machines.counts().connects).toBeGreaterThan(6);
   });

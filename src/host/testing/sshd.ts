@@ -15,6 +15,8 @@ export interface TestSshd {
   readonly log: () => string;
   /** The number of connections that are open. */
   readonly connections: () => number;
+  /** The number of connections that have not logged in yet. MaxStartups limits it. */
+  readonly startups: () => number;
   /** Whether somebody is logged in. */
   readonly inUse: () => boolean;
   /** Restarts sshd on the same port, with `extra` as additional lines of sshd_config. */
@@ -60,6 +62,8 @@ export async function startSshd(base: string, extra: readonly string[] = []): Pr
     log: () => readFileSync(join(folder, 'log'), 'utf8'),
     // sshd has one child process for each connection. That process exits when the connection's shell exits.
     connections: () => children(child.pid).length,
+    // sshd shows this number in its process title.
+    startups: () => Number(/(\d+) of \S+ startups/.exec(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8'))?.[1]),
     inUse: () => children(child.pid).length > 0,
     restart: async (lines = [], options = {}) => {
       await stop();
@@ -99,6 +103,11 @@ async function start(base: string, folder: string, port: number, extra: readonly
     'KbdInteractiveAuthentication no',
     'UsePAM no',
     'PidFile none',
+    // Each login would otherwise run the start-up files of this computer's root, which can take seconds of CPU time.
+    `SetEnv HOME=${folder}`,
+    'PermitUserRC no',
+    // The default key exchange makes each login three times as slow.
+    'KexAlgorithms curve25519-sha256',
     '',
   ];
   writeFileSync(join(folder, 'config'), config.join('\n'));
