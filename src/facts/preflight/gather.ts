@@ -65,18 +65,18 @@ async function askHost(
     const isMember = desired.hosts.has(host.id);
     const isNode = desired.nodes.some((node) => node.host === host.id);
     const notAsked = (): typeof NOT_ASKED => NOT_ASKED;
-    // Quick probes go first, because the machines must test each other at about the same time.
+    // The machines must test each other at about the same time. So only the probes that the test's listeners would disturb go first.
     const read = {
       listeners: rest.add(listenersProbe),
-      disks: rest.add(disksProbe),
-      hostKeys: rest.add(hostKeysProbe),
-      nodeFiles: rest.add(nodeFilesProbe),
-      fitness: isNode ? rest.add(fitnessProbe) : notAsked,
       usersEndpoint: isNode ? rest.add(usersEndpointProbe) : notAsked,
       // Control planes with a stacked etcd member skip this probe, because `ways` tests their peer port.
       peers: isMember && !isNode ? rest.add(peersProbe(view, reached)) : notAsked,
       ways: isNode ? rest.add(waysProbe(view, reached)) : notAsked,
       overlay: isNode ? rest.add(overlayProbe(view, reached)) : notAsked,
+      disks: rest.add(disksProbe),
+      hostKeys: rest.add(hostKeysProbe),
+      nodeFiles: rest.add(nodeFilesProbe),
+      fitness: isNode ? rest.add(fitnessProbe) : notAsked,
     };
     // A quick preflight skips this slow probe. Instead, a step of the plan listens for VRRP routers while other steps run.
     const readRouters = sources.quick ? notAsked : rest.add(routersProbe);

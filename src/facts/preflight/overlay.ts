@@ -1,3 +1,4 @@
+import { patienceOf } from '../../config/patience.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { HostId } from '../../model/ids.ts';
 import { exchangeDatagrams } from '../../ports/commands/datagrams.ts';
@@ -33,6 +34,7 @@ export function overlayProbe(view: View, takingPart: ReadonlySet<HostId>): Probe
           ring[at]?.address ?? '',
           OVERLAY_PORT,
           near.map(({ address }) => address),
+          patienceOf(config).answers,
         ),
       ];
     },

@@ -1,3 +1,4 @@
+import { patienceOf } from '../../config/patience.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import { reachPeers } from '../../ports/commands/preflight.ts';
@@ -16,7 +17,8 @@ export function peersProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<P
       if (own === undefined) return [];
       const others = desired.members.filter((m) => m.host !== on && takingPart.has(m.host)).map((m) => m.address);
       const listen = !belongsToEtcd(view, on);
-      return [reachPeers({ address: own.address, listen }, desired.config.spec.etcd.ports.peer, others)];
+      const { peer } = desired.config.spec.etcd.ports;
+      return [reachPeers({ address: own.address, listen }, peer, others, patienceOf(desired.config).answers)];
     },
     parse: (results, desired, on) => {
       const result = only(results);

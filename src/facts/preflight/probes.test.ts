@@ -130,6 +130,11 @@ describe('the search for the others', () => {
     expect(() => parse(peersProbe(view, all), result('', 127, 'bash: not found\n'))).toThrow('bash: not found');
   });
 
+  it('waits longer for the others when cluster.yaml says that machines are slow', () => {
+    const slow = scene({ spec: '  timeouts: { connect: 25s }' }).view;
+    expect(peersProbe(slow, all).commands(slow.desired, on)[0]?.argv.slice(6, 8)).toEqual(['2380', '15']);
+  });
+
   it('is for those who take part, and leaves etcd’s port to etcd', () => {
     const args = (from: typeof view, takingPart: ReadonlySet<(typeof HOSTS)[number]>) =>
       peersProbe(from, takingPart).commands(from.desired, on)[0]?.argv.slice(4);

@@ -1,3 +1,4 @@
+import { patienceOf } from '../../config/patience.ts';
 import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { Desired } from '../../desired/types.ts';
@@ -65,7 +66,7 @@ export function waysProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<Re
         const targets = from.includes(own) ? others(to).map(({ address }) => address) : [];
         return [{ port, listen, self: here, callers: listen ? others(from).length : 0, others: targets }];
       });
-      return [reachPorts(own.address, searches)];
+      return [reachPorts(own.address, searches, patienceOf(desired.config).answers)];
     },
     parse: (results, desired, on) => {
       const result = only(results);

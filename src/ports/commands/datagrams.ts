@@ -1,7 +1,7 @@
 import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand } from '../command.ts';
 
-/** How many seconds machines send datagrams to each other. All start at about the same moment. */
+/** How many seconds machines send datagrams to each other. A slow machine begins later than the others, so `patience` multiplies this time. */
 const SECONDS = 6;
 
 /**
@@ -10,9 +10,10 @@ const SECONDS = 6;
  *
  * Prints `heard|ADDRESS` or `silent|ADDRESS` for each machine. If the machine's own address is `silent`, the machine could not listen on the port.
  */
-export function exchangeDatagrams(own: string, port: number, others: readonly string[]): ReadCommand {
+export function exchangeDatagrams(own: string, port: number, others: readonly string[], patience = 1): ReadCommand {
   const listenOn = own.includes(':') ? `[${own}]` : own;
   const text = shellFile(import.meta.url, './exchange-datagrams.sh');
-  const argv: [string, ...string[]] = ['bash', '-c', text, 'bash', own, listenOn, String(port), String(SECONDS)];
+  const seconds = String(Math.ceil(SECONDS * patience));
+  const argv: [string, ...string[]] = ['bash', '-c', text, 'bash', own, listenOn, String(port), seconds];
   return readCommand('exchange-datagrams', [...argv, own, ...others], { timeoutMs: 30_000 });
 }

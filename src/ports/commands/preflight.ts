@@ -27,7 +27,7 @@ export function fsyncLatency(path: string): ReadCommand {
 
 const SEARCH = shellFile(import.meta.url, './reach-peers.sh');
 
-/** How many seconds machines try to reach each other. All start at about the same moment. */
+/** How many seconds machines try to reach each other. A slow machine begins later than the others, so `patience` multiplies this time. */
 const REACH_SECONDS = 6;
 
 /**
@@ -40,9 +40,10 @@ export function reachPeers(
   own: { address: string; listen: boolean },
   port: number,
   others: readonly string[],
+  patience = 1,
 ): ReadCommand {
   const search: Search = { port, listen: own.listen, self: true, callers: others.length, others };
-  const argv: [string, ...string[]] = ['bash', '-c', SEARCH, 'bash', ...searchArgs(own.address, search)];
+  const argv: [string, ...string[]] = ['bash', '-c', SEARCH, 'bash', ...searchArgs(own.address, search, patience)];
   return readCommand('reach-peers', argv, { timeoutMs: 30_000 });
 }
 
@@ -59,19 +60,20 @@ export interface Search {
 }
 
 /** Tests several ports at the same time, as {@link reachPeers} does for one. Prints `PORT|peer|ADDRESS|ok|` or `PORT|peer|ADDRESS|failed|WHY`. */
-export function reachPorts(address: string, searches: readonly Search[]): ReadCommand {
+export function reachPorts(address: string, searches: readonly Search[], patience = 1): ReadCommand {
   const text = shellFile(import.meta.url, './reach-ports.sh');
   const args = searches.flatMap((search) => {
-    const own = searchArgs(address, search);
+    const own = searchArgs(address, search, patience);
     return [String(own.length), ...own];
   });
   return readCommand('reach-ports', ['bash', '-c', text, 'bash', SEARCH, ...args], { timeoutMs: 30_000 });
 }
 
-function searchArgs(address: string, { port, listen, self, callers, others }: Search): string[] {
+function searchArgs(address: string, { port, listen, self, callers, others }: Search, patience: number): string[] {
   const listenOn = address.includes(':') ? `[${address}]` : address;
   const targets = self ? [address, ...others] : others;
-  return [address, listenOn, String(port), String(REACH_SECONDS), listen ? 'yes' : 'no', String(callers), ...targets];
+  const seconds = String(Math.ceil(REACH_SECONDS * patience));
+  return [address, listenOn, String(port), seconds, listen ? 'yes' : 'no', String(callers), ...targets];
 }
 
 /**
