@@ -120,7 +120,10 @@ function wrongType(path: Path, given: unknown, issue: z.core.$ZodIssue, schema: 
   const [typical] = schema?.examples ?? [];
   // If a list is expected and the file has a single value, the value is probably correct, and only the brackets are missing.
   const example = Array.isArray(typical) && isScalar(typical[0]) && isScalar(given) ? [given] : typical;
-  const [needsQuotes, key] = [expected === 'string' && isScalar(given) && fits(String(given), schema), path.at(-1)];
+  // A field for free text, such as a reason, has an example of several words. `true` was then meant as a switch.
+  const isSwitch = typeof given === 'boolean' && typeof typical === 'string' && typical.split(' ').length > 3;
+  const needsQuotes = expected === 'string' && isScalar(given) && !isSwitch && fits(String(given), schema);
+  const key = path.at(-1);
   const shownExample = example === undefined || typeof key !== 'string' ? '' : `, for example ${key}: ${flow(example)}`;
   const action = needsQuotes ? 'put it in quotes' : `write ${wanted}${shownExample}`;
   return { code: 'config.wrong-type', path, message: `${shown}, not ${wanted}`, action };
