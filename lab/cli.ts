@@ -8,6 +8,7 @@ import { ensureLab, type LabSummary, listLabs, openLab, removeAllLabs, removeLab
 import type { Machine } from './machine.ts';
 import type { Partition } from './network.ts';
 import type { MachineSpec } from './options.ts';
+import { hasHardwareVirtualisation } from './own-kernel/virtual-machine.ts';
 import { cacheDirectory } from './paths.ts';
 import { installPrerequisites, type MissingPrerequisite, missingPrerequisites } from './prerequisites.ts';
 import { readState } from './state.ts';
@@ -165,6 +166,8 @@ async function up(name: string, options: UpOptions): Promise<void> {
     machines,
     software: options.software,
     hasContainers: readState(name)?.machines.some(({ kernel }) => kernel !== 'own') ?? true,
+    isEmulated:
+      readState(name)?.machines.some(({ kernel }) => kernel === 'own') === true && !hasHardwareVirtualisation(),
   };
   note('\nfor cluster.yaml, under spec:');
   for (const line of linesForClusterYaml(known)) note(`  ${line}`);

@@ -16,6 +16,7 @@ it.each([
     machines,
     software: 'bare',
     hasContainers: true,
+    isEmulated: topology === 'stacked',
   });
   const head = ['apiVersion: keelson.dev/v1alpha1', 'kind: Cluster', 'metadata: { name: mine }', 'spec:'];
   const own = ['kubernetesVersion: v1.36.3', `etcd: { topology: ${topology} }`, ...lines].map((line) => `  ${line}`);

@@ -9,10 +9,13 @@ interface ForLab {
   software: 'bare' | 'images' | 'preinstalled';
   /** False if each machine has its own kernel. */
   hasContainers: boolean;
+  /** Whether a machine has an emulated CPU. */
+  isEmulated: boolean;
 }
 
 /** Returns the lines that a lab's machines need below `spec` of cluster.yaml: key, programs, and what their shared kernel asks for. */
-export function linesForClusterYaml({ identityFile, bundle, machines, software, hasContainers }: ForLab): string[] {
+export function linesForClusterYaml(lab: ForLab): string[] {
+  const { identityFile, bundle, machines, software, hasContainers, isEmulated } = lab;
   const source =
     software === 'preinstalled'
       ? ['software: { source: preinstalled }']
@@ -32,6 +35,7 @@ export function linesForClusterYaml({ identityFile, bundle, machines, software, 
           'kubeadm: { ignorePreflightErrors: [SystemVerification] }',
         ]
       : []),
+    ...(isEmulated ? ['timeouts: { connect: 2m, nodeReady: 15m, hostReturn: 20m, drain: 20m }'] : []),
     'hosts:',
     ...machines.map(({ name, address }) => `  - { name: ${name}, address: ${address}, roles: [${roleOf(name)}] }`),
   ];
