@@ -73,7 +73,7 @@ async function restoreFile({ plan, machines }: Restorer, file: string, job: Job)
   if (machines === undefined) return run(planned, { next: 'status' }, job);
   await restoreMember(planned, job);
   note(
-    `\nThe data of ${planned.createdAt} is restored. keelson now restores the rest of the cluster. If this is interrupted, run keelson apply.`,
+    `\nThe data of ${planned.createdAt} is restored. keelson now restores the rest of the cluster. If this fails or is interrupted, run keelson apply.`,
   );
   return applyRest(machines, job);
 }
