@@ -58,6 +58,9 @@ export const FIRST_WITH_GATE_DEPENDENCIES = 35;
 /** The first minor version whose kubeadm keeps the runtime's socket in a file on the node, and not in the Node object. */
 export const FIRST_WITH_LOCAL_SOCKET = 34;
 
+/** The first minor version whose kubeadm neither reads nor removes the Node's annotation with the runtime's socket. */
+export const FIRST_WITHOUT_SOCKET_ANNOTATION = 37;
+
 /** Whether the programs of this version refuse a feature gate with this value, because the gate is removed or locked. */
 export function isGateRefused(version: string, name: string, value: unknown): boolean {
   return (

@@ -118,6 +118,16 @@ describe('the annotation with the runtime’s socket', () => {
     expect(storeOf(sim).find(WORKER)?.metadata.annotations?.[SOCKET]).toBe('unix:///run/containerd/containerd.sock');
   });
 
+  it('is no reason to rewrite the kubelet’s files with v1.37, which ignores it', async () => {
+    const sim = await running('v1.36.3');
+    storeOf(sim).mergePatch(WORKER, {
+      metadata: { annotations: { [SOCKET]: 'unix:///run/containerd/containerd.sock' } },
+    });
+    expect((await planFile(sim, clusterFile('v1.37.3'))).lines.join('\n')).not.toContain('the runtime’s socket');
+    expect(await applyFile(sim, clusterFile('v1.37.3'))).toBe('done');
+    expect(otherVersions(sim)).toEqual([]);
+  });
+
   it('is given to a Node that lacks it before kubeadm upgrades that node', async () => {
     const sim = await running('v1.33.13');
     storeOf(sim).mergePatch(WORKER, { metadata: { annotations: { [SOCKET]: null } } });

@@ -1,4 +1,4 @@
-import { FIRST_WITH_LOCAL_SOCKET } from '../../desired/kubernetes-versions.ts';
+import { FIRST_WITH_LOCAL_SOCKET, FIRST_WITHOUT_SOCKET_ANNOTATION } from '../../desired/kubernetes-versions.ts';
 import { paths } from '../../desired/paths.ts';
 import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
 import { preflightFailure } from '../../diagnosis/kubeadm-preflight.ts';
@@ -51,9 +51,12 @@ export async function upgradeWithKubeadm(
 export function kubeletFileChanges(view: View, on: HostId, version: string): readonly Change[] {
   if (presentKubeletConfig(view, on) === null)
     return [{ summary: `write ${paths.nodeKubeletConfig} from ConfigMap kube-system/kubelet-config and the patches` }];
-  const isAnnotated = nodeFactOf(view, nodeOf(view, on).name)?.annotations[SOCKET_ANNOTATION] !== undefined;
-  if (minorOf(version) < FIRST_WITH_LOCAL_SOCKET || (namesSocket(view, on) && !isAnnotated)) return [];
+  if (minorOf(version) < FIRST_WITH_LOCAL_SOCKET) return [];
   const files = `/var/lib/kubelet/instance-config.yaml and ${paths.nodeKubeletConfig}`;
+  if (minorOf(version) >= FIRST_WITHOUT_SOCKET_ANNOTATION)
+    return namesSocket(view, on) ? [] : [{ summary: `write the runtime’s socket to ${files}` }];
+  const isAnnotated = nodeFactOf(view, nodeOf(view, on).name)?.annotations[SOCKET_ANNOTATION] !== undefined;
+  if (namesSocket(view, on) && !isAnnotated) return [];
   return [{ summary: `move the runtime’s socket from /var/lib/kubelet/kubeadm-flags.env and the Node to ${files}` }];
 }
 
@@ -82,7 +85,8 @@ interface KubeadmRun {
 /** Runs a part of `kubeadm upgrade`. If preflight checks fail, the error names them, with advice for each. */
 export async function runKubeadm(world: World, view: View, on: HostId, run: KubeadmRun): Promise<void> {
   const { part, version, ignored = [], patches = null, skipped = [] } = run;
-  if (!namesSocket(view, on)) await annotateSocket(world, view, on);
+  if (minorOf(version) < FIRST_WITHOUT_SOCKET_ANNOTATION && !namesSocket(view, on))
+    await annotateSocket(world, view, on);
   const checks = [...new Set([...view.desired.config.spec.kubeadm.ignorePreflightErrors, ...ignored])];
   const command = kubeadmUpgrade(part, folderOf(version), version, checks, patches, skipped);
   const { exitCode, stdout, stderr } = await world.host.run(command, world.signal);

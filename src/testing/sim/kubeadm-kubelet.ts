@@ -34,6 +34,11 @@ export function instanceConfig(): string {
   return `containerRuntimeEndpoint: "${SOCKET}"\n`;
 }
 
+/** Whether this kubeadm sets or removes the annotation. The source of v1.37 no longer names it. */
+export function knowsAnnotation(kubeadm: string): boolean {
+  return minorOf(kubeadm) < 37;
+}
+
 /** Sets or removes the annotation with the runtime's socket. */
 export function annotate(store: KubeStore, name: string, isSet: boolean): void {
   const node = nodeIn(store, name);

@@ -11,6 +11,7 @@ import {
   hasLocalSocket,
   INSTANCE_CONFIG,
   instanceConfig,
+  knowsAnnotation,
   kubeletConfigOf,
 } from './kubeadm-kubelet.ts';
 import { clusterConfigurationIn, kubeletConfigurationIn } from './kubeadm-phases.ts';
@@ -92,7 +93,7 @@ function kubeletConfig({ m, world, store, kubeadm, flag }: Upgrade): CommandResu
   if (m.files.get(KUBELET_CONFIG)?.content !== config) m.putFile(KUBELET_CONFIG, config, '644', seconds(world));
   if (!hasLocalSocket(kubeadm)) return null;
   m.putFile(INSTANCE_CONFIG, instanceConfig(), '644', seconds(world));
-  annotate(store, nodeNameOf(m), false);
+  if (knowsAnnotation(kubeadm)) annotate(store, nodeNameOf(m), false);
   return null;
 }
 
@@ -137,6 +138,6 @@ function upload({ m, store, kubeadm, version }: Upgrade): null {
   const { ClusterConfiguration = '', ...others } = map.data as Readonly<Record<string, string>>;
   const text = ClusterConfiguration.replace(/^kubernetesVersion: .*$/m, `kubernetesVersion: ${version}`);
   store.put({ ...map, data: { ...others, ClusterConfiguration: text } }, 'kubeadm');
-  annotate(store, nodeNameOf(m), !hasLocalSocket(kubeadm));
+  if (knowsAnnotation(kubeadm)) annotate(store, nodeNameOf(m), !hasLocalSocket(kubeadm));
   return null;
 }
