@@ -13,6 +13,7 @@ import { plan as planner } from '../plan/planner.ts';
 import { type Policy, standardPolicy } from '../plan/policy.ts';
 import type { Intent, PlanResult } from '../plan/types.ts';
 import { isBroken } from '../state/components-at-work.ts';
+import { configuredEtcd, replayObstacle } from '../state/etcd-change.ts';
 import { isDrained, type VersionChange, versionChangeOf, versionsOfServers } from '../state/upgrade.ts';
 import { workersChangeOf } from '../state/workers-behind.ts';
 import { lostWhileDrained } from './drain-findings.ts';
@@ -85,7 +86,9 @@ async function runChecks(
   if (change === null) return [];
   const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
   const drains = view.desired.nodes.some(({ host }) => isDrained(view, host, change.to));
-  const changed = { drains, apis: versionChangeOf(view) !== null && !isSameMinor(change.from, change.to) };
+  const members = view.desired.members.map(({ host }) => host);
+  const logs = members.filter((on) => replayObstacle(view, on, configuredEtcd(view)) !== null);
+  const changed = { drains, logs, apis: versionChangeOf(view) !== null && !isSameMinor(change.from, change.to) };
   const facts = await gatherUpgrade(view, { hosts, kube: ports.kube, clock: ports.clock }, changed, signal);
   // A machine that has a refusal is not reported as unhealthy too.
   const refused = result.ok ? [] : result.refusals.map(({ host }) => host);

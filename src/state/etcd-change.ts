@@ -14,6 +14,12 @@ export function wantedEtcd({ facts }: View, on: HostId): string | null {
   return running?.is === 'made' ? manifestVersion(running.text) : null;
 }
 
+/** Returns the version of etcd that follows from cluster.yaml. Unlike {@link wantedEtcd}, it is known before a machine has the new kubeadm. */
+export function configuredEtcd({ desired }: View): string {
+  const { etcd, kubernetesVersion } = desired.config.spec;
+  return etcd.imageTag ?? ownEtcd(kubernetesVersion);
+}
+
 /** Returns the minor version of etcd that some members still have to change to, for example `3.6`. Returns null when all reachable members have their wanted one. */
 export function nextEtcd(view: View): string | null {
   const next = view.desired.members.flatMap(({ host }) => {
@@ -41,11 +47,9 @@ export function leavingMembers(view: View): readonly HostId[] {
  * later minor version. Returns null when etcd keeps its minor version.
  */
 export function etcdStop(view: View): string | null {
-  const { etcd, kubernetesVersion } = view.desired.config.spec;
   const hosts = [...view.desired.members.map(({ host }) => host), ...leavingMembers(view)];
   const [oldest] = hosts.flatMap((on) => presentEtcd(view, on) ?? []).toSorted(compareVersions);
-  const wanted = etcd.imageTag ?? ownEtcd(kubernetesVersion);
-  return oldest !== undefined && minorOf(oldest) < minorOf(wanted) ? lastStop(oldest) : null;
+  return oldest !== undefined && minorOf(oldest) < minorOf(configuredEtcd(view)) ? lastStop(oldest) : null;
 }
 
 /** The reason why a member cannot change to another version of etcd, and the advice for the user. */
@@ -77,6 +81,19 @@ export function etcdObstacle(view: View, on: HostId, to: string, planned: string
   const next = `3.${present + 1}.0`;
   const message = `etcd on ${on} is ${version}, and goes up one minor version at a time, not to 3.${wanted} at once`;
   return goesFirst(stopBeforeNext(next) ?? next, message);
+}
+
+/** The first minor version of etcd that cannot read the v2 requests of etcd 3.5. */
+const WITHOUT_V2 = 7;
+
+/** Returns the obstacle that exists if the member would replay v2 requests; null when such requests do not matter for a change to `to`. */
+export function replayObstacle(view: View, on: HostId, to: string): EtcdObstacle | null {
+  const from = statusOf(view, on)?.version;
+  if (from === undefined || minorOf(from) >= WITHOUT_V2 || !(minorOf(to) >= WITHOUT_V2)) return null;
+  return {
+    message: `etcd ${to} would crash on ${on}: the member has made no Raft snapshot since it was etcd 3.5, so it would replay requests that ${to} cannot read`,
+    action: `Write spec.etcd.imageTag: v${stopBeforeNext(from) ?? from} into cluster.yaml, add { name: snapshot-count, value: "10" } to spec.etcd.extraArgs, and run keelson apply. Then take that argument out, together with the change to etcd ${to}.`,
+  };
 }
 
 function goesFirst(first: string, message: string): EtcdObstacle {

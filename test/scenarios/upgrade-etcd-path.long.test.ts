@@ -3,10 +3,10 @@ import { paths } from '../../src/desired/paths.ts';
 import { hostId } from '../../src/model/ids.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
-import { applyWith, holding } from './busy/behind.ts';
+import { applyWith, holding, machineOf } from './busy/behind.ts';
 import { liveAgain } from './life/play.ts';
-import { describeApplied } from './sim/apply.ts';
-import { applyOnce, applyUntil } from './sim/changing.ts';
+import { describeApplied, planOf } from './sim/apply.ts';
+import { applyOnce, applyUntil, become } from './sim/changing.ts';
 import { runningCluster } from './sim/founded.ts';
 import { backUp, backups, restore } from './sim/restore.ts';
 import type { ApplyAct } from './sim/under-fire.ts';
@@ -79,6 +79,48 @@ it('no member stops if its machine cannot get that version', async () => {
     /^etcd\.ends: cp-\d cannot get the image registry\.k8s\.io\/etcd:v3\.6\.11/,
   );
   expect([etcdOn(sim), sim.check()]).toEqual([['3.6.8', '3.6.8', '3.6.8'], []]);
+});
+
+it.each([
+  ['bundle', 'import'],
+  ['packages', 'pull'],
+] as const)('the plan says how a machine gets that version from a %s', async (source, verb) => {
+  const shape = shapeOf('stacked-1+1', source);
+  const sim = await runningCluster(shape, 1);
+  const to = { ...shape, version: 'v1.37.3' };
+  become(sim, to);
+  const planned = await planOf(sim, to);
+  const step = ('plan' in planned ? planned.plan.steps : []).find(({ kind }) => kind === 'etcd-patched');
+  expect(step?.changes[0]?.summary).toBe(`${verb} registry.k8s.io/etcd:v3.6.11`);
+});
+
+it.each([
+  ['stacked-3+1', 'cp-1'],
+  ['external-3+1+1', 'etcd-1'],
+])('a log that would crash etcd 3.7 is found before anything changes in %s', async (text, host) => {
+  const sim = await runningCluster(at(text, 'v1.36.3'), 1);
+  const log = '/var/lib/etcd/member/wal/0-0.wal';
+  machineOf(sim, host).putFile(log, 'PUT/0/members/8e9e05c52164694d/attributes', '600', 0);
+  expect(await applyOnce(sim, at(text, 'v1.37.3'))).toMatch(`upgrade.etcd: etcd 3.7.0 would crash on ${host}: `);
+  expect(etcdOn(sim)).toEqual(['3.6.8', '3.6.8', '3.6.8']);
+  expect([...sim.machines.values()].filter(({ files }) => files.has(paths.upgradePrepared))).toEqual([]);
+  // The advice keeps etcd's minor version.
+  expect(await applyOnce(sim, at(text, 'v1.37.3', { etcdTag: 'v3.6.11' }))).toBe('done');
+});
+
+it('a renewal of certificates installs no new machine with an unknown version', async () => {
+  const unknown = at('stacked-1+1', 'v1.39.0', { etcdTag: '3.7.3-0' });
+  const sim = await runningCluster(unknown, 1);
+  const renew = (shape: Shape) => {
+    const subject = subjectOf(shape);
+    const { allowUntestedVersion: _reason, ...spec } = subject.config.spec;
+    const renewal = { hosts: [], issuedBefore: '2020-01-01T00:00:00Z' };
+    return applyWith(sim, shape, { subject: { ...subject, config: { ...subject.config, spec }, renewal } });
+  };
+  expect(await renew(unknown)).toMatch(/^(?:done|nothing-to-do)$/);
+  expect(await renew(at('stacked-1+2', 'v1.39.0', { etcdTag: '3.7.3-0' }))).toMatch(
+    /^config\.kubernetes-version: worker-1 would get Kubernetes v1\.39\.0/,
+  );
 });
 
 it('an upgrade that is given up after that leaves the former etcd', async () => {

@@ -1,14 +1,22 @@
-import { ownEtcd } from '../../desired/etcd-versions.ts';
 import { oldestEtcd } from '../../desired/kubernetes-versions.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
-import { etcdObstacle, etcdStop, leavingMembers, presentEtcd } from '../../state/etcd-change.ts';
+import {
+  configuredEtcd,
+  etcdObstacle,
+  etcdStop,
+  leavingMembers,
+  presentEtcd,
+  replayObstacle,
+} from '../../state/etcd-change.ts';
 import { replacements } from '../../state/lost-control-plane.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { isToJoin } from '../../state/new-member.ts';
+import { restoredOn } from '../../state/restored-on.ts';
+import { hasBegun } from '../../state/upgrade.ts';
 import { list, said } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
@@ -21,7 +29,7 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
     const action = 'Take spec.etcd.imageTag out of cluster.yaml, or name a newer version.';
     return [finding('upgrade.etcd', 'error', message, { action })];
   }
-  const wanted = imageTag ?? ownEtcd(to);
+  const wanted = configuredEtcd(view);
   const stop = etcdStop(view);
   const obstacles = view.desired.members.flatMap(({ host }): Finding[] => {
     const obstacle = etcdObstacle(view, host, wanted, stop);
@@ -34,6 +42,17 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
     return [finding('upgrade.etcd', 'error', message, { host, action })];
   });
   return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];
+};
+
+/** Finds members whose log would crash the new etcd. They do not block an upgrade that has begun, or the apply after a restore: these may have to start API servers. */
+export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
+  const severity = hasBegun(view, change) || restoredOn(view) !== undefined ? 'warning' : 'error';
+  return facts.replaying.flatMap((host) => {
+    const obstacle = replayObstacle(view, host, configuredEtcd(view));
+    return obstacle === null
+      ? []
+      : [finding('upgrade.etcd', severity, obstacle.message, { host, action: obstacle.action })];
+  });
 };
 
 /**

@@ -6,7 +6,7 @@ import { advice } from './advice.ts';
 import { certificates } from './certificates.ts';
 import { deprecated } from './deprecated.ts';
 import { drains } from './drains.ts';
-import { etcdVersion } from './etcd-version.ts';
+import { etcdLogs, etcdVersion } from './etcd-version.ts';
 import { health } from './health.ts';
 import { kubeletPatches } from './kubelet-patches.ts';
 import { runtime } from './runtime.ts';
@@ -22,6 +22,7 @@ const checks: readonly UpgradeCheck[] = [
   settings,
   kubeletPatches,
   etcdVersion,
+  etcdLogs,
   machines,
   runtime,
   certificates,

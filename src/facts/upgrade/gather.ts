@@ -8,6 +8,7 @@ import { disksProbe } from '../preflight/disks.ts';
 import { fitnessProbe } from '../preflight/fitness.ts';
 import { askFact, type Probe } from '../probe.ts';
 import type { Fact, View } from '../types.ts';
+import { replaysV2 } from './etcd-log.ts';
 import type { UpgradeFacts, Workloads } from './types.ts';
 import type { Unread } from './unread.ts';
 import { readWorkloads } from './workloads.ts';
@@ -24,22 +25,38 @@ export interface Changed {
   drains: boolean;
   /** Whether the minor version changes, so that deprecated APIs may be removed. */
   apis: boolean;
+  /** The members whose new version of etcd cannot replay v2 requests. */
+  logs?: readonly HostId[];
 }
 
 /** Reads the facts that are needed only before an upgrade. */
 export async function gatherUpgrade(
   view: View,
   { hosts, kube, clock }: UpgradeSources,
-  { drains, apis }: Changed,
+  { drains, apis, logs = [] }: Changed,
   signal: AbortSignal,
 ): Promise<UpgradeFacts> {
-  const [machines, certificates, deprecated, found] = await Promise.all([
+  const [machines, certificates, deprecated, found, replaying] = await Promise.all([
     readMachines(view, { hosts, clock }, signal),
     gatherNodeCertificates(view, { hosts, kube, clock }, signal),
     apis ? readDeprecated(view, kube, signal) : ('not-asked' as const),
     drains ? gatherWorkloads(view, kube, signal) : ('not-asked' as const),
+    readLogs(view, hosts, logs, signal),
   ]);
-  return { machines, certificates, workloads: found, deprecated };
+  return { machines, certificates, replaying, workloads: found, deprecated };
+}
+
+/** Returns the members that would replay v2 requests. A log that cannot be read is left out: the run reads it again before the member stops. */
+async function readLogs(
+  view: View,
+  hosts: UpgradeSources['hosts'],
+  members: readonly HostId[],
+  signal: AbortSignal,
+): Promise<readonly HostId[]> {
+  const asked = [...hosts].filter(([on]) => members.includes(on));
+  const answers = await Promise.all(asked.map(([, host]) => replaysV2(host, view, signal).catch(() => false)));
+  signal.throwIfAborted();
+  return asked.filter((_, n) => answers[n]).map(([on]) => on);
 }
 
 /** Reads what decides whether nodes can be drained, or the reason why that cannot be read. */

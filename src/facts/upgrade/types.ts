@@ -10,6 +10,8 @@ import type { Unread } from './unread.ts';
 export interface UpgradeFacts {
   machines: ReadonlyMap<HostId, Pick<PreflightFacts, 'disks' | 'fitness'>>;
   certificates: ReadonlyMap<HostId, NodeCertificatesFact>;
+  /** The members that would replay v2 requests at their next start. */
+  replaying: readonly HostId[];
   /** The pods, and the objects that can block their eviction. `not-asked`: no node is drained. */
   workloads: Workloads | Unread | 'not-asked';
   /** The deprecated APIs that clients use, as the API servers report them. `unread`: an API server did not answer. `not-asked`: the minor version does not change. */

@@ -1,16 +1,14 @@
-import { stopBeforeNext } from '../../desired/etcd-versions.ts';
 import { socketPath } from '../../desired/paths.ts';
 import { lastWords } from '../../diagnosis/last-words.ts';
 import type { View } from '../../facts/types.ts';
+import { replaysV2 } from '../../facts/upgrade/etcd-log.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { minorOf } from '../../model/version.ts';
-import { ask } from '../../ports/answer.ts';
 import { pullImages } from '../../ports/commands/next-packages.ts';
-import { etcdV2Requests, tryArguments } from '../../ports/commands/other-version.ts';
+import { tryArguments } from '../../ports/commands/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
-import { statusOf } from '../../state/member-status.ts';
+import { replayObstacle } from '../../state/etcd-change.ts';
 
 /** Tests a new manifest without disturbing the running member. Rejects when the machine cannot pull the image, or when etcd would not accept the arguments or the log. */
 export async function tryMember(world: World, view: View, on: HostId, manifest: string): Promise<void> {
@@ -53,21 +51,9 @@ export async function pullMemberImage(world: World, view: View, on: HostId, imag
   });
 }
 
-/** The first minor version of etcd that cannot read the v2 requests of etcd 3.5. */
-const WITHOUT_V2 = 7;
-
 /** Rejects when the member is about to become etcd 3.7, and would crash on the requests that etcd 3.5 has left in its log. */
 export async function mustReadLog(world: World, view: View, on: HostId, to: string | null): Promise<void> {
-  const from = statusOf(view, on)?.version;
-  if (from === undefined || to === null || minorOf(from) >= WITHOUT_V2 || !(minorOf(to) >= WITHOUT_V2)) return;
-  const { stdout } = await ask(world.host, etcdV2Requests(view.desired.config.spec.etcd.dataDir), world.signal);
-  if (stdout.trim() === '') return;
-  throw new KeelsonError(
-    'upgrade.etcd',
-    `etcd ${to} would crash on ${on}: the member has made no Raft snapshot since it was etcd 3.5, so it would replay requests that ${to} cannot read`,
-    {
-      host: on,
-      action: `Write spec.etcd.imageTag: v${stopBeforeNext(from) ?? from} into cluster.yaml, add { name: snapshot-count, value: "10" } to spec.etcd.extraArgs, and run keelson apply. Then take that argument out, together with the change to etcd ${to}.`,
-    },
-  );
+  const obstacle = to === null ? null : replayObstacle(view, on, to);
+  if (obstacle === null || !(await replaysV2(world.host, view, world.signal))) return;
+  throw new KeelsonError('upgrade.etcd', obstacle.message, { host: on, action: obstacle.action });
 }

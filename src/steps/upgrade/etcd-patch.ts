@@ -14,7 +14,7 @@ import { memberHealth } from '../../state/member-health.ts';
 import { bringApiServerBack, makeManifest, memberBack, swapMember } from '../etcd/etcd-member.ts';
 import { letAnotherLead } from '../etcd/leadership.ts';
 import { pullMemberImage, tryMember } from '../etcd/try-member.ts';
-import { defineStep } from '../lib/types.ts';
+import { type Change, defineStep } from '../lib/types.ts';
 import { importImages } from '../machine/software.ts';
 import { bundleWith } from './present-images.ts';
 
@@ -57,6 +57,7 @@ export const etcdPatched = defineStep<Params, Params>({
     return {
       is: 'needed',
       changes: [
+        ...imageChanges(view, on, version),
         { summary: present === version ? `restart etcd ${version}` : `etcd ${present} -> ${version}` },
         { summary: `replace the image in ${paths.manifest}` },
       ],
@@ -80,6 +81,16 @@ export const etcdPatched = defineStep<Params, Params>({
 
 function manifestOn(view: View, on: HostId): string | undefined {
   return factOf(view, on, 'files').text.get(paths.manifest);
+}
+
+/** Returns how the machine gets the image, if it lacks it. An operator without a registry then sees a pull in the plan. */
+function imageChanges(view: View, on: HostId, version: string): readonly Change[] {
+  const former = manifestImage(manifestOn(view, on) ?? '');
+  if (former === null) return [];
+  const image = etcdImageOf(former, version);
+  if (factOf(view, on, 'images')?.includes(image) === true) return [];
+  if (bundleWith(view, image) !== undefined) return [{ summary: `import ${image}` }];
+  return [{ summary: `pull ${image}${view.desired.software.source === 'bundle' ? ', which the bundle lacks' : ''}` }];
 }
 
 function isPatched(view: View, on: HostId, version: string): boolean {
