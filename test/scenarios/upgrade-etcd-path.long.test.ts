@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { paths } from '../../src/desired/paths.ts';
 import { hostId } from '../../src/model/ids.ts';
+import { makePlan } from '../../src/operations/run.ts';
+import { findBeforeUpgrade } from '../../src/operations/upgrade-findings.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
 import { applyWith, holding, machineOf } from './busy/behind.ts';
@@ -18,6 +20,9 @@ const at = (text: string, version: string, more: Partial<Shape> = {}): Shape => 
   version,
   ...more,
 });
+
+/** A log with a request that etcd 3.5 has written. */
+const V2_LOG = { path: '/var/lib/etcd/member/wal/0-0.wal', text: 'PUT/0/members/8e9e05c52164694d/attributes' };
 
 const etcdOn = ({ etcd, machines }: SimCluster) =>
   [...machines.keys()].flatMap((id) => etcd.process(id)?.version ?? []);
@@ -99,8 +104,7 @@ it.each([
   ['external-3+1+1', 'etcd-1'],
 ])('a log that would crash etcd 3.7 is found before anything changes in %s', async (text, host) => {
   const sim = await runningCluster(at(text, 'v1.36.3'), 1);
-  const log = '/var/lib/etcd/member/wal/0-0.wal';
-  machineOf(sim, host).putFile(log, 'PUT/0/members/8e9e05c52164694d/attributes', '600', 0);
+  machineOf(sim, host).putFile(V2_LOG.path, V2_LOG.text, '600', 0);
   expect(await applyOnce(sim, at(text, 'v1.37.3'))).toMatch(`upgrade.etcd: etcd 3.7.0 would crash on ${host}: `);
   expect(etcdOn(sim)).toEqual(['3.6.8', '3.6.8', '3.6.8']);
   expect([...sim.machines.values()].filter(({ files }) => files.has(paths.upgradePrepared))).toEqual([]);
@@ -108,19 +112,17 @@ it.each([
   expect(await applyOnce(sim, at(text, 'v1.37.3', { etcdTag: 'v3.6.11' }))).toBe('done');
 });
 
-it('a renewal of certificates installs no new machine with an unknown version', async () => {
-  const unknown = at('stacked-1+1', 'v1.39.0', { etcdTag: '3.7.3-0' });
-  const sim = await runningCluster(unknown, 1);
-  const renew = (shape: Shape) => {
-    const subject = subjectOf(shape);
-    const { allowUntestedVersion: _reason, ...spec } = subject.config.spec;
-    const renewal = { hosts: [], issuedBefore: '2020-01-01T00:00:00Z' };
-    return applyWith(sim, shape, { subject: { ...subject, config: { ...subject.config, spec }, renewal } });
-  };
-  expect(await renew(unknown)).toMatch(/^(?:done|nothing-to-do)$/);
-  expect(await renew(at('stacked-1+2', 'v1.39.0', { etcdTag: '3.7.3-0' }))).toMatch(
-    /^config\.kubernetes-version: worker-1 would get Kubernetes v1\.39\.0/,
-  );
+it('a member that still runs etcd 3.5 is told only its next version, whatever its log has', async () => {
+  const sim = await runningCluster(at('stacked-1+1', 'v1.35.4', { etcdTag: 'v3.5.32' }), 1);
+  machineOf(sim, 'cp-0').putFile(V2_LOG.path, V2_LOG.text, '600', 0);
+  const to = at('stacked-1+1', 'v1.37.3', { through: ['v1.36.3'] });
+  become(sim, to);
+  const [{ ports }, { signal }] = [sim.process(), new AbortController()];
+  const made = await sim.clock.drive(makePlan(subjectOf(to), ports, { kind: 'apply' }, signal));
+  const found = await sim.clock.drive(findBeforeUpgrade(made, ports, signal));
+  expect(found.filter(({ code }) => code === 'upgrade.etcd').map(({ action }) => action)).toEqual([
+    expect.stringContaining('imageTag: v3.6.11'),
+  ]);
 });
 
 it('an upgrade that is given up after that leaves the former etcd', async () => {

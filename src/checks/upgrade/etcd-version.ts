@@ -47,8 +47,11 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
 /** Finds members whose log would crash the new etcd. They do not block an upgrade that has begun, or the apply after a restore: these may have to start API servers. */
 export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
   const severity = hasBegun(view, change) || restoredOn(view) !== undefined ? 'warning' : 'error';
+  const wanted = configuredEtcd(view);
   return facts.replaying.flatMap((host) => {
-    const obstacle = replayObstacle(view, host, configuredEtcd(view));
+    // A member that cannot become this version anyway needs another one first.
+    if (etcdObstacle(view, host, wanted, etcdStop(view)) !== null) return [];
+    const obstacle = replayObstacle(view, host, wanted);
     return obstacle === null
       ? []
       : [finding('upgrade.etcd', severity, obstacle.message, { host, action: obstacle.action })];

@@ -26,7 +26,6 @@ import { twins } from '../../refusals/twins.ts';
 import type { PlanRefusal } from '../../refusals/types.ts';
 import { unknownMembers } from '../../refusals/unknown-members.ts';
 import { unknownPeers } from '../../refusals/unknown-peers.ts';
-import { unknownVersion } from '../../refusals/unknown-version.ts';
 import { unreached } from '../../refusals/unreached.ts';
 import { upgradeMembers } from '../../refusals/upgrade-members.ts';
 import type { IntentOf } from '../../types.ts';
@@ -55,7 +54,6 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   etcdVersion,
   unknownMembers,
   unknownPeers,
-  unknownVersion,
   abandonedBalancer,
   clusterChanges,
   leaving,
