@@ -30,7 +30,7 @@ import type { Artefact, CommandResult, WriteHost } from '../ports/host.ts';
 import type { Connection } from './connection.ts';
 import { type Fenced, fenced } from './fence.ts';
 import { type LocalConnection, localConnection, testHost } from './testing/local-connection.ts';
-import { createWriteHost } from './write-host.ts';
+import { createWriteHost, nextPause } from './write-host.ts';
 
 const isRoot = process.getuid?.() === 0;
 /** Whether a test can mount a small file system. Root alone is not enough: some containers may not mount. */
@@ -479,3 +479,12 @@ async function asIfStopping({ argv, resultOf }: Fenced): Promise<unknown> {
     return error;
   }
 }
+
+test.each([
+  ['an ordinary machine is polled twice a second', 30, 60_000, 500],
+  ['a slow link does not delay a short command', 400, 3_000, 500],
+  ['a slow machine spends a fifth of its time on polls', 1_500, 120_000, 6_000],
+  ['one poll that hung does not delay the next for long', 60_000, 600_000, 10_000],
+])('%s', (_what, pollMs, elapsedMs, pauseMs) => {
+  expect(nextPause({ pauseMs: 500, pollMs }, elapsedMs)).toBe(pauseMs);
+});

@@ -15,7 +15,16 @@ import { putFilesRequest } from './put-files.ts';
 import type { ShellRequest } from './remote-shell.ts';
 
 /** The pauses between two polls of a long command. They are short at first, because most commands finish within a second. */
-const POLL_MS = { first: 25, growth: 1.3, longest: 500 };
+const POLL_MS = { first: 25, growth: 1.3, longest: 500, longestIfSlow: 10_000 };
+
+/**
+ * Returns the pause before the next poll. On a slow machine a poll takes CPU time from the command. So the pause grows to
+ * four times the last poll, but to at most a tenth of the command's time so far.
+ */
+export function nextPause(last: { pauseMs: number; pollMs: number }, elapsedMs: number): number {
+  const usual = Math.min(POLL_MS.longest, last.pauseMs * POLL_MS.growth);
+  return Math.max(usual, Math.min(4 * last.pollMs, elapsedMs / 10, POLL_MS.longestIfSlow));
+}
 /** How long a unit may take after its timeout: ten seconds to be killed, and a little more to report that. */
 const OVERDUE_MS = 20_000;
 /** A week. Node's timers cannot be much longer. */
@@ -69,16 +78,18 @@ export function createWriteHost(
     let pause = POLL_MS.first;
     for (;;) {
       await clock.sleep(pause, signal);
+      const asked = clock.monotonicMs();
       const state = parsePoll((await raw('main', pollUnit(unit), signal)).stdout);
       if (state.is === 'ended') return state.exitCode;
       if (state.is === 'gone') throw unitGone(id, unit);
-      if (clock.monotonicMs() - begin > command.timeoutMs + OVERDUE_MS) {
+      const now = clock.monotonicMs();
+      if (now - begin > command.timeoutMs + OVERDUE_MS) {
         await stop(unit);
         throw new KeelsonError('host.command-late', `${command.builder} on ${id} did not end in time and was stopped`, {
           host: id,
         });
       }
-      pause = Math.min(POLL_MS.longest, pause * POLL_MS.growth);
+      pause = nextPause({ pauseMs: pause, pollMs: now - asked }, now - begin);
     }
   }
 

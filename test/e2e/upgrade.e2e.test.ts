@@ -23,6 +23,12 @@ describe('a control plane and two workers of an older version, in use', () => {
   }, 1_200_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
+  it('have kubelets that find their directory for static pods', async () => {
+    const { stdout } = await cluster.machine('worker-0').exec(['journalctl', '--unit', 'kubelet', '--no-pager']);
+    expect(stdout).toContain('Adding static pod path');
+    expect(stdout).not.toContain('Unable to read config path');
+  });
+
   it('get the new one by a single apply, and pods go on', { timeout: 1_500_000 }, async () => {
     await wantNewest(cluster);
     const { stdout, stderr } = await survives(cluster, () =>
