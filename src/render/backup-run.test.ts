@@ -174,6 +174,19 @@ esac
   expect(readFileSync(join(folder, 'calls'), 'utf8')).toMatch(/record: [1-9]\d+\n$/);
 });
 
+it('an upload over SSH removes what interrupted jobs have left, but not what another job is sending', () => {
+  put('machine/access/ssh', 'key');
+  const left = [`.${nameAt(-DAY)}.partial`, `.${nameAt(-3_600)}.0badc0de.partial`];
+  const kept = [`.${nameAt(-60)}.0badc0de.partial`, `.${nameAt(-DAY, OTHERS)}.partial`, nameAt(-DAY)];
+  put('list', [...left, ...kept].map((name) => `-rw------- 1 0 0 9 Dec 21 18:00 /srv/${name}\n`).join(''));
+  put('bin/sftp', '#!/bin/sh\ncat >>"$STAND/calls"\ncat "$STAND/list"\n', 0o755);
+  configure({ targets: [['backup@nas:/srv', 'ssh', 'backup@nas', '22', '/srv']] });
+  backUp();
+  const calls = readFileSync(join(folder, 'calls'), 'utf8');
+  expect(calls.match(/^-rm .*/gm)).toEqual(left.map((name) => `-rm /srv/${name}`));
+  expect(calls).toMatch(/^put \S+ \/srv\/\.lab-\S+\.backup\.[0-9a-f]{8}\.partial$/m);
+});
+
 it('a look at the targets that is interrupted leaves no part of a backup, and no program', async () => {
   put('nas/lab-20261221T180000Z.backup', 'x');
   put('bin/cp', '#!/bin/sh\necho $$ >"$2"\nexec sleep 30\n', 0o755);

@@ -31,15 +31,25 @@ sftp_batch() {
   over_ssh sftp -P -b - "$login"
 }
 
+# Reads a listing, and prints the uploads that interrupted backups of this cluster have left. A recent upload may belong to a job that still runs: a CronJob
+# starts its job even while one runs that keelson or a person has started. An upload takes three calls, each of at most $limit seconds.
+abandoned_uploads() {
+  awk -v prefix=".$cluster-" -v ending="$ending" -v before="$(date -u -d "@$(($(date +%s) - 3 * limit))" +%Y%m%dT%H%M%SZ)" '
+    $1 !~ /^-/ { next }
+    { name = $NF; sub(/.*\//, "", name) }
+    index(name, prefix) != 1 || name !~ /^[-.0-9A-Za-z]+[.]partial$/ { next }
+    substr(name, length(prefix) + 17, length(ending)) == ending && substr(name, length(prefix) + 1, 16) < before { print name }'
+}
+
 put_ssh() {
-  partial=$remote_folder/.$2.partial
-  # An interrupted backup may have left a part of itself.
-  printf '%s\n' \
-    "-mkdir $remote_folder" \
-    "-rm $remote_folder/.$cluster-*$ending.partial" \
-    "put $1 $partial" \
-    "ls -ln $partial" |
-    sftp_batch >"$work/put" || return 1
+  own_checksum=$(sha256 "$1")
+  # Two jobs that begin in the same second have the same name for their backups, but not the same checksum.
+  partial=$remote_folder/.$2.$(printf %.8s "$own_checksum").partial
+  printf '%s\n' "-mkdir $remote_folder" "-ls -lna $remote_folder" | sftp_batch >"$work/ls" || return 1
+  {
+    abandoned_uploads <"$work/ls" | sed "s,^,-rm $remote_folder/,"
+    printf '%s\n' "put $1 $partial" "ls -ln $partial"
+  } | sftp_batch >"$work/put" || return 1
   arrived=$(awk '$1 ~ /^-/ { print $5 }' "$work/put")
   if [ "$arrived" != "$(bytes_of "$1")" ]; then
     because "only ${arrived:-0} bytes have arrived"
@@ -49,7 +59,7 @@ put_ssh() {
   case $checksum in
     # An account for SFTP alone runs no other program. SSH itself protects what it carries.
     '' | *[!0-9a-f]*) ;;
-    "$(sha256 "$1")") ;;
+    "$own_checksum") ;;
     *)
       because 'its checksum is wrong there'
       return 1
