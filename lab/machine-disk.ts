@@ -2,8 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, runBound } from './command.ts';
-import { isMounted, unmountBelow } from './mounts.ts';
+import { isMounted, loopDevicesBelow, unmountBelow } from './mounts.ts';
 import { labPaths, type MachinePaths } from './paths.ts';
+import { waitFor } from './poll.ts';
 import { makeHostKeys } from './ssh.ts';
 import type { LabState, MachineRecord } from './state.ts';
 import { gatewayOf, ipv6Twin } from './subnets.ts';
@@ -54,6 +55,9 @@ export async function cutDisk(state: LabState, record: MachineRecord, end: () =>
   await end();
   await unmountBelow(paths.root);
   await unmountBelow(paths.diskMount);
+  // Another mount namespace may still hold the stopped file system. A new mount would then reuse it, with all its I/O errors.
+  const isReleased = () => (loopDevicesBelow(paths.directory).length === 0 ? true : undefined);
+  await waitFor(`the disk of ${record.name} to be released`, 120_000, isReleased);
   await mountMachine(state, record);
 }
 
