@@ -141,7 +141,7 @@ async function followsAdvice(life: Life, action: string, host?: string): Promise
     return withLeavers(life) || (action.includes('under its name') && sameNames(life));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
   // A machine that has never been part of the cluster needs no repair, so such advice would be wrong for it.
-  if (action.startsWith('Write spec.kubernetesVersion'))
+  if (/(?:^Write|Otherwise write) spec\.kubernetesVersion/.test(action))
     return recordedIn(life.sim.vault).some(({ name }) => name === host) && takeBack(life);
   const machine = life.sim.machines.get(hostId(host));
   if (machine !== undefined && action.includes(`${host} reach the registry`)) machine.registry = true;
