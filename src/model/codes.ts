@@ -1865,7 +1865,7 @@ export const errorCodes = {
     action: 'Fix the cause that the message names. The next backup will go to this target again.',
   },
   'backup.failed': {
-    exit: 0,
+    exit: 1,
     when: 'The last attempt of a machine to make a backup has failed. Another machine may have made the backup instead.',
     action: 'Fix the cause that the message names. To try again now, run keelson backup create --to-targets.',
   },

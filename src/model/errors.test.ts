@@ -15,3 +15,8 @@ it('who has lost data is sent to keelson’s own command, and not to etcd’s', 
   expect(advice.filter((text) => /snapshot|force-new-cluster/.test(text))).toEqual([]);
   expect(advice.filter((text) => /restore a backup\b/i.test(text) && !text.includes('keelson restore'))).toEqual([]);
 });
+
+it('no error ends a command with exit code 0', () => {
+  const codes = Object.keys(errorCodes) as (keyof typeof errorCodes)[];
+  expect(codes.filter((code) => new KeelsonError(code, 'it has failed').exitCode === 0)).toEqual([]);
+});

@@ -40,7 +40,8 @@ export class KeelsonError extends Error {
   }
 
   get exitCode(): number {
-    return errorCodes[this.code].exit;
+    // The table has 0 for codes that are meant as findings. A command that ends with one has failed all the same.
+    return errorCodes[this.code].exit || 1;
   }
 
   get action(): string {

@@ -54,7 +54,7 @@ it('a machine cannot remove the backups that its target has taken over', { timeo
   const known = '/var/lib/keelson/backup/known_hosts';
   const login = `-i /etc/keelson/backup/access/ssh -o IdentitiesOnly=yes -o UserKnownHostsFile=${known} keeper@${address}`;
   const batch = names.map((name) => `-rm /srv/etcd/${name}`).join('\\n');
-  await cluster.machine('etcd-0').exec(['sh', '-ec', `printf '${batch}\\n' | sftp -b - ${login}`]);
+  await cluster.machine('etcd-0').exec(['sh', '-ec', `printf -- '${batch}\\n' | sftp -b - ${login}`]);
   expect(await listed()).toEqual([kept]);
   await cluster.keelsonEnds(0, ['backup', 'fetch', kept, '--out', 'kept']);
   await cluster.keelsonEnds(0, ['backup', 'verify', `${cluster.folder}/kept`]);
@@ -65,7 +65,7 @@ it('a target with another host key gets nothing until somebody says that it is r
 }, async () => {
   await cluster.machine('nas').changeHostKey();
   const refused = await cluster.keelson(['backup', 'create', '--to-targets']);
-  expect(refused.exitCode).not.toBe(0);
+  expect(refused.exitCode).toBe(1);
   expect(`${refused.stdout}${refused.stderr}`).toContain('Host key verification failed');
   const { unseen } = await cluster.document(1, ['backup', 'list']);
   expect(unseen).toMatchObject([{ why: expect.stringContaining('Host key verification failed') }]);
