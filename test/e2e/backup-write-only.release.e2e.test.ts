@@ -44,18 +44,19 @@ const listed = async (): Promise<string[]> =>
 it('a machine cannot remove the backups that its target has taken over', { timeout: 200_000 }, async () => {
   await backUp();
   await cluster.machine('nas').exec(['sh', '-c', TAKE_OVER]);
-  const [kept = ''] = await listed();
+  // On a slow computer, the backup that apply has started finds the key, too.
+  const taken = await listed();
+  const [kept = ''] = taken;
   await backUp();
   const names = await listed();
-  expect(names).toHaveLength(2);
-  expect(names).toContain(kept);
+  expect(names).toEqual([expect.any(String), ...taken]);
 
   const { address } = cluster.machine('nas');
   const known = '/var/lib/keelson/backup/known_hosts';
   const login = `-i /etc/keelson/backup/access/ssh -o IdentitiesOnly=yes -o UserKnownHostsFile=${known} keeper@${address}`;
   const batch = names.map((name) => `-rm /srv/etcd/${name}`).join('\\n');
   await cluster.machine('etcd-0').exec(['sh', '-ec', `printf -- '${batch}\\n' | sftp -b - ${login}`]);
-  expect(await listed()).toEqual([kept]);
+  expect(await listed()).toEqual(taken);
   await cluster.keelsonEnds(0, ['backup', 'fetch', kept, '--out', 'kept']);
   await cluster.keelsonEnds(0, ['backup', 'verify', `${cluster.folder}/kept`]);
 });
