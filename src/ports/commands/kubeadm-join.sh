@@ -4,8 +4,6 @@
 . ./lib/kubeadm-config.sh
 . ./lib/kubeadm-files.sh
 remove_empty_files || exit 1
-# kubeadm does not create this directory on a worker. Without it, the kubelet logs an error each second.
-[ -d /etc/kubernetes/manifests ] || { mkdir -p /etc/kubernetes && mkdir -m 700 /etc/kubernetes/manifests; } || exit 1
 kubeadm "$@" --config "$config" 2>&1
 code=$?
 sync_kubeadm_files

@@ -15,7 +15,9 @@ export type KubeadmVerb = keyof typeof verbs;
 /** Runs kubeadm with a configuration of v1beta4. The configuration is passed on stdin, never as an argument. */
 export function kubeadm(verb: KubeadmVerb, config: Secret | string): WriteCommand {
   const text =
-    verb === 'init' ? shellFile(import.meta.url, './kubeadm-init.sh') : shellFile(import.meta.url, './kubeadm-join.sh');
+    verb === 'init'
+      ? shellFile(import.meta.url, './kubeadm-init.sh')
+      : shellFile(import.meta.url, './kubeadm-join-worker.sh');
   return writeCommand('kubeadm', script(text, verbs[verb]), { stdin: config, mayBeLong: true, timeoutMs: TIMEOUT_MS });
 }
 
