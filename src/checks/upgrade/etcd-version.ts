@@ -15,9 +15,8 @@ import {
 import { replacements } from '../../state/lost-control-plane.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { isToJoin } from '../../state/new-member.ts';
-import { restoredOn } from '../../state/restored-on.ts';
-import { hasBegun } from '../../state/upgrade.ts';
 import { list, said } from '../text.ts';
+import { mustGoOn } from './health.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /** Finds an etcd that is incompatible with the new Kubernetes version, or cannot be upgraded to a compatible etcd version. */
@@ -46,7 +45,7 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
 
 /** Finds members whose log would crash the new etcd. They do not block an upgrade that has begun, or the apply after a restore: these may have to start API servers. */
 export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
-  const severity = hasBegun(view, change) || restoredOn(view) !== undefined ? 'warning' : 'error';
+  const severity = mustGoOn(view, change) ? 'warning' : 'error';
   const wanted = configuredEtcd(view);
   return facts.replaying.flatMap((host) => {
     // A member that cannot become this version anyway needs another one first.

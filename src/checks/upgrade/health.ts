@@ -6,7 +6,7 @@ import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { restoredOn } from '../../state/restored-on.ts';
-import { hasBegun } from '../../state/upgrade.ts';
+import { hasBegun, type VersionChange } from '../../state/upgrade.ts';
 import { CONTROL_PLANE_LABEL } from '../status/kubernetes.ts';
 import { pressureText } from '../status/nodes.ts';
 import type { UpgradeCheck } from './types.ts';
@@ -16,8 +16,7 @@ import type { UpgradeCheck } from './types.ts';
  * and it resumes with these machines. Machines that have yet to join are left out.
  */
 export const health: UpgradeCheck = ({ view, change }) => {
-  // A restore stops all API servers and the other members, and this apply is the one that starts them again.
-  const begun = hasBegun(view, change) || restoredOn(view) !== undefined;
+  const begun = mustGoOn(view, change);
   const severity = begun ? 'warning' : 'error';
   const action = begun
     ? 'Run keelson apply: the interrupted upgrade goes on, and begins with this machine.'
@@ -42,6 +41,11 @@ export const health: UpgradeCheck = ({ view, change }) => {
   });
   return [...members, ...servers, ...nodes, ...underPressure(view), ...unlisted(view, severity)];
 };
+
+/** Whether this apply may have to start components again: an interrupted upgrade or a restore has stopped them. */
+export function mustGoOn(view: View, change: VersionChange): boolean {
+  return hasBegun(view, change) || restoredOn(view) !== undefined;
+}
 
 /** Finds working control planes that keelson does not know. They would keep their version, and kubelets would pass them. */
 function unlisted(view: View, severity: Finding['severity']): readonly Finding[] {
