@@ -181,6 +181,13 @@ export function kubeadmNodeOf(
   };
 }
 
+/** Returns the machine's settings for `kubeadm init` and `kubeadm join`, which also write the kubelet's flags. state/node-name.ts has the reason for the name. */
+export function registrationOf({ config, criSocket, files }: Desired, node: Node): KubeadmNode {
+  const settings = kubeadmNodeOf(config, node, criSocket, files);
+  const name = { name: 'hostname-override', value: node.name };
+  return { ...settings, kubeletExtraArgs: [...settings.kubeletExtraArgs, name] };
+}
+
 /** The argument that etcd gets after the cluster's bootstrap, so that no member can start a second cluster. */
 export const EXISTING: readonly NameValue[] = [{ name: 'initial-cluster-state', value: 'existing' }];
 

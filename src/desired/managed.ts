@@ -86,6 +86,7 @@ const ofNodes: ManagedPaths = {
   plain: [
     ...components.flatMap((name) => [componentManifests[name], nextManifest(name)]),
     paths.nodeKubeletConfig,
+    paths.kubeletFlags,
     paths.keyRotation,
     paths.kubeletKeys,
     paths.signingCa,

@@ -18,6 +18,8 @@ export const paths = {
   kubeletConfig: '/etc/keelson/kubelet.yaml',
   /** The kubelet's configuration on a node, which kubeadm creates. */
   nodeKubeletConfig: '/var/lib/kubelet/config.yaml',
+  /** The kubelet's flags on a node, which kubeadm creates. */
+  kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
   /** The kubeconfig with a node's join token. kubeadm creates it, and removes it after the join. */
   bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',
   kubeletDropInDirectory: '/etc/systemd/system/kubelet.service.d',

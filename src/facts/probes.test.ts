@@ -128,6 +128,15 @@ describe('the machine', () => {
   });
 });
 
+it.each([
+  ['has just been restarted for the third time', 3, 499, true],
+  ['has been restarted once', 1, 499, undefined],
+  ['has run for a minute since its last crash', 40, 440, undefined],
+])('a service that %s: crash loop', (_what, restarts, started, expected) => {
+  const output = `clock=2000.0\nuptime=500.0\n\nId=kubelet.service\nActiveState=active\nMainPID=42\nNRestarts=${restarts}\nExecMainStartTimestampMonotonic=${started}000000\n`;
+  expect(read(unitsProbe, said(output)).get('kubelet.service')?.crashLoops).toBe(expected);
+});
+
 it('reads units with the moment at which they started', () => {
   const output =
     'clock=2000.0\nuptime=500.0\ndropIn=kubelet.service|1|/usr/lib/systemd/system/kubelet.service.d/zz.conf\ndropIn=kubelet.service|1|/run/systemd/system/kubelet.service.d/b|c.conf\ndropIn=kubelet.service|1|/etc/systemd/system/kubelet.service.d/a.conf\ndropIn=kubelet.service|0|/etc/systemd/system/kubelet.service.d/zz.conf\nargv=42|L2sALS1jb25maWc9L2MA\n\nId=kubelet.service\nLoadState=loaded\nActiveState=active\nSubState=running\nUnitFileState=enabled\nNeedDaemonReload=yes\nMainPID=42\nExecMainStartTimestampMonotonic=100500000\nStateChangeTimestampMonotonic=200500000\nExecStart={ path=/k ; argv[]=/k --config=/c ; }\n\nId=containerd.service\nLoadState=not-found\nActiveState=inactive\nSubState=dead\nUnitFileState=\nMainPID=0\nExecMainStartTimestampMonotonic=0\n';

@@ -11,6 +11,9 @@ export const watchedUnits = ['kubelet.service', 'containerd.service'] as const;
 /** The units of keelson's load balancer. */
 const balancerUnits = ['haproxy.service', 'keepalived.service'] as const;
 
+/** A service is in a crash loop if systemd has restarted it this often, and its last start is this recent. */
+const CRASH_LOOP = { restarts: 3, seconds: 5 };
+
 export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
   commands: (desired, on) => [
     units([
@@ -26,11 +29,14 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
     const dropIns: [unit: string, rest: string][] = [];
     const argvOf = new Map<string, string[]>();
     const formerOf = new Map<string, string>();
-    let bootedAt = 0;
+    let [bootedAt, uptime] = [0, 0];
     for (const block of only(results).stdout.split(/\n\s*\n/)) {
       const values = keyValues(block);
       const first = (key: string): string => values.get(key)?.[0] ?? '';
-      if (first('clock') !== '') bootedAt = Number(first('clock')) - Number(first('uptime'));
+      if (first('clock') !== '') {
+        uptime = Number(first('uptime'));
+        bootedAt = Number(first('clock')) - uptime;
+      }
       dropIns.push(...(values.get('dropIn') ?? []).map(divided));
       for (const line of values.get('argv') ?? []) {
         const [pid, base64] = divided(line);
@@ -42,6 +48,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
       const changed = Number(first('StateChangeTimestampMonotonic')) / 1e6;
       const runs = Number(first('MainPID')) > 0;
       const former = formerOf.get(first('MainPID')) ?? '';
+      const crashLoops = Number(first('NRestarts')) >= CRASH_LOOP.restarts && uptime - started < CRASH_LOOP.seconds;
       found.set(first('Id'), {
         loaded: first('LoadState') === 'loaded',
         active: first('ActiveState'),
@@ -53,6 +60,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
         execStartFrom: settersOf(dropIns.filter(([unit]) => unit === first('Id')).map(([, rest]) => divided(rest))),
         argv: argvOf.get(first('MainPID')) ?? [],
         ...(former === '' ? {} : { former }),
+        ...(crashLoops ? { crashLoops } : {}),
         startedAt: runs ? bootedAt + started : 0,
         settledAt: runs && first('ActiveState') === 'active' && changed > 0 ? bootedAt + changed : 0,
       });

@@ -88,6 +88,8 @@ export interface UnitFacts {
   argv: readonly string[];
   /** The version of the running kubelet or containerd, without a leading v. Set only when its binary was replaced after the process started. */
   former?: string;
+  /** Set when systemd restarts the service again and again. Such a service is `active` for a moment after each start. */
+  crashLoops?: true;
   /** The start time of the main process in seconds since 1970, exact to about 20 ms; 0 when there is none. */
   startedAt: number;
   /** The time when the unit last changed its state or was reloaded, in seconds since 1970; 0 when the unit is not active. */

@@ -772,7 +772,7 @@ export const errorCodes = {
   },
   'kubelet.ends': {
     exit: 1,
-    when: 'The kubelet of a node does not start with its new settings, or keeps crashing.',
+    when: 'A kubelet does not start with its new settings, or keeps crashing. If it ran before, keelson restores its previous configuration.',
     action:
       'Correct what the message names, such as a field of spec.kubelet, then run keelson apply again. journalctl -u kubelet on the machine shows more.',
   },
@@ -836,7 +836,7 @@ export const errorCodes = {
   },
   'node.network': {
     exit: 1,
-    when: 'A node cannot reach the Services or the DNS of its own cluster.',
+    when: 'A node cannot reach the Services, the DNS or the pods of its own cluster, or it cannot give pods a resolver.',
     action:
       'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines, and look at the pods of kube-proxy, CoreDNS and the pod network.',
   },

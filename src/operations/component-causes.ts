@@ -1,5 +1,7 @@
+import { KUBELET } from '../desired/units.ts';
 import { type Cause, causeIn } from '../diagnosis/component-cause.ts';
-import { nodeWordsIn } from '../diagnosis/node-words.ts';
+import { lastWords } from '../diagnosis/last-words.ts';
+import { type NodeWords, nodeWordsIn } from '../diagnosis/node-words.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { ask } from '../ports/answer.ts';
@@ -25,14 +27,34 @@ export async function componentCauses(
     const known = facts.hosts.get(host)?.machine.is === 'known';
     if (role !== 'control-plane' || server === undefined || !known || connection === undefined) return [];
     if (server.is === 'ok' && server.ready) return [];
-    try {
-      const { stdout } = await ask(connection, nodeWords(MINUTES), signal);
-      const cause = causeIn(nodeWordsIn(stdout), host, '', CAUSES);
-      return cause === null ? [] : [[host, cause]];
-    } catch {
-      signal.throwIfAborted();
-      return [];
-    }
+    const words = await wordsOf(connection, signal);
+    const cause = words === null ? null : causeIn(words, host, '', CAUSES);
+    return cause === null ? [] : [[host, cause]];
   });
   return new Map((await Promise.all(asked)).flat());
+}
+
+/** Reads the last error of each kubelet that systemd restarts again and again. */
+export async function kubeletErrorsOf(
+  { facts }: View,
+  hosts: ReadonlyMap<HostId, ReadHost>,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<HostId, string>> {
+  const asked = [...hosts].map(async ([host, connection]): Promise<[HostId, string][]> => {
+    const units = facts.hosts.get(host)?.units;
+    const unit = units?.is === 'known' ? units.value.get(KUBELET) : undefined;
+    if (unit?.active !== 'activating' && unit?.crashLoops !== true) return [];
+    const error = lastWords((await wordsOf(connection, signal))?.complaints ?? []);
+    return error === '' ? [] : [[host, error]];
+  });
+  return new Map((await Promise.all(asked)).flat());
+}
+
+async function wordsOf(connection: ReadHost, signal: AbortSignal): Promise<NodeWords | null> {
+  try {
+    return nodeWordsIn((await ask(connection, nodeWords(MINUTES), signal)).stdout);
+  } catch {
+    signal.throwIfAborted();
+    return null;
+  }
 }

@@ -13,6 +13,7 @@ import type { Ports } from '../engine/types.ts';
 import { gatherServedByMembers, type ServedByMember } from '../facts/etcd.ts';
 import { gatherLoginErrors } from '../facts/login-errors.ts';
 import { gatherNodeCertificates, type NodeCertificatesFact } from '../facts/node-certificates.ts';
+import { gatherPodReach, type PodReach } from '../facts/pod-reach.ts';
 import { gatherRoom } from '../facts/preflight/disk-space.ts';
 import { gatherStaticPods, type StaticPods } from '../facts/static-pods.ts';
 import type { View } from '../facts/types.ts';
@@ -26,7 +27,7 @@ import { notJoined } from '../state/new-member.ts';
 import { isSilentForLoad } from '../state/overload.ts';
 import { renewedUntil } from '../state/self-renewal.ts';
 import { unreached } from './check.ts';
-import { componentCauses } from './component-causes.ts';
+import { componentCauses, kubeletErrorsOf } from './component-causes.ts';
 import { readHolders } from './lock.ts';
 import type { Context } from './open/context.ts';
 import type { KubernetesReport, StatusReport } from './report-types.ts';
@@ -52,22 +53,37 @@ export async function readStatus(
   const isDead = (await operator?.('status'))?.isDead ?? (() => false);
   const answering = new Map([...ports.machines].filter(([id]) => view.facts.hosts.get(id)?.files.is === 'known'));
   const through = clusterOf(view)?.through;
-  const [room, served, causes, nodeCertificates, strangers, staticPods, locks, waiting, loginErrors] =
-    await Promise.all([
-      gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
-      gatherServedByMembers(view, ports.etcd, signal),
-      componentCauses(view, hosts, signal),
-      gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
-      foreignHolders(view, hosts, signal),
-      gatherStaticPods(view, ports.kube, signal),
-      readHolders(answering, isDead, signal),
-      through === undefined ? null : gatherWaiting(ports.kube, { on: through, signal }),
-      gatherLoginErrors(view, ports, signal),
-    ]);
+  const [
+    room,
+    served,
+    causes,
+    kubeletErrors,
+    reach,
+    nodeCertificates,
+    strangers,
+    staticPods,
+    locks,
+    waiting,
+    loginErrors,
+  ] = await Promise.all([
+    gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
+    gatherServedByMembers(view, ports.etcd, signal),
+    componentCauses(view, hosts, signal),
+    kubeletErrorsOf(view, hosts, signal),
+    gatherPodReach(view, { hosts, kube: ports.kube }, signal),
+    gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
+    foreignHolders(view, hosts, signal),
+    gatherStaticPods(view, ports.kube, signal),
+    readHolders(answering, isDead, signal),
+    through === undefined ? null : gatherWaiting(ports.kube, { on: through, signal }),
+    gatherLoginErrors(view, ports, signal),
+  ]);
   const troubles = await troublesOf(view, staticPods, ports.kube, signal);
   return statusReport(made, room, ports.clock.now(), {
     served,
     causes,
+    kubeletErrors,
+    reach,
     nodeCertificates,
     troubles,
     strangers,
@@ -104,6 +120,8 @@ function isAnyUnready({ facts }: View): boolean {
 export interface StatusExtras {
   served?: ReadonlyMap<HostId, ServedByMember>;
   causes?: ReadonlyMap<HostId, Cause>;
+  reach?: ReadonlyMap<HostId, PodReach>;
+  kubeletErrors?: ReadonlyMap<HostId, string>;
   nodeCertificates?: ReadonlyMap<HostId, NodeCertificatesFact>;
   troubles?: readonly PodTrouble[];
   strangers?: readonly string[];
@@ -121,6 +139,8 @@ export function statusReport(
   {
     served,
     causes = new Map(),
+    kubeletErrors = new Map(),
+    reach = new Map(),
     nodeCertificates,
     troubles = [],
     strangers = [],
@@ -144,6 +164,8 @@ export function statusReport(
     certificates,
     troubles,
     causes,
+    kubeletErrors,
+    reach,
     strangers,
     staticPods,
     locks,

@@ -36,6 +36,7 @@ export type BuilderName =
   | 'other-containers'
   | 'node-state'
   | 'service-reach'
+  | 'pod-reach'
   | 'load-balancer-state'
   | 'balancer-use'
   | 'probe-endpoint'

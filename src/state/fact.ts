@@ -1,4 +1,4 @@
-import type { Fact, FilesFact, HostFactName, HostFacts, View } from '../facts/types.ts';
+import type { Fact, FilesFact, HostFactName, HostFacts, UnitFacts, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 
 /**
@@ -27,4 +27,9 @@ const CLOCK_GRAIN_SECONDS = 0.02;
 export function newerThan(files: FilesFact, path: string, startedAt: number): boolean {
   const fact = files.at.get(path);
   return fact !== undefined && fact.is === 'file' && startedAt > 0 && fact.mtime > startedAt - CLOCK_GRAIN_SECONDS;
+}
+
+/** Whether a service runs, and is not in a crash loop. */
+export function isUp(unit: UnitFacts | undefined): boolean {
+  return unit?.active === 'active' && unit.crashLoops !== true;
 }

@@ -5,6 +5,7 @@ import type { HostFactName, HostFacts, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { remembered } from '../model/remembered.ts';
 import { newerThan } from './fact.ts';
+import { wrongNodeName } from './node-name.ts';
 
 // When a kubelet starts, it replaces every pod whose cgroup does not match the kubelet's configuration: `!pcm.Exists(pod) && !firstSync` in SyncPod,
 // pkg/kubelet/kubelet.go. This happens after a change of the cgroup driver, or of the kubelet's own cgroup settings.
@@ -22,9 +23,11 @@ export function restartReplacesEtcd(view: View, on: HostId, kubeletConfig: strin
 
 /**
  * Whether a node's pods are replaced when its kubelet starts again with this configuration. The present cgroup is known from etcd's container. Without such a
- * container, it follows from the kubelet's present configuration.
+ * container, it follows from the kubelet's present configuration. Static pods are also replaced when the node's name is corrected, because their names
+ * contain it.
  */
 export function restartReplacesPods(view: View, on: HostId, kubeletConfig: string): boolean {
+  if (wrongNodeName(view, on) !== null) return true;
   if (known(view, on, 'etcdProcess')?.is === 'running') return restartReplacesEtcd(view, on, kubeletConfig);
   const driver = runtimesDriver(view, on);
   const next = podsCgroup(kubeletConfig, driver);

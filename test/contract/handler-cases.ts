@@ -54,7 +54,7 @@ import { exchangeComponent, swapManifest } from '../../src/ports/commands/replac
 import { otherContainers, removePod, removeState } from '../../src/ports/commands/reset.ts';
 import { endPods, removeKubeletTraces } from '../../src/ports/commands/reset-node.ts';
 import { putBack } from '../../src/ports/commands/restore.ts';
-import { serviceReach } from '../../src/ports/commands/service-reach.ts';
+import { podReach, serviceReach } from '../../src/ports/commands/service-reach.ts';
 import { systemctl } from '../../src/ports/commands/services.ts';
 import { apt, importImage, packageLock } from '../../src/ports/commands/software.ts';
 import { usersCommand } from '../../src/ports/commands/users-command.ts';
@@ -427,6 +427,7 @@ export const contractCases = {
   },
   // Nobody answers at these addresses.
   'service-reach': { play: async (s) => (await s.run(serviceReach('127.0.0.9', '127.0.0.9', 'a.b'))).stdout },
+  'pod-reach': { play: async (s) => (await s.run(podReach(`${D}/absent`, 'a.b', ['127.0.0.9']))).stdout },
   'other-holders': { play: async (s) => (await s.run(otherHolders(s.address))).stdout },
   'load-balancer-state': {
     play: async (s) => {

@@ -1,4 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { testDrifts } from './drift-cases.ts';
 import { dropIn, manifest, mend, type PlanDocument, rounds } from './drifts.ts';
 import { createTestCluster, type TestCluster } from './harness.ts';
@@ -55,6 +58,25 @@ describe('drift on a cluster that a client writes to all the time', () => {
       expect(after['etcd-2']).toEqual(before['etcd-2']);
       const { stdout } = await machine.exec(['sh', '-c', 'tr "\\0" " " </proc/$(pgrep -x kubelet)/cmdline']);
       expect(stdout.trim()).toBe('/usr/local/bin/kubelet --config=/etc/keelson/kubelet.yaml');
+    });
+
+    it('a setting with which the kubelet exits stops at the first machine, which gets its previous file back', async () => {
+      const before = await ofAll(cluster.machines(), processesOf);
+      const configs = () => ofAll(cluster.machines(), (machine) => machine.readFile('/etc/keelson/kubelet.yaml'));
+      const former = await configs();
+      // The kubelet's checkpoint names another policy, which no validation of cluster.yaml can know.
+      const policy = { cpuManagerPolicy: 'static', reservedSystemCPUs: '0' };
+      const { kubelet } = parse(readFileSync(cluster.configFile, 'utf8')).spec;
+      cluster.editConfig(({ spec }) => Object.assign(spec, { kubelet: { ...kubelet, ...policy } }));
+      const { error } = await cluster.document(1, ['apply', '--yes']);
+      cluster.editConfig(({ spec }) => Object.assign(spec, { kubelet }));
+      expect(error.code).toBe('kubelet.ends');
+      expect(error.message).toMatch(/policy.*It runs again with its previous configuration/);
+      expect(await configs()).toEqual(former);
+      const after = await ofAll(cluster.machines(), processesOf);
+      expect(names.filter((name) => !isDeepStrictEqual(after[name], before[name]))).toEqual([error.host]);
+      expect(after[error.host]).toMatchObject({ kubelet: [{}], etcd: before[error.host]?.etcd });
+      await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
     });
 
     it('three members that all need a restart get it one after the other', async () => {

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { type HostId, hostId } from '../../src/model/ids.ts';
 import { makePlan } from '../../src/operations/run.ts';
 import { nodeKubeletConfig } from '../../src/steps/kubernetes/kubelet/node-kubelet-config.ts';
-import { REFUSED } from '../../src/testing/sim/systemd.ts';
+import { KUBELET_CONFIG } from '../../src/testing/sim/kubelet.ts';
+import { control, REFUSED } from '../../src/testing/sim/systemd.ts';
 import { worldWith } from '../../src/testing/world.ts';
 import { apply, describeApplied } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
@@ -94,22 +95,15 @@ it('what nodes were given when they joined is taken away with its lines in clust
   expect(settingsNotApplied(sim)).toEqual([]);
 });
 
-it('a kubelet that ends with what it was given says why', async () => {
-  const shape = shapeOf('stacked-1+1', 'preinstalled');
-  const sim = await runningCluster(shape, 1);
-  const changed: Shape = { ...shape, changed: ['a field that the kubelet refuses'] };
-  sim.reconfigure(configOf(changed));
-  const ended = await sim.clock.drive(apply(sim.process(), changed));
-  expect(describeApplied(ended)).toBe(
-    'kubelet.ends: the kubelet on cp-0 does not stay up: imageGCHighThresholdPercent is too high',
-  );
-});
-
-it('a kubelet that ends with what it was given stays the only one, however often apply is run', async () => {
+it('a kubelet that ends with what it was given stays the only one, also if the rollback was interrupted', async () => {
   const shape = shapeOf('stacked-3+1', 'preinstalled');
   const sim = await runningCluster(shape, 1);
   const changed: Shape = { ...shape, changed: ['a field that the kubelet refuses'] };
   sim.reconfigure(configOf(changed));
+  const first = sim.machines.get(hostId('cp-0'));
+  const content = `${first?.files.get(KUBELET_CONFIG)?.content}imageGCHighThresholdPercent: 180\n`;
+  first?.alter(KUBELET_CONFIG, { content });
+  if (first !== undefined) control(first, 'restart', 'kubelet.service', sim.clock.now().getTime());
   const given = () =>
     [...sim.machines].flatMap(([id, { files }]) =>
       REFUSED.test(files.get('/var/lib/kubelet/config.yaml')?.content ?? '') ? [id] : [],

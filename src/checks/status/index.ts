@@ -25,6 +25,7 @@ import {
   notMade,
   staticPods,
 } from './nodes.ts';
+import { podReach } from './pod-reach.ts';
 import { reboots } from './reboots.ts';
 import { room } from './room.ts';
 import { rotations } from './rotations.ts';
@@ -69,6 +70,7 @@ const checks: readonly StatusCheck[] = [
   nodeConditions,
   nodeDisks,
   nodeNetworks,
+  podReach,
   leases,
   workloads,
   kubernetesSkew,

@@ -4,8 +4,10 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { isUp } from '../../state/fact.ts';
 import { presentMembers } from '../../state/new-member.ts';
 import { nextBoot } from '../../state/next-boot.ts';
+import { wrongNodeName } from '../../state/node-name.ts';
 import { said } from '../text.ts';
 import { lostData } from './data.ts';
 import { nodeStateOf } from './kubernetes.ts';
@@ -21,15 +23,26 @@ export const services: StatusCheck = (input) => {
   return [...hosts].flatMap((host) => [...stoppedServices(input, host), ...nextBoot(view, host)]);
 };
 
-export function stoppedServices({ view, plan }: StatusInput, host: HostId): readonly Finding[] {
+export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host: HostId): readonly Finding[] {
   const units = view.facts.hosts.get(host)?.units;
   // When etcd's data is lost, etcd should stay stopped.
   if (units?.is !== 'known' || lostData(view, host) !== null) return [];
   const found: Finding[] = [];
-  const kubelet = units.value.get(KUBELET)?.active ?? 'not installed';
-  if (kubelet !== 'active') {
+  const kubelet = units.value.get(KUBELET);
+  const error = kubeletErrors.get(host);
+  const wrongName = wrongNodeName(view, host);
+  if (error !== undefined) {
+    const message = `the kubelet on ${host} exits after each start: ${said(error)}`;
+    const action = 'Correct what the kubelet names, such as a field of spec.kubelet, then run keelson apply.';
+    found.push(finding('status.kubelet', 'warning', message, { host, action }));
+  } else if (wrongName !== null) {
+    const message = `the host name of ${host} has changed to ${said(wrongName)}, and its kubelet takes that for the node’s name`;
+    const action = 'Run keelson apply, which gives the kubelet its node’s name for good.';
+    found.push(finding('status.kubelet', 'warning', message, { host, action, ...insteadOfApply(plan) }));
+  } else if (!isUp(kubelet)) {
+    const state = kubelet?.crashLoops ? 'in a crash loop' : (kubelet?.active ?? 'not installed');
     const pods = view.desired.members.some((m) => m.host === host) ? 'etcd' : 'a pod';
-    const message = `the kubelet on ${host} is ${said(kubelet)}: nothing would start ${pods} again there`;
+    const message = `the kubelet on ${host} is ${said(state)}: nothing would start ${pods} again there`;
     found.push(finding('status.kubelet', 'warning', message, { host, ...insteadOfApply(plan) }));
   }
   const containerd = units.value.get(CONTAINERD);

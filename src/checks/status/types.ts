@@ -1,5 +1,6 @@
 import type { Cause } from '../../diagnosis/component-cause.ts';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
+import type { PodReach } from '../../facts/pod-reach.ts';
 import type { PreflightFacts } from '../../facts/preflight/types.ts';
 import type { StaticPods } from '../../facts/static-pods.ts';
 import type { View } from '../../facts/types.ts';
@@ -198,6 +199,10 @@ export interface StatusInput {
   staticPods: ReadonlyMap<HostId, StaticPods>;
   /** The reasons why API servers are not ready, if their machines' logs show them. */
   causes: ReadonlyMap<HostId, Cause>;
+  /** The errors with which kubelets exit after each start. */
+  kubeletErrors: ReadonlyMap<HostId, string>;
+  /** What a pod on each Ready node would meet. */
+  reach: ReadonlyMap<HostId, PodReach>;
   /** MAC addresses that answer for the virtual IP, other than that of the machine that should hold it. */
   strangers: readonly string[];
   room: ReadonlyMap<HostId, Pick<PreflightFacts, 'disks'>>;

@@ -12,6 +12,15 @@ export function serviceReach(api: string, dns: string, name: string): ReadComman
   return readCommand('service-reach', script(text, [api, dns, question(name)]), { timeoutMs: 15_000 });
 }
 
+/**
+ * Asks DNS servers for a name, all at once. Prints `answer=ADDRESS|HEX` for each, where HEX is as for {@link serviceReach}, or empty. Prints `resolver=missing`
+ * if `resolvConf` names a file that does not exist.
+ */
+export function podReach(resolvConf: string, name: string, servers: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './pod-reach.sh');
+  return readCommand('pod-reach', script(text, [resolvConf, question(name), ...servers]), { timeoutMs: 15_000 });
+}
+
 /** Returns the query for a name, with each byte escaped. */
 function question(name: string): string {
   return Array.from(dnsQuestion(name), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
@@ -21,11 +30,14 @@ function question(name: string): string {
 export function reachProblem(stdout: string): string | null {
   const problems: string[] = [];
   if (!/^api=ok$/m.test(stdout)) problems.push('the Service kubernetes.default accepts no connection');
-  const [, header] = /^dns=([0-9a-f]{28})$/m.exec(stdout) ?? [];
-  if (header === undefined) problems.push('the cluster’s DNS does not answer');
-  else {
-    const problem = answerProblem(Uint8Array.from(header.match(/../g) ?? [], (hex) => Number.parseInt(hex, 16)));
-    if (problem !== null) problems.push(`the cluster’s DNS does not know kubernetes.default.svc (${problem})`);
-  }
+  const dns = dnsProblem(/^dns=(.*)$/m.exec(stdout)?.[1] ?? '');
+  if (dns !== null) problems.push(`the cluster’s DNS ${dns}`);
   return problems.length === 0 ? null : problems.join('; ');
+}
+
+/** Returns what is wrong with a DNS server, from the first bytes of its answer; null if it has resolved the name. */
+export function dnsProblem(header: string): string | null {
+  if (!/^[0-9a-f]{28}$/.test(header)) return 'does not answer';
+  const problem = answerProblem(Uint8Array.from(header.match(/../g) ?? [], (hex) => Number.parseInt(hex, 16)));
+  return problem === null ? null : `does not know kubernetes.default.svc (${problem})`;
 }

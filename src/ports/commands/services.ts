@@ -2,7 +2,7 @@ import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../command.ts';
 
 const PROPERTIES =
-  'Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,MainPID,ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic,ExecStart,FragmentPath,DropInPaths';
+  'Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,MainPID,NRestarts,ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic,ExecStart,FragmentPath,DropInPaths';
 
 /**
  * Prints the state of systemd units, in this order:

@@ -18,7 +18,7 @@ import { formerDataDir } from '../../state/former-data-dir.ts';
 import { countsInVain, lossOf } from '../../state/lost-member.ts';
 import { hasManifest, memberHealth } from '../../state/member-health.ts';
 import { isMember } from '../../state/new-member.ts';
-import { refuseEndedKubelet } from '../kubernetes/kubelet/node-kubelet-config.ts';
+import { refuseEndedKubelet } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { must } from '../lib/must.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { whenConnected } from '../lib/when-connected.ts';

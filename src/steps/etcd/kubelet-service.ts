@@ -12,13 +12,15 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { makeDirectory } from '../../ports/commands/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
+import { isFounded } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { etcdKubeletConfig } from '../../render/kubelet-config.ts';
 import { kubeletDropIn } from '../../render/systemd.ts';
-import { factOf, newerThan } from '../../state/fact.ts';
+import { factOf, isUp, newerThan } from '../../state/fact.ts';
 import { isOtherMinor } from '../../state/former-kubelet.ts';
 import { restartReplacesEtcd } from '../../state/pod-cgroup.ts';
 import { etcdReplaced } from '../kubernetes/kubelet/pods-replaced.ts';
+import { kubeletStays, withRollback } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges, folderChanges, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -58,7 +60,7 @@ export const kubeletService = defineStep({
       ...kubeletFiles(view, on).flatMap((spec) => fileChanges(files, spec)),
     ];
     if (unit === undefined || !unit.enabled) changes.push({ summary: `enable ${KUBELET}` });
-    if (unit?.active !== 'active') changes.push({ summary: `start ${KUBELET}` });
+    if (!isUp(unit)) changes.push({ summary: `start ${KUBELET}` });
     else if (changes.length > 0 || stale(view, on))
       changes.push({
         summary: restartEndsEtcd(view, on)
@@ -77,9 +79,16 @@ export const kubeletService = defineStep({
     const endsEtcd = restartEndsEtcd(view, on);
     if (endsEtcd) await letAnotherLead(world, view, on);
     await must(world, systemctl('restart', [KUBELET]));
+    if (needsWait(view))
+      await withRollback(world, view, on, { path: paths.kubeletConfig, restart: () => kubeletStays(world, view, on) });
     if (endsEtcd) await etcdReplaced(world, view, on);
   },
 });
+
+/** A bootstrap with keelson's own settings saves the wait for the kubelet. Its next step waits for the kubelet's pod in any case. */
+function needsWait({ desired }: View): boolean {
+  return isFounded(desired.cluster.phase) || Object.keys(desired.config.spec.kubelet).length > 0;
+}
 
 /** Whether etcd's container is replaced when the kubelet restarts with the wanted configuration. */
 export function restartEndsEtcd(view: View, on: HostId): boolean {

@@ -6,7 +6,7 @@ import { restartReplacesPods } from '../../state/pod-cgroup.ts';
 import { issueKubeletCertificate } from '../kubernetes/kubelet/kubelet-certificate.ts';
 import { kubeconfigOf } from '../kubernetes/kubelet/node-kubeconfig.ts';
 import { runningConfig } from '../kubernetes/kubelet/node-kubelet.ts';
-import { restartKubelet } from '../kubernetes/kubelet/node-kubelet-config.ts';
+import { restartKubelet } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';

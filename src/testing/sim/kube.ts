@@ -107,6 +107,8 @@ export class SimKube {
   /** The deprecated APIs that clients have used. */
   deprecatedUses: readonly KubeDeprecatedUse[] = [];
   #issued = 0;
+  /** The nodes that the pod network no longer connects with other nodes. */
+  readonly withoutPodRoutes = new Set<string>();
 
   constructor(options: SimKubeOptions) {
     this.#options = options;

@@ -104,10 +104,14 @@ export function startKubelet(
   if (hasLocalSocket(kubeadm)) put(at, INSTANCE_CONFIG, instanceConfig(), '644');
   const { taints = [], kubeletExtraArgs = [] } = registration;
   const ofKubeadm = writtenFlags(kubeadm);
+  const name = nameOf(at, registration);
   const flags = [
     ...ofKubeadm,
-    ...kubeletExtraArgs.map(({ name, value }) => `--${name}=${value}`),
-    `--hostname-override=${nameOf(at, registration)}`,
+    ...kubeletExtraArgs.map((arg) => `--${arg.name}=${arg.value}`),
+    // kubeadm adds this flag only if the names differ.
+    ...(name === (m.hostname ?? m.id) || kubeletExtraArgs.some((arg) => arg.name === 'hostname-override')
+      ? []
+      : [`--hostname-override=${name}`]),
     ...(registersTaints && taints.length > 0
       ? [`--register-with-taints=${taints.map(({ key, value = '', effect }) => `${key}=${value}:${effect}`).join(',')}`]
       : []),
@@ -236,7 +240,7 @@ export function registered(store: KubeStore, name: string): boolean {
 }
 
 export function nameOf({ m }: Place, { name }: Registration): string {
-  return name ?? m.id;
+  return name ?? m.hostname ?? m.id;
 }
 
 export function put({ m, world }: Place, path: string, content: string, mode = '600'): void {

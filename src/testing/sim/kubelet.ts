@@ -39,13 +39,14 @@ const configured = remembered((text): { nodeName: string; server: string; token:
   };
 });
 
-/** Returns the machine's kubelet. Returns null when it is not running, or has no kubeconfig. */
+/** Returns the machine's kubelet. Returns null when it is not running, has no kubeconfig, or uses a name that its certificate does not allow. */
 export function kubeletOf(machine: SimMachine): SimKubelet | null {
   const text = machine.files.get(KUBECONFIG)?.content;
   const unit = unitOf(machine, 'kubelet.service');
   if (!machine.up || text === undefined || unit.state !== 'active') return null;
   const flags = machine.files.get(KUBELET_FLAGS)?.content ?? '';
   const { nodeName, server } = configured(text);
+  if ((unit.nodeName ?? nodeName) !== nodeName) return null;
   const version = unit.version ?? machine.program('kubelet')?.version ?? '';
   return { nodeName, server, version, ...flagsIn(flags) };
 }

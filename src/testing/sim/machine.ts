@@ -78,6 +78,8 @@ export class SimMachine {
   readonly id: HostId;
   address: string;
   machineId: string;
+  /** The host name, if it differs from `id`. */
+  hostname: string | null = null;
   boots = 0;
   /** Whether a reboot is pending: keelson has requested it, but the machine has not gone down yet. */
   reboots = false;

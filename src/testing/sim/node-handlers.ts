@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { urlHost } from '../../desired/members.ts';
+import { paths } from '../../desired/paths.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './handler.ts';
 import { readKubeadmConfig } from './kubeadm-config.ts';
@@ -8,6 +9,9 @@ import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { ofFiles } from './read-handlers.ts';
 import { REFUSED, unitOf } from './systemd.ts';
+
+/** The length and the header of a DNS response with one address. */
+const DNS_ANSWER = '002d4b4c81800001000100000000';
 
 const KUBECONFIGS = ['admin', 'super-admin', 'kubelet', 'bootstrap-kubelet', 'controller-manager', 'scheduler'];
 const MANIFESTS = '/etc/kubernetes/manifests';
@@ -45,7 +49,7 @@ export const nodeHandlers = {
   /** Simulated API servers write no audit log. */
   'audit-events': () => ok('absent\n'),
   'node-words': (m, _c, world) => {
-    const ends = REFUSED.test(m.files.get(KUBELET_CONFIG)?.content ?? '');
+    const ends = [KUBELET_CONFIG, paths.kubeletConfig].some((path) => REFUSED.test(m.files.get(path)?.content ?? ''));
     const said = 'E0101 00:00:00.000000 1 run.go:72] "command failed" err="imageGCHighThresholdPercent is too high"';
     const etcd = world.etcd.restartsOfEnded(m.id);
     return ok(
@@ -117,8 +121,23 @@ export const nodeHandlers = {
   'other-holders': () => ok(),
   'heard-routers': () => ok(),
   'listen-for-routers': () => ok(),
-  'service-reach': (m, _c, world) =>
-    ok(world.kube.reach(m, 'any') === null ? '' : 'api=ok\ndns=002d4b4c81800001000100000000\n'),
+  'service-reach': (m, _c, world) => ok(world.kube.reach(m, 'any') === null ? '' : `api=ok\ndns=${DNS_ANSWER}\n`),
+  'pod-reach': (m, c, world) => {
+    const [resolvConf = '', , ...addresses] = args(c);
+    const pods = world.kube.reach(m, 'any')?.all('Pod') ?? [];
+    const answers = (address: string): boolean => {
+      const pod = pods.find(({ status }) => (status as { podIP?: string } | undefined)?.podIP === address);
+      if (pod === undefined) return address === '10.96.0.10';
+      const ends = [m.id, (pod.spec as { nodeName: string }).nodeName];
+      return !ends.some((node) => world.kube.withoutPodRoutes.has(node));
+    };
+    return ok(
+      text([
+        ...(resolvConf === '' || m.files.has(resolvConf) ? [] : ['resolver=missing']),
+        ...addresses.map((address) => `answer=${address}|${answers(address) ? DNS_ANSWER : ''}`),
+      ]),
+    );
+  },
   'disable-servers': () => ok(),
   'check-load-balancer': (m, c) => {
     const [program = ''] = args(c);

@@ -34,7 +34,7 @@ export const readHandlers = {
       text([
         `machineId=${m.machineId}`,
         `bootId=${m.bootId}`,
-        `hostname=${m.id}`,
+        `hostname=${m.hostname ?? m.id}`,
         'architecture=x86_64',
         'kernel=6.1.0-simulated',
         'uid=0',

@@ -19,6 +19,8 @@ export interface SimUnit {
   readonly readAtStart: ReadonlyMap<string, string>;
   /** The parent cgroup of a kubelet's pods. The kubelet determines it at startup. */
   readonly podsIn?: string;
+  /** The node's name as a kubelet has determined it at startup. */
+  readonly nodeName?: string;
   /** The version of the running kubelet or containerd process. The binary on disk may have been replaced since the start. */
   readonly version?: string;
 }
@@ -152,8 +154,15 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
     startedAt: runs ? wallMs / 1000 + START_DELAY_S : 0,
     readAtStart: new Map(runs && config !== null && text !== undefined ? [[config.path, text]] : []),
     ...(runs && name === 'containerd.service' ? { version: machine.files.get(program)?.program?.version ?? '' } : {}),
-    ...(runs && kubelet !== undefined ? { podsIn: podsIn(machine, text ?? ''), version: kubelet } : {}),
+    ...(runs && kubelet !== undefined
+      ? { podsIn: podsIn(machine, text ?? ''), version: kubelet, nodeName: nameAtStart(machine) }
+      : {}),
   });
+}
+
+function nameAtStart(machine: SimMachine): string {
+  const flags = machine.files.get(KUBELET_FLAGS)?.content ?? '';
+  return /--hostname-override=([^\s"]+)/.exec(flags)?.[1] ?? machine.hostname ?? machine.id;
 }
 
 /** Whether the kubelet's client certificate has expired. The kubelet then needs a bootstrap token to get a new one, and exits without it. */

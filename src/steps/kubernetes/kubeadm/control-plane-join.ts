@@ -1,7 +1,7 @@
 import { goDurationSeconds } from '../../../config/fields/duration.ts';
 import { components } from '../../../desired/components.ts';
 import { chainOf } from '../../../desired/key-rotation.ts';
-import { API_SERVER_PORT, controlPlaneEndpoint, kubeadmNodeOf } from '../../../desired/kubeadm-cluster.ts';
+import { API_SERVER_PORT, controlPlaneEndpoint, registrationOf } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
@@ -72,12 +72,12 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
       await placeMissingManifests(world, view, on);
       return mark(world, cluster.through, nodeOf(view, on).name);
     }
-    const { config, criSocket, clusterKeys } = view.desired;
+    const { config, clusterKeys } = view.desired;
     const { controlPlane } = config.spec;
     const sha256 = publicKeySha256(clusterKeys.get('kubernetes-ca') ?? '');
     if (sha256 === null) throw new KeelsonError('vault.absent', 'the vault holds no Kubernetes CA');
     const node = nodeOf(view, on);
-    const registration = kubeadmNodeOf(config, node, criSocket, view.desired.files);
+    const registration = registrationOf(view.desired, node);
     const state = factOf(view, on, 'node');
     // An interrupted join may not have written any manifest yet, because kubeadm configures the kubelet first.
     const begun = kubeadmBegan(state) || state?.kubeletConfigured === true || state?.kubeconfigs.has('admin') === true;

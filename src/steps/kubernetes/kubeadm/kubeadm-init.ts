@@ -1,7 +1,7 @@
 import {
   API_SERVER_PORT,
   kubeadmClusterOf,
-  kubeadmNodeOf,
+  registrationOf,
   withExistingEtcd,
 } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
@@ -83,9 +83,9 @@ export const kubeadmInit = defineStep({
     const silent = mayBeWhole && lackingOf(view) === null && !(await needsInit(world));
     if (silent && (await apiServerBack(world, view, { withinMs: RESTART_MS })))
       throw new KeelsonError('kube.unreachable', 'the API server was not ready, and is now', { host: on });
-    const { config, criSocket } = view.desired;
+    const { config } = view.desired;
     const node = nodeOf(view, on);
-    const registration = kubeadmNodeOf(config, node, criSocket, view.desired.files);
+    const registration = registrationOf(view.desired, node);
     const runtime = factOf(view, on, 'runtime');
     const { spec } = config;
     // This token is never used. Without it kubeadm would create a token that is valid for a day.

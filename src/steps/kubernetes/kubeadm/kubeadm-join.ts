@@ -1,4 +1,4 @@
-import { controlPlaneEndpoint, kubeadmNodeOf } from '../../../desired/kubeadm-cluster.ts';
+import { controlPlaneEndpoint, registrationOf } from '../../../desired/kubeadm-cluster.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -39,10 +39,10 @@ export const workerJoin = defineStep({
     if (joined(view, on)) return completeSocketAnnotation(world, view, on);
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    const { config, criSocket, clusterKeys } = view.desired;
+    const { config, clusterKeys } = view.desired;
     const sha256 = publicKeySha256(clusterKeys.get('kubernetes-ca') ?? '');
     if (sha256 === null) throw new KeelsonError('vault.absent', 'the vault holds no Kubernetes CA');
-    const registration = kubeadmNodeOf(config, nodeOf(view, on), criSocket, view.desired.files);
+    const registration = registrationOf(view.desired, nodeOf(view, on));
     const state = factOf(view, on, 'node');
     const begun = state !== null && (state.kubeletConfigured || state.kubeconfigs.size > 0);
     await awaitFormerKubelet(world, view, on);

@@ -15,7 +15,7 @@ import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { runningConfig } from './node-kubelet.ts';
-import { restartKubelet } from './node-kubelet-config.ts';
+import { restartKubelet } from './restart-kubelet.ts';
 
 /**
  * Issues a new client certificate for a kubelet whose certificate has expired. This happens when the machine was off for too long, or when nobody signed the

@@ -2,40 +2,26 @@ import { patchedKubeletFields } from '../../../config/fields/kubeadm-patches.ts'
 import type { Node } from '../../../desired/nodes.ts';
 import { paths } from '../../../desired/paths.ts';
 import { KUBELET } from '../../../desired/units.ts';
-import { lastWords } from '../../../diagnosis/last-words.ts';
-import { nodeWordsText } from '../../../diagnosis/node-words.ts';
-import { askFact } from '../../../facts/probe.ts';
-import { unitsProbe } from '../../../facts/services.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ifTold } from '../../../ports/answer.ts';
-import { systemctl } from '../../../ports/commands/services.ts';
 import { isFounded } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
-import { letAnotherLead } from '../../etcd/leadership.ts';
 import { fileChanges } from '../../lib/compare.ts';
-import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
-import { wordsOf } from '../kubeadm/kubeadm.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
-import { podsReplaced } from './pods-replaced.ts';
-
-/** How long a kubelet must run to count as started. A kubelet that rejects its configuration exits within a second. */
-const STAYS_MS = 5_000;
-const STARTS_MS = 60_000;
-const POLL_MS = 500;
+import { POLL_MS, restartKubelet, STARTS_MS, withRollback } from './restart-kubelet.ts';
 
 /**
  * Runs a node's kubelet with the settings of spec.kubelet, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
@@ -74,20 +60,10 @@ export const nodeKubeletConfig = defineStep({
     await othersStay(world, view, on);
     await recordTold(world, view);
     await placeFiles(world, view, on, [file]);
-    await restartKubelet(world, view, on, file.content);
+    const restart = () => restartKubelet(world, view, on, file.content);
+    await withRollback(world, view, on, { path: file.path, restart });
   },
 });
-
-/** Restarts the kubelet, which reads `config` at startup. Waits until the kubelet stays up, and until any pods that it has replaced run again. */
-export async function restartKubelet(world: World, view: View, on: HostId, config: string): Promise<void> {
-  const before = factOf(view, on, 'units').get(KUBELET)?.mainPid ?? 0;
-  const replaces = restartReplacesPods(view, on, config);
-  if (replaces) await letAnotherLead(world, view, on);
-  await must(world, systemctl('restart', [KUBELET]));
-  // A successful restart proves nothing, because a crash-looping kubelet also looks healthy for a moment after each start.
-  await kubeletStays(world, view, on, before);
-  if (replaces) await podsReplaced(world, view, on);
-}
 
 /** Whether this step would replace the containers of the machine's pods. */
 function nodeRestartReplacesPods(view: View, on: HostId): boolean {
@@ -146,33 +122,4 @@ function isDownWithIt(view: View, { host, name }: Node): boolean {
   if (nodeFactOf(view, name)?.silent !== true || facts?.files.is !== 'known' || facts.node.is !== 'known') return false;
   const file = kubeletFile(view, host);
   return file !== null && fileChanges(facts.files.value, file).length === 0;
-}
-
-/** Rejects with `kubelet.ends` if the kubelet is known to be down, and does not come back. */
-export async function refuseEndedKubelet(world: World, view: View, on: HostId): Promise<void> {
-  const unit = (await ifTold(askFact(world.host, unitsProbe, view.desired, world.signal)))?.get(KUBELET);
-  if (unit !== undefined && unit.active !== 'active') await kubeletStays(world, view, on, 0);
-}
-
-/** Waits until a new process of the kubelet has run for {@link STAYS_MS}. Rejects with `kubelet.ends`. */
-export async function kubeletStays(world: World, view: View, on: HostId, before: number): Promise<void> {
-  let runs = { pid: 0, since: 0 };
-  world.note('waiting for the kubelet');
-  const late = await waitUntil(world, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-    const units = await ifTold(askFact(world.host, unitsProbe, view.desired, world.signal));
-    const unit = units?.get(KUBELET);
-    const now = world.clock.monotonicMs();
-    const pid = unit?.active === 'active' && unit.mainPid !== before ? unit.mainPid : 0;
-    if (pid === 0 || pid !== runs.pid) runs = { pid, since: now };
-    else if (now - runs.since >= STAYS_MS) return null;
-    return 'it does not go on';
-  });
-  if (late === null) return;
-  const words = await wordsOf(world, (text) => text);
-  const said = lastWords(words?.complaints ?? []);
-  const message = `the kubelet on ${on} does not stay up`;
-  throw new KeelsonError('kubelet.ends', said === '' ? message : `${message}: ${said}`, {
-    host: on,
-    ...(words === null ? {} : { output: nodeWordsText(words) }),
-  });
 }

@@ -7,6 +7,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import { kubeadmDropIn, kubeletWithoutProxy } from '../../../render/systemd.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
+import { flagsWithNodeName, wrongNodeName } from '../../../state/node-name.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
 import { hasOldKubelet } from '../../../state/workers-behind.ts';
 import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
@@ -16,11 +17,12 @@ import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
-import { kubeletFile, restartKubelet } from './node-kubelet-config.ts';
+import { kubeletFile } from './node-kubelet-config.ts';
+import { restartKubelet } from './restart-kubelet.ts';
 
 /**
  * Prepares a node's kubelet as kubeadm expects it: enabled, with the drop-in that the packages install. kubeadm itself configures and starts the kubelet. If
- * the kubelet was stopped later, this step starts it again.
+ * the kubelet was stopped later, this step starts it again. It also keeps the node's name independent of the host name.
  */
 export const nodeKubelet = defineStep({
   kind: 'node-kubelet',
@@ -29,6 +31,8 @@ export const nodeKubelet = defineStep({
   attempts: 2,
   settleMs: 60_000,
   parse: noParams,
+  stops: (_params, view, on) =>
+    view.desired.controlPlanes.has(on) && wrongNodeName(view, on) !== null ? ['kube-apiserver'] : [],
   title: (_params, on) => `prepare the kubelet of ${on} for kubeadm`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
   judge: (_params, view, on) => {
@@ -36,6 +40,11 @@ export const nodeKubelet = defineStep({
     const unit = factOf(view, on, 'units').get(KUBELET);
     const changes: Change[] = filesOf(view, on).flatMap((spec) => fileChanges(files, spec));
     if (unit?.enabled !== true) changes.push({ summary: `enable ${KUBELET}` });
+    const wrongName = wrongNodeName(view, on);
+    if (wrongName !== null) {
+      const summary = `restart ${KUBELET}, which runs under the new host name ${wrongName}; this may replace static pods`;
+      return needed([...changes, { summary }], view.desired.controlPlanes.has(on) ? 'disruptive' : 'safe');
+    }
     if (!isStopped(view, on)) return needed(changes);
     const replaces = restartReplacesPods(view, on, runningConfig(view, on));
     changes.push({ summary: `start ${KUBELET}${replaces ? ', which replaces the containers of its pods' : ''}` });
@@ -46,7 +55,7 @@ export const nodeKubelet = defineStep({
     await placeFiles(world, view, on, filesOf(view, on));
     if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await must(world, systemctl('enable', [KUBELET]));
     await must(world, systemctl('daemon-reload'));
-    if (!isStopped(view, on)) return;
+    if (!isStopped(view, on) && wrongNodeName(view, on) === null) return;
     await restartKubelet(world, view, on, runningConfig(view, on));
   },
 });
@@ -74,7 +83,7 @@ function isStopped(view: View, on: HostId): boolean {
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
   const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;
-  return [...nodeKubeletFiles(view, on), ...(config === null ? [] : [config])];
+  return [...nodeKubeletFiles(view, on), ...[config, flagsWithNodeName(view, on)].filter((file) => file !== null)];
 }
 
 /**

@@ -9,7 +9,7 @@ import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
 import { needed, restartRisk } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
-import { restartKubelet } from './node-kubelet-config.ts';
+import { restartKubelet } from './restart-kubelet.ts';
 
 /**
  * Makes the kubelet of a control plane register its node again after somebody has deleted the Node. The kubelet is restarted, because it registers only at

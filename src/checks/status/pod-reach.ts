@@ -1,0 +1,87 @@
+import { serviceAddresses } from '../../desired/service-addresses.ts';
+import type { PodReach } from '../../facts/pod-reach.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { nodeOf } from '../../state/cluster-view.ts';
+import { list, said } from '../text.ts';
+import { ofCluster } from './nodes.ts';
+
+type Tested = readonly (readonly [HostId, PodReach])[];
+
+/** Finds Ready nodes on which no pod starts, or whose pods reach no DNS or no other node. */
+export const podReach = ofCluster(({ view, reach }) => {
+  const tested = [...reach];
+  const resolvers = tested.flatMap(([host, { missingResolver: file }]) =>
+    file === null ? [] : [noResolver(host, file)],
+  );
+  if (view.desired.config.spec.network.cni.kind === 'none') return resolvers;
+  const cutOff = brokenPaths(view, tested);
+  // The DNS Service leads to pods on other nodes, so a broken path explains its silence.
+  return [...resolvers, ...(cutOff.length > 0 ? cutOff : silentDns(view, tested))];
+});
+
+function noResolver(host: HostId, file: string): Finding {
+  return finding(
+    'node.network',
+    'error',
+    `no new pod starts on ${host}: the kubelet’s resolvConf ${said(file)} is missing`,
+    {
+      host,
+      action: `Start the service that writes the file, such as systemd-resolved. Or set spec.kubelet.resolvConf to a file that every node has, such as /etc/resolv.conf, and run keelson apply.`,
+    },
+  );
+}
+
+/** A NetworkPolicy can keep a machine from CoreDNS although its pods get through. Only flannel is known to enforce none. */
+function severityIn(view: View): Finding['severity'] {
+  return view.desired.config.spec.network.cni.kind === 'flannel' ? 'error' : 'warning';
+}
+
+function brokenPaths(view: View, tested: Tested): readonly Finding[] {
+  const targets = new Set(tested.flatMap(([, { peers }]) => [...peers.keys()]));
+  const unreached = [...targets].filter((name) => {
+    const results = tested.flatMap(([, { peers }]) => peers.get(name) ?? []);
+    return results.length > 1 && !results.includes(true);
+  });
+  const found = (node: string, message: string): Finding => {
+    const host = view.desired.nodes.find(({ name }) => name === node)?.host;
+    return finding('node.network', severityIn(view), message, {
+      ...(host && { host }),
+      action: pathAdvice(view, node),
+    });
+  };
+  return [
+    ...unreached.map((name) => found(name, `no other node reaches the CoreDNS pod on ${said(name)}`)),
+    ...tested.flatMap(([host, { peers }]) => {
+      const { name } = nodeOf(view, host);
+      const lost = [...peers].flatMap(([peer, answers]) => (answers || unreached.includes(peer) ? [] : [said(peer)]));
+      if (lost.length === 0 || unreached.includes(name)) return [];
+      return [found(name, `${name} does not reach the pods on ${list(lost)}`)];
+    }),
+  ];
+}
+
+function pathAdvice(view: View, node: string): string {
+  if (view.desired.config.spec.network.cni.kind !== 'flannel')
+    return `Check that the firewall of ${said(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy keeps nodes from CoreDNS, this is no fault.`;
+  return `Check that the firewall of ${said(node)} allows UDP port 8472. A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${said(node)}`;
+}
+
+function silentDns(view: View, tested: Tested): readonly Finding[] {
+  const failing = tested.flatMap(([host, { dns }]) => (dns === null || dns.problem === null ? [] : [{ host, ...dns }]));
+  const { dns: service } = serviceAddresses(view.desired.config);
+  return [...new Set(failing.map(({ address }) => address))].map((address) => {
+    const same = failing.filter((one) => one.address === address);
+    const hosts = same.map(({ host }) => host);
+    const message = `pods on ${list(hosts, 3)} cannot resolve names: their DNS address ${address} ${same[0]?.problem}`;
+    const action =
+      address === service
+        ? 'Look at the pods of kube-proxy on these nodes, and at those of CoreDNS: kubectl -n kube-system get pods -o wide.'
+        : `CoreDNS has the address ${service}. Start the server at ${address}, or set spec.kubelet.clusterDNS to [${service}], run keelson apply, and restart the pods.`;
+    return finding('node.network', severityIn(view), message, {
+      ...(hosts.length === 1 && { host: hosts[0] }),
+      action,
+    });
+  });
+}

@@ -1,0 +1,102 @@
+import { parse, YAMLParseError } from 'yaml';
+import type { Node } from '../desired/nodes.ts';
+import { paths } from '../desired/paths.ts';
+import { KeelsonError } from '../model/errors.ts';
+import type { HostId } from '../model/ids.ts';
+import { parseIp } from '../model/ip.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import { remembered } from '../model/remembered.ts';
+import { ask } from '../ports/answer.ts';
+import { dnsProblem, podReach } from '../ports/commands/service-reach.ts';
+import type { ReadHost } from '../ports/host.ts';
+import type { KubeApi } from '../ports/kube-api.ts';
+import { listAll } from '../ports/kube-list.ts';
+import { keyValues } from './probe.ts';
+import type { KubeNodeFact, View } from './types.ts';
+
+/** What a pod on one node would meet. It is tested from the machine, which uses the same routes and Service rules as its pods. */
+export interface PodReach {
+  /** The kubelet's `resolvConf`, if that file is missing. No pod starts without it. */
+  missingResolver: string | null;
+  /** The DNS address that pods get, and its problem. Null if it was not asked. */
+  dns: { address: string; problem: string | null } | null;
+  /** Whether a CoreDNS pod on another node has answered, by the name of that node. */
+  peers: ReadonlyMap<string, boolean>;
+}
+
+/** Each node asks pods on this many other nodes. With two, a node's own fault can be told from that of the other node. */
+const PEERS = 2;
+
+/** Tests each Ready node in one round trip. A node that cannot be tested is left out. */
+export async function gatherPodReach(
+  view: View,
+  { hosts, kube }: { hosts: ReadonlyMap<HostId, ReadHost>; kube: KubeApi },
+  signal: AbortSignal,
+): Promise<ReadonlyMap<HostId, PodReach>> {
+  const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
+  if (cluster === null) return new Map();
+  const selection = { namespace: 'kube-system', labels: 'k8s-app=kube-dns' };
+  const call = { on: cluster.through, signal };
+  const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'Pod' }, selection).catch(untested);
+  const servers = dnsServersIn(listed?.is === 'ok' ? listed.objects : [], cluster.nodes);
+  const tested = view.desired.nodes.map(async (node): Promise<[HostId, PodReach][]> => {
+    const host = hosts.get(node.host);
+    if (host === undefined || cluster.nodes.get(node.name)?.ready !== true) return [];
+    const reach = await testOn(view, node, { host, servers }, signal).catch(untested);
+    return reach === null ? [] : [[node.host, reach]];
+  });
+  return new Map((await Promise.all(tested)).flat());
+}
+
+/** Other findings report a machine or an API server that does not answer. */
+function untested(error: unknown): null {
+  if (error instanceof KeelsonError || error instanceof YAMLParseError) return null;
+  throw error;
+}
+
+interface PodShape {
+  spec?: { nodeName?: string };
+  status?: { podIP?: string; conditions?: readonly { type: string; status: string }[] };
+}
+
+/** Returns the address of one ready CoreDNS pod for each Ready node that has one. */
+function dnsServersIn(
+  pods: readonly KubeObject[],
+  nodes: ReadonlyMap<string, KubeNodeFact>,
+): ReadonlyMap<string, string> {
+  return new Map(
+    pods.flatMap((pod): [string, string][] => {
+      const { spec: { nodeName = '' } = {}, status: { podIP = '', conditions = [] } = {} } = pod as PodShape;
+      const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+      const serves = isReady && pod.metadata.deletionTimestamp === undefined && nodes.get(nodeName)?.ready === true;
+      return serves && parseIp(podIP) !== null ? [[nodeName, podIP]] : [];
+    }),
+  );
+}
+
+const settingsOf = remembered((text) => (parse(text) ?? {}) as { clusterDNS?: readonly string[]; resolvConf?: string });
+
+async function testOn(
+  { desired, facts }: View,
+  node: Node,
+  { host, servers }: { host: ReadHost; servers: ReadonlyMap<string, string> },
+  signal: AbortSignal,
+): Promise<PodReach | null> {
+  const files = facts.hosts.get(node.host)?.files;
+  const config = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
+  if (config === undefined) return null;
+  const { clusterDNS = [], resolvConf = '' } = settingsOf(config);
+  // Without a ready CoreDNS pod, silence says nothing about this node.
+  const own = clusterDNS.filter((address) => servers.size > 0 && parseIp(address) !== null).slice(0, 1);
+  const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);
+  const name = `kubernetes.default.svc.${desired.config.spec.network.dnsDomain}`;
+  const { stdout } = await ask(host, podReach(resolvConf, name, [...own, ...peers.map(([, ip]) => ip)]), signal);
+  const said = keyValues(stdout);
+  const answers = new Map((said.get('answer') ?? []).map((line) => line.split('|') as [string, string]));
+  const [address] = own;
+  return {
+    missingResolver: said.has('resolver') ? resolvConf : null,
+    dns: address === undefined ? null : { address, problem: dnsProblem(answers.get(address) ?? '') },
+    peers: new Map(peers.map(([peer, ip]) => [peer, (answers.get(ip) ?? '') !== ''])),
+  };
+}

@@ -1,0 +1,84 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { waitFor } from '../../lab/poll.ts';
+import type { Finding } from '../../src/model/finding.ts';
+import type { TestCluster } from './harness.ts';
+import { createNodes, kubectl } from './nodes.ts';
+
+// These faults come after the join. Each case follows the advice of `status` until the cluster is healthy.
+
+const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
+const LONG = { timeout: 900_000 };
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await createNodes({ name: 'e2e-pod-health', machines: [{ name: 'cp-0' }, { name: 'worker-0' }] });
+  await cluster.install();
+}, 900_000);
+afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+const status = async () => JSON.parse((await cluster.keelson(['status', '-o', 'json'])).stdout);
+const sh = (host: string, script: string) => cluster.machine(host).exec(['sh', '-euc', script]);
+const isHealthy = () => waitFor('a healthy cluster', 300_000, async () => (await status()).healthy || undefined, 1000);
+
+function reported(words: RegExp) {
+  const find = async () => (await status()).findings.find(({ message }: Finding) => words.test(message));
+  return waitFor(`status to say ${words}`, 300_000, find, 1000);
+}
+
+async function applyWith(settings: object): Promise<void> {
+  cluster.editConfig(({ spec }) => Object.assign(spec.kubelet, settings));
+  await cluster.keelsonEnds(0, ['apply', '--yes']);
+}
+
+it('a node that has lost its routes is named, and a new flannel pod restores them', LONG, async () => {
+  await isHealthy();
+  await sh('worker-0', 'ip route flush dev flannel.1');
+  await reported(/ does not reach the pods on /);
+  expect((await status()).healthy).toBe(false);
+  const remove = ['-n', 'kube-flannel', 'delete', 'pod', '--field-selector', 'spec.nodeName=worker-0'];
+  await kubectl(cluster.machine('cp-0'), ...remove);
+  await isHealthy();
+});
+
+it('a DNS address that nobody serves is named', LONG, async () => {
+  await applyWith({ clusterDNS: ['10.96.0.3'] });
+  const { action } = await reported(/their DNS address 10\.96\.0\.3 does not answer/);
+  await applyWith({ clusterDNS: [/clusterDNS to \[(.*?)\]/.exec(action)?.[1]] });
+  await isHealthy();
+});
+
+it('a resolver file that is gone is named', LONG, async () => {
+  for (const { name } of cluster.machines()) await sh(name, 'cp /etc/resolv.conf /run/resolv.conf');
+  await applyWith({ resolvConf: '/run/resolv.conf' });
+  await sh('worker-0', 'rm /run/resolv.conf');
+  expect(await reported(/resolvConf \/run\/resolv\.conf is missing/)).toMatchObject({ host: 'worker-0' });
+  await applyWith({ resolvConf: '/etc/resolv.conf' });
+  await isHealthy();
+});
+
+it('a kubelet that exits with a new setting gets its previous configuration back', LONG, async () => {
+  cluster.editConfig(({ spec }) =>
+    Object.assign(spec.kubelet, { cpuManagerPolicy: 'static', reservedSystemCPUs: '0' }),
+  );
+  const { error } = await cluster.document(1, ['apply', '--yes']);
+  expect(error.message).toMatch(/policy.*It runs again with its previous configuration/);
+  await applyWith({ cpuManagerPolicy: undefined, reservedSystemCPUs: undefined });
+  await isHealthy();
+});
+
+it('nodes whose kubelets have taken a new host name come back, and keep their names from then on', LONG, async () => {
+  for (const { name } of cluster.machines()) {
+    expect(await cluster.machine(name).readFile(FLAGS)).toContain(`--hostname-override=${name}`);
+    // kubeadm alone writes no name if it equals the host name.
+    await sh(name, `sed -i -E 's/ ?--hostname-override=${name}//' ${FLAGS}; echo ${name}.example.net >/etc/hostname`);
+  }
+  await Promise.all(cluster.machines().map((machine) => machine.reboot()));
+  for (const { name } of cluster.machines()) await reported(new RegExp(`host name of ${name} has changed`));
+  await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 });
+  await isHealthy();
+  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  await sh('worker-0', 'echo other >/etc/hostname');
+  await cluster.keelsonEnds(0, ['reboot', 'worker-0', '--yes'], { timeoutMs: 600_000 });
+  await isHealthy();
+  expect(await kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', 'name')).toBe('node/cp-0\nnode/worker-0\n');
+});

@@ -1,0 +1,68 @@
+import { expect, it } from 'vitest';
+import { paths } from '../../src/desired/paths.ts';
+import { readStatus } from '../../src/operations/status.ts';
+import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import { runningCluster } from './sim/founded.ts';
+import { shapeOf, subjectOf } from './sim/world.ts';
+
+const shape = shapeOf('stacked-1+3', 'preinstalled');
+
+/** Makes a cluster with CoreDNS pods on cp-0 and worker-0, and adds `settings` to the kubelets' files. */
+async function clusterWith(settings: (host: string) => string = () => 'clusterDNS: [10.96.0.10]') {
+  const sim = await runningCluster(shape, 1);
+  for (const [n, nodeName] of ['cp-0', 'worker-0'].entries()) {
+    const metadata = { namespace: 'kube-system', name: `coredns-${n}`, labels: { 'k8s-app': 'kube-dns' } };
+    const status = { phase: 'Running', podIP: `10.244.${n}.2`, conditions: [{ type: 'Ready', status: 'True' }] };
+    sim.kube.stores()[0]?.put({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName }, status }, 'kubelet');
+  }
+  for (const machine of sim.machines.values()) {
+    const content = `${machine.files.get(paths.nodeKubeletConfig)?.content}${settings(machine.id)}\n`;
+    machine.alter(paths.nodeKubeletConfig, { content });
+  }
+  return sim;
+}
+
+async function statusOf(sim: SimCluster) {
+  const ports = sim.process().ports;
+  const report = await sim.clock.drive(readStatus({ subject: subjectOf(shape), ports }, new AbortController().signal));
+  const found = report.findings.filter(({ code }) => code === 'node.network');
+  return {
+    healthy: report.healthy,
+    found: found.map(({ host, message }) => [host, message]),
+    action: found[0]?.action,
+  };
+}
+
+it('a cluster whose pods reach each other is healthy', async () => {
+  expect(await statusOf(await clusterWith())).toEqual({ healthy: true, found: [] });
+});
+
+it.each([
+  ['worker-1', 'worker-1 does not reach the pods on cp-0 and worker-0'],
+  ['worker-0', 'no other node reaches the CoreDNS pod on worker-0'],
+])('status names %s alone when its pod network is broken', async (host, message) => {
+  const sim = await clusterWith();
+  sim.kube.withoutPodRoutes.add(host);
+  expect(await statusOf(sim)).toEqual({
+    healthy: false,
+    found: [[host, message]],
+    action: expect.stringContaining(`delete pod --field-selector spec.nodeName=${host}`),
+  });
+});
+
+it('status asks the DNS address that pods get', async () => {
+  expect(await statusOf(await clusterWith(() => 'clusterDNS: [10.96.0.3]'))).toEqual({
+    healthy: false,
+    found: [[undefined, expect.stringMatching(/^pods on cp-0, .* their DNS address 10\.96\.0\.3 does not answer$/)]],
+    action: expect.stringContaining('spec.kubelet.clusterDNS to [10.96.0.10]'),
+  });
+});
+
+it('status names a resolver file that is gone', async () => {
+  const file = '/run/systemd/resolve/resolv.conf';
+  const sim = await clusterWith((host) => (host === 'worker-2' ? `resolvConf: ${file}` : ''));
+  expect(await statusOf(sim)).toMatchObject({
+    healthy: false,
+    found: [['worker-2', `no new pod starts on worker-2: the kubelet’s resolvConf ${file} is missing`]],
+  });
+});
