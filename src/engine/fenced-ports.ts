@@ -78,6 +78,7 @@ const vaultCalls: Calls<Vault> = {
   encryptionKeys: 'reads',
   storeEncryption: 'writes',
   saveInventory: 'writes',
+  appliedConfig: 'reads',
   saveJoining: 'writes',
   saveTold: 'writes',
   forgetHostKeys: 'writes',

@@ -16,6 +16,7 @@ import { heldBy, idleChoice } from './machine-choice.ts';
 import { machinesRestorer } from './machines-restorer.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
+import { changesSinceApply } from './reports/field-changes.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
@@ -129,8 +130,13 @@ async function planIntent(
   const behind = movesOn ? await findLeftBehind(view, ports.kube, signal) : [];
   const saveFirst = (asked: AbortSignal) =>
     saveBeforeUpgrade(context, view, { configuration: context.text }, asked, context.folder);
+  const hasSteps = intent.kind === 'apply' && result.ok && result.plan.steps.length > 0;
+  const changes = hasSteps ? await changesSinceApply(view, ports.vault) : undefined;
   return {
-    report: planReport(context, intent, withFindings(result, [...before, ...behind])),
+    report: {
+      ...planReport(context, intent, withFindings(result, [...before, ...behind])),
+      ...(changes && { changes }),
+    },
     // Workers that are unreachable or refuse the SSH login do not take part in the lock.
     locked: withoutDead(ports, view, intent).machines,
     beforeNext: 'That plan is done. keelson reads the cluster again, and plans what is left.',

@@ -177,6 +177,7 @@ function vaultFiles({ cluster, caCertificate }: Desired): Rendered[] {
     { path: 'etcd-ca.key.age', mode: '600', content: null, note: sealed },
     { path: 'recipients.txt', mode: '600', content: null, note: 'written with the sealed files' },
     { path: 'inventory.json', mode: '600', content: null, note: 'what was applied last' },
+    { path: 'applied.age', mode: '600', content: null, note: sealed },
   ];
 }
 

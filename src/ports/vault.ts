@@ -295,7 +295,10 @@ export interface Vault {
   readonly encryptionKeys: () => Promise<ReadonlyMap<string, Secret>>;
   /** Records a state of the encryption, and adds keys. No key is ever removed. Rejects with `vault.conflict` when the vault has a later state. */
   readonly storeEncryption: (state: EncryptionState, added: ReadonlyMap<string, Secret>) => Promise<void>;
-  readonly saveInventory: (inventory: Inventory) => Promise<void>;
+  /** `config` is the configuration that was applied, which {@link appliedConfig} returns from then on. */
+  readonly saveInventory: (inventory: Inventory, config?: object) => Promise<void>;
+  /** Returns the configuration of the last apply. Returns null if it is missing or unreadable, because only the summary of a plan needs it. */
+  readonly appliedConfig: () => Promise<unknown>;
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;
   /** Saves the settings that nodes may have received since the inventory was written. Pass null to delete this record, once the inventory has all settings. */

@@ -62,6 +62,7 @@ export function vaultPaths(folder: string) {
     recipients: join(folder, 'recipients.txt'),
     inventory: join(folder, 'inventory.json'),
     joining: join(folder, 'joining.json'),
+    applied: join(folder, 'applied.age'),
     told: join(folder, 'told.json'),
     knownHosts: join(folder, 'known_hosts'),
     readme: join(folder, 'README.txt'),

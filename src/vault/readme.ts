@@ -28,6 +28,7 @@ backup-access.age   Sealed. Keys and credentials for the targets of backups, and
                     Lost: "keelson backup access" and "keelson login" ask for them again.
 recipients.txt      Whose identities can open the sealed files.
 inventory.json      In clear, without secrets: what was applied last. Lost: the next apply writes it again.
+applied.age         Sealed. The configuration of the last apply. Lost: the next plan does not list the changed fields.
 joining.json        In clear, without secrets, only while an apply is to be finished: the machines that it has begun to add.
                     Lost: a machine that is taken out of cluster.yaml meanwhile keeps its files and keys.
 told.json           In clear, without secrets, only while an apply is to be finished: what nodes were told since.

@@ -154,6 +154,23 @@ describe('a vault', () => {
     expect(existsSync(file('told.json'))).toBe(false);
   });
 
+  it('keeps the applied configuration sealed, also for a new recipient, and works without it', async () => {
+    const made = await filled();
+    expect(await made.appliedConfig()).toBeNull();
+    const { inventory } = (await made.read()) as { inventory: Inventory };
+    const config = { spec: { etcd: { extraArgs: [{ name: 'auth-token', value: 'a-secret' }] } } };
+    await made.saveInventory(inventory, config);
+    expect(readFileSync(file('applied.age'), 'utf8')).not.toContain('a-secret');
+    const key = await generateX25519Identity();
+    await vault({ recipients: [await identityToRecipient(key)] }).reseal();
+    writeFileSync(join(home, 'other.txt'), `${key}\n`, { mode: 0o600 });
+    expect(await vault({ identityFile: join(home, 'other.txt') }).appliedConfig()).toEqual(config);
+    writeFileSync(file('applied.age'), '<<<<<<< HEAD');
+    expect([await made.appliedConfig(), (await made.read()).is]).toEqual([null, 'open']);
+    await made.retire();
+    expect(existsSync(file('applied.age'))).toBe(false);
+  });
+
   it('keeps everything from other users, and nothing secret in clear', async () => {
     mkdirSync(folder, { recursive: true });
     chmodSync(folder, 0o755);

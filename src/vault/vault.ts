@@ -3,8 +3,9 @@ import { basename, join } from 'node:path';
 import { syncFolder } from '../files/sync-folder.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import { KeelsonError } from '../model/errors.ts';
+import { parseJson } from '../model/fields.ts';
 import { reveal } from '../model/reveal.ts';
-import type { Secret } from '../model/secret.ts';
+import { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
 import { encryptionIn } from '../ports/encryption.ts';
@@ -199,7 +200,12 @@ export function createVault(options: VaultOptions): Vault {
     },
     encryptionKeys: async () => mustBeOpen(await context.open(), options.folder).encryption?.keys ?? new Map(),
     storeEncryption: (state, added) => change((vault) => storeEncryption(context, vault, state, added)),
-    saveInventory: (inventory) =>
+    appliedConfig: async () => {
+      const vault = await context.open();
+      const text = vault.is === 'open' ? await openApplied(context, vault) : null;
+      return text === null ? null : parseJson(reveal(text));
+    },
+    saveInventory: (inventory, config) =>
       change(async (vault) => {
         if (inventory.clusterUid !== vault.identity.clusterUid)
           throw conflict('The inventory is of another cluster than the vault.');
@@ -208,6 +214,10 @@ export function createVault(options: VaultOptions): Vault {
           parseCertificate(vault.caCertificate).fingerprint256 !== inventory.caFingerprint256
         ) {
           throw conflict('The inventory names another CA than the vault’s.');
+        }
+        if (config !== undefined) {
+          const recipients = wantedRecipients(vault.age, options.recipients);
+          await writeAtomic(fs, paths.applied, await seal(new Secret(JSON.stringify(config)), recipients));
         }
         await writeAtomic(fs, paths.inventory, encodeInventory(inventory));
         // An unchanged `appliedAt` means that this call only marks machines in the existing inventory. The restore state below is cleared only by a finished
@@ -236,6 +246,12 @@ export function createVault(options: VaultOptions): Vault {
     reseal: () => change((vault) => reseal(context, vault)),
     retire: () => retire(context),
   };
+}
+
+async function openApplied({ fs, paths }: Context, { age }: OpenVault): Promise<Secret | null> {
+  const text = await readOptional(fs, paths.applied);
+  const opened = text === null ? null : await unseal(text, age);
+  return opened?.is === 'opened' ? opened.plaintext : null;
 }
 
 async function removeFile({ fs, options }: Context, path: string): Promise<void> {
@@ -387,6 +403,8 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
   if (vault.encryption !== null)
     await replace(paths.encryption, encodeEncryption(vault.encryption, vault.identity.clusterUid));
   if (vault.backupAccess.size > 0) await replace(paths.backupAccess, encodeBackupAccess(vault.backupAccess));
+  const applied = await openApplied(context, vault);
+  await (applied === null ? removeFile(context, paths.applied) : replace(paths.applied, applied));
   await replace(paths.cluster, encodeIdentity(vault.identity));
   // recipients.txt is written last. Until it is written, the vault counts as not yet encrypted for the new recipients.
   await writeAtomic(fs, paths.recipients, encodeRecipients(recipients));
@@ -414,6 +432,7 @@ async function retire(context: Context): Promise<string> {
     await ensureFolder(fs, target);
     const clusterKeys = Object.values(paths.clusterKeys).flatMap((files) => [files.public, files.key]);
     for (const path of [
+      paths.applied,
       paths.told,
       paths.joining,
       paths.inventory,

@@ -5,7 +5,7 @@ import type { PlanReport } from './plan-report.ts';
  * Returns the document for `plan -o json` and `plan --out`. A refused plan has no digest and no steps. If only preflight checks have failed, the document has
  * digest and steps, and lists the failures as `refusals`.
  */
-export function planDocument({ cluster, intent, basis, result, unfit }: PlanReport): Document {
+export function planDocument({ cluster, intent, basis, result, unfit, changes }: PlanReport): Document {
   const head = { cluster, intent };
   if (result.ok) {
     const { digest, basis: own, leaving, later, steps } = result.plan;
@@ -13,6 +13,7 @@ export function planDocument({ cluster, intent, basis, result, unfit }: PlanRepo
       ...head,
       digest,
       basis: own,
+      ...(changes === undefined ? {} : { changes }),
       ...(leaving === undefined ? {} : { leaving }),
       ...(later === undefined ? {} : { later }),
       steps,

@@ -4,6 +4,7 @@ import { type Digest, type HostId, hostId } from '../../model/ids.ts';
 import type { Intent, PlanResult } from '../../plan/types.ts';
 import type { EtcdClusterContext } from '../etcd-cluster/open.ts';
 import type { Context } from '../open/context.ts';
+import type { FieldChange } from './field-changes.ts';
 
 /** A plan or the reasons for its refusal, with the context that is needed to display it. Terminal output and JSON output are both made from this report. */
 export interface PlanReport {
@@ -18,6 +19,8 @@ export interface PlanReport {
   result: PlanResult;
   /** The errors from the preflight checks. The plan is valid, but apply refuses to run it until they are fixed. */
   unfit: readonly Finding[];
+  /** The fields of cluster.yaml that have changed since the last apply. Absent when that is not known. */
+  changes?: readonly FieldChange[];
   /** Set if `apply` saves the data of etcd before the first step. */
   savesFirst?: true;
 }

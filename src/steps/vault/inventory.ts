@@ -67,7 +67,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     const wanted = inventoryOf(view, recorded(view, keep), gone, world.clock.now().toISOString());
     const told = wantedSettings(view, keep);
     const settings = told === null || view.desired.nodes.length === 0 ? {} : { settings: told };
-    await world.vault.saveInventory({ ...wanted, ...settings });
+    await world.vault.saveInventory({ ...wanted, ...settings }, view.desired.config);
     const joining = joiningBefore(view);
     if (joining.length > 0) await world.vault.saveJoining(stillJoining(joining, wanted, gone));
     if (!keep && !skipsWorkers(view) && toldSince(view) !== null) await world.vault.saveTold(null);

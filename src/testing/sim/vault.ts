@@ -51,6 +51,7 @@ export interface VaultStore {
   inventory: Inventory | null;
   joining: readonly InventoryHost[];
   told: ToldSettings | null;
+  applied?: unknown;
   backupAccess?: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
   /** Set when the recipients in cluster.yaml differ from those for which the vault is encrypted. */
@@ -62,7 +63,7 @@ export function emptyVault(): VaultStore {
 }
 
 export function clearVault(store: VaultStore): void {
-  for (const name of ['backupAccess', 'rotation', 'keyRotation', 'encryption'] as const) delete store[name];
+  for (const name of ['applied', 'backupAccess', 'rotation', 'keyRotation', 'encryption'] as const) delete store[name];
   Object.assign(store, emptyVault());
 }
 
@@ -244,8 +245,10 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     encryptionKeys: () => call('read encryption keys', () => current().encryption?.keys ?? new Map()),
     storeEncryption: (state, added) =>
       store('store encryption', () => ({ encryption: changedRecord(current().encryption, state, added) })),
-    saveInventory: (inventory) =>
+    appliedConfig: () => Promise.resolve(current().applied ?? null),
+    saveInventory: (inventory, config) =>
       call('inventory', () => {
+        if (config !== undefined) current().applied = JSON.parse(JSON.stringify(config));
         const { seed: _seed, etcd, ...known } = identity();
         const { restoredOn: _restoredOn, ...rest } = etcd;
         if (current().inventory?.appliedAt !== inventory.appliedAt) current().identity = { ...known, etcd: rest };

@@ -1,8 +1,9 @@
 import type { CertificateReport, StatusReport } from '../../../operations/report-types.ts';
+import { names } from '../human/host-names.ts';
 import { expiry } from '../human/status-certificates.ts';
 import { count } from '../human/text.ts';
 import { type Content, html } from './html.ts';
-import { badge, names, section, table } from './parts.ts';
+import { badge, section, table } from './parts.ts';
 import type { Dated } from './time-line.ts';
 import { toned } from './tone.ts';
 

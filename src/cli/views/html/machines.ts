@@ -1,7 +1,8 @@
 import type { PlacedMachine } from '../../../operations/reports/layout.ts';
+import { names } from '../human/host-names.ts';
 import { count } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
-import { badge, names } from './parts.ts';
+import { badge } from './parts.ts';
 import type { Toned } from './tone.ts';
 
 /** A machine or a pod in the picture. */

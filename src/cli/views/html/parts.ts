@@ -1,8 +1,7 @@
 import type { Finding } from '../../../model/finding.ts';
-import type { HostId } from '../../../model/ids.ts';
 import { fold } from '../human/fold.ts';
-import { MOST_TWINS, namesOf } from '../human/plan.ts';
-import { list, moment } from '../human/text.ts';
+import { names } from '../human/host-names.ts';
+import { moment } from '../human/text.ts';
 import { type Content, type Html, html } from './html.ts';
 import { withoutSecretValues } from './secrets.ts';
 import type { Tone, Toned } from './tone.ts';
@@ -49,11 +48,6 @@ export function findingEntries(findings: readonly Finding[]): Html[] {
 
 export function findingsSection(title: string, findings: readonly Finding[]): Content {
   return findings.length > 0 && section(title, entries(findingEntries(findings)));
-}
-
-/** Names a few machines one by one, and many as ranges. */
-export function names(hosts: readonly string[]): string {
-  return hosts.length > MOST_TWINS ? namesOf(hosts as readonly HostId[]) : list(hosts);
 }
 
 type Column<T> = readonly [head: string, cell: (row: T) => Content];

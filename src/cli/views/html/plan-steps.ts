@@ -2,7 +2,7 @@ import type { StepId } from '../../../model/ids.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
 import { nameOf } from '../human/live-frame.ts';
-import { CREATES, MOST_TWINS, marginText, signOf, sizeOf } from '../human/plan.ts';
+import { areMany, CREATES, marginText, signOf, sizeOf } from '../human/plan.ts';
 import { type Content, type Html, html } from './html.ts';
 import { nameList } from './machines.ts';
 import { badge } from './parts.ts';
@@ -19,7 +19,7 @@ export function stepList(plan: Plan, { hosts, voters }: PlanReport, numbers: Rea
   const drawn = plan.steps.map((step) => {
     const same = alike.get(step) ?? [];
     const first = same[0] ?? step;
-    const isFolded = same.length > MOST_TWINS + 1;
+    const isFolded = areMany(same.length, step.quorum === undefined ? 0 : voters);
     if (isFolded && step !== first) return null;
     const { title, on, risk, changes, effect, id } = step;
     const isRepeated = step !== first && changes.some(({ diff = [] }) => diff.length > 0);
@@ -36,11 +36,11 @@ export function stepList(plan: Plan, { hosts, voters }: PlanReport, numbers: Rea
   return html`<ol class="steps card">${drawn}</ol>`;
 }
 
-/** Returns a key that is equal for steps that differ only in the machine's name, address and id. Steps that cost a voter or data always stand alone. */
+/** Returns a key that is equal for steps that differ only in the machine's name, address and id. Destructive steps always stand alone. */
 function workOf({ id, kind, on, title, risk, changes, effect, quorum }: PlannedStep, address = ''): string {
-  if (quorum !== undefined || risk === 'destructive') return id;
+  if (risk === 'destructive') return id;
   const mark = (word: string): string => (word === on ? '\0name' : word === address ? '\0address' : word);
-  const work = JSON.stringify([kind, title, risk, changes, effect]).replace(/machineId\W+[\da-f]{32}/g, '\0id');
+  const work = JSON.stringify([kind, title, risk, changes, effect, quorum]).replace(/machineId\W+[\da-f]{32}/g, '\0id');
   return work.replace(/[\w-]+(?:[.:]+[\da-f]+\b)*/g, (word) =>
     // An IPv4 address may be followed by a port.
     word.startsWith(`${address}:`) && address.includes('.') ? `\0address${word.slice(address.length)}` : mark(word),

@@ -3,13 +3,15 @@ import { quorumOf } from '../../../model/quorum.ts';
 import type { Layout } from '../../../operations/reports/layout.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
-import { disturbed, laterLines, leavingText, marginOf, paceLines, SAVES_FIRST } from '../human/plan.ts';
+import { areMany, disturbed, laterLines, leavingText, marginOf, paceLines, SAVES_FIRST } from '../human/plan.ts';
+import { type FieldLine, fieldLines, riskySteps, UNCHANGED } from '../human/plan-summary.ts';
 import { count } from '../human/text.ts';
 import { type Content, html } from './html.ts';
 import { machinesPicture, nameList, type Tile, tileOf } from './machines.ts';
 import { page } from './page.ts';
 import { entries, entry, findingsSection, section, table, voterDots } from './parts.ts';
 import { RISK_TONES, stepList } from './plan-steps.ts';
+import { valueToShow } from './secrets.ts';
 import type { Toned } from './tone.ts';
 
 /** Returns the page of a plan. An etcd on Kubernetes has no `layout`. */
@@ -34,7 +36,9 @@ export function planPage(report: PlanReport, layout: Layout | undefined): string
     ],
     body: [
       findingsSection('Refused because', result.ok ? unfit : result.refusals),
+      plan !== null && plan.steps.length > 0 && fieldsSection(report),
       plan !== null && leavingSection(plan),
+      plan !== null && risksSection(plan),
       findingsSection('Warnings', result.warnings),
       plan !== null && plan.steps.length > 0 && workSections(plan, report, layout),
     ],
@@ -59,6 +63,27 @@ function verdictOf({ result, unfit }: PlanReport): Toned {
   });
   const where = machines === 0 ? '' : ` on ${count(machines, 'machine')}`;
   return { text: `${count(steps.length, 'step')}${where}: ${risks.join(', ')}`, tone: RISK_TONES[worstOf(steps)] };
+}
+
+function fieldsSection({ changes }: PlanReport): Content {
+  if (changes === undefined) return null;
+  const value = (field: string, text: string | null): Content => text && html`<code>${valueToShow(field, text)}</code>`;
+  const rows = table<FieldLine>(
+    [
+      ['Field', ({ field }) => html`<b>${field}</b>`],
+      ['Before', ({ field, before }) => value(field, before)],
+      ['After', ({ field, after }) => value(field, after)],
+    ],
+    fieldLines(changes),
+  );
+  return section('Changed in cluster.yaml', rows ?? entries([entry('plain', UNCHANGED)]));
+}
+
+function risksSection(plan: Plan): Content {
+  const each = riskySteps(plan).map(({ title, risk }) =>
+    entry(RISK_TONES[risk], risk === 'destructive' ? `${title}; this cannot be undone` : title),
+  );
+  return each.length > 0 && section('Steps that are not safe', entries(each));
 }
 
 function leavingSection({ leaving = [] }: Plan): Content {
@@ -86,8 +111,11 @@ function workSections(plan: Plan, report: PlanReport, layout: Layout | undefined
 function staysUp(plan: Plan, { voters, hosts }: PlanReport, numbers: ReadonlyMap<StepId, number>): Content {
   const risky = plan.steps.filter(({ risk }) => risk !== 'safe');
   if (risky.length === 0) return entries([entry('good', 'No step of this plan disturbs anything that is in use.')]);
+  // A table row for each of many workers would hide those of the members.
+  const alike = Map.groupBy(risky, ({ kind, quorum }) => `${kind} ${quorum?.stay}`);
+  const many = new Set([...alike.values()].filter((same) => areMany(new Set(same.map(({ on }) => on)).size, voters)).flat());
   const careful = risky.flatMap((step) => {
-    const margin = marginOf(step, voters, plan);
+    const margin = many.has(step) ? null : marginOf(step, voters, plan);
     return margin === null ? [] : [{ step, ...margin }];
   });
   const margins = table<(typeof careful)[number]>(
@@ -107,7 +135,7 @@ function staysUp(plan: Plan, { voters, hosts }: PlanReport, numbers: ReadonlyMap
     careful,
   );
   const others = Map.groupBy(
-    risky.filter(({ quorum }) => quorum === undefined),
+    risky.filter((step) => step.quorum === undefined || many.has(step)),
     ({ budget }) => (budget === undefined ? 'one at a time' : `${budget.atOnce} at a time (${budget.name})`),
   );
   const notes = [...others].map(([pace, steps]) =>

@@ -28,3 +28,10 @@ export function withoutSecretValues(text: string): string {
     .replace(PAIR, (pair) => pair.replace(/value: .*/g, `value: ${HIDDEN}`))
     .replace(SETTING, `$1${HIDDEN}`);
 }
+
+const SECRET_FIELD = new RegExp(`${NAME}\\]?$`, 'i');
+
+/** Returns the value of a field of cluster.yaml, without secrets. */
+export function valueToShow(field: string, value: string): string {
+  return SECRET_FIELD.test(field) && !/^(?:true|false)$/.test(value) ? HIDDEN : withoutSecretValues(value);
+}

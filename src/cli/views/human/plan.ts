@@ -3,6 +3,8 @@ import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
 import { findingsBlock } from './finding.ts';
+import { MOST_TWINS, namesOf } from './host-names.ts';
+import { fieldLines, riskySteps, UNCHANGED } from './plan-summary.ts';
 import type { Style } from './style.ts';
 import { count, harmless, harmlessReport, padStart, roughly, width, wrap } from './text.ts';
 
@@ -32,7 +34,7 @@ const TITLES = {
 /** Formats a plan for the terminal. It shows the steps on each host and the order of disruptions, or the reasons why the plan is refused. */
 export function planLines(report: PlanReport, options: PlanViewOptions): string[] {
   const { style, columns, diff, verbose } = options;
-  const { result, cluster, intent } = harmlessReport(report);
+  const { result, cluster, intent, changes } = harmlessReport(report);
   const what = TITLES[intent.kind];
   if (!result.ok) {
     return [
@@ -58,8 +60,10 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
   return [
     `${style.bold(`${what} for cluster ${cluster}`)}: ${count(plan.steps.length, 'step')}${machines > 0 ? ` on ${count(machines, 'machine')}` : ''}`,
     '',
+    ...changedFieldLines(changes, options),
     ...leavingLines(plan, style, columns),
-    ...(diff || verbose ? groups.map((first) => [first]) : alike(groups, intent.kind)).flatMap(([first, ...twins]) => {
+    ...riskLines(plan, options),
+    ...(verbose ? groups.map((first) => [first]) : alike(groups, report, diff)).flatMap(([first, ...twins]) => {
       if (first === undefined) return [];
       const head = (group: Group): string =>
         style.bold(group.host) + (group.address === undefined ? '' : style.dim(` ${group.address}`));
@@ -93,7 +97,37 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
   ];
 }
 
-/** Returns the lines about machines that leave. They come first, because the removal of a machine cannot be undone. */
+/** The number of changed fields that a plan shows without --diff. */
+const MOST_FIELDS = 15;
+
+function changedFieldLines(changes: PlanReport['changes'], { style, columns, diff }: PlanViewOptions): string[] {
+  if (changes === undefined) return [];
+  const all = fieldLines(changes);
+  if (all.length === 0) return [UNCHANGED, ''];
+  const shown = diff ? all : all.slice(0, MOST_FIELDS);
+  return [
+    style.bold('Changed in cluster.yaml'),
+    ...shown.flatMap(({ field, before, after }) => {
+      const sign = before === null ? style.green('+') : after === null ? style.red('-') : style.yellow('~');
+      return hanging(`  ${sign} `, `${field}: ${[before, after].filter((one) => one !== null).join(' → ')}`, columns);
+    }),
+    ...(shown.length === all.length ? [] : [`  and ${all.length - shown.length} more, which --diff shows`]),
+    '',
+  ];
+}
+
+function riskLines(plan: Plan, { style, columns }: PlanViewOptions): string[] {
+  const lines = riskySteps(plan).flatMap(({ title, risk }) =>
+    hanging(
+      `  ${style.yellow('!')} `,
+      risk === 'destructive' ? `${title} ${style.red('[destructive]')}` : title,
+      columns,
+    ),
+  );
+  return lines.length === 0 ? [] : [style.bold('Steps that are not safe'), ...lines, ''];
+}
+
+/** Returns the lines about machines that leave. They come before the steps, because the removal of a machine cannot be undone. */
 function leavingLines({ leaving = [] }: Plan, style: Style, columns: number): string[] {
   if (leaving.length === 0) return [];
   return [
@@ -146,31 +180,22 @@ function byHost({ steps, leaving = [] }: Plan, hosts: PlanReport['hosts']): Grou
   });
 }
 
-/** If more than this number of machines have the same steps, they share one line. */
-export const MOST_TWINS = 5;
-
-/** Groups machines that have the same steps. The groups are ordered by their first machine. */
-function alike(groups: readonly Group[], kind: PlanReport['intent']['kind']): (readonly Group[])[] {
-  const found = new Map<string, Group[]>();
-  for (const group of groups) {
-    const work = workOf(group, kind) ?? group.host;
-    found.set(work, [...(found.get(work) ?? []), group]);
-  }
-  return [...found.values()];
+/**
+ * Groups machines that have the same steps. The groups are ordered by their first machine. A few machines with disruptive steps or with diffs are shown in full.
+ * A reset is the exception: grouping makes the differences between its machines easier to see.
+ */
+function alike(groups: readonly Group[], { intent: { kind }, voters }: PlanReport, diff: boolean): (readonly Group[])[] {
+  const order = new Map(groups.map((group, n) => [group, n]));
+  const isPlain = ({ steps }: Group): boolean =>
+    !diff && (kind === 'reset' || steps.every(({ risk }) => risk === 'safe'));
+  return [...Map.groupBy(groups, (group) => workOf(group, kind, diff) ?? group).values()]
+    .flatMap((same) => (areMany(same.length, voters) || same.every(isPlain) ? [same] : same.map((one) => [one])))
+    .toSorted(([a], [b]) => (order.get(a as Group) ?? 0) - (order.get(b as Group) ?? 0));
 }
 
-/** Abbreviates consecutive host names to ranges, for example `worker-1 to worker-996, db-0 (997 machines)`. */
-export function namesOf(hosts: readonly HostId[]): string {
-  const runs: { first: string; last: string; next: string }[] = [];
-  for (const host of hosts) {
-    const [, name = '', digits] = /^(.*?)([1-9]\d*|0)$/.exec(host) ?? [];
-    const next = digits === undefined ? '' : `${name}${Number(digits) + 1}`;
-    const run = runs.at(-1);
-    if (run?.next === host) Object.assign(run, { last: host, next });
-    else runs.push({ first: host, last: host, next });
-  }
-  const names = runs.map(({ first, last }) => (first === last ? first : `${first} to ${last}`));
-  return `${names.join(', ')} (${count(hosts.length, 'machine')})`;
+/** Whether machines with equal disruptive steps share one entry. The members of etcd never do, because each of their steps costs a voter. */
+export function areMany(machines: number, voters: number): boolean {
+  return machines > Math.max(MOST_TWINS + 1, voters);
 }
 
 function sameAs(twin: Group, groups: readonly Group[], numbers: ReadonlyMap<StepId, number>, style: Style): string {
@@ -183,15 +208,18 @@ function sameAs(twin: Group, groups: readonly Group[], numbers: ReadonlyMap<Step
   return `the same as ${twin.host}, ${word} ${ranges(steps.map((s) => numbers.get(s.id) ?? 0))}${marks}`;
 }
 
-/**
- * Returns a key that is equal for machines with the same steps, so that these machines can be grouped. Returns null if a step is disruptive, because such steps
- * are always shown in full. A reset is the exception: grouping makes the differences between its machines easier to see.
- */
-function workOf({ host, steps }: Group, kind: PlanReport['intent']['kind']): string | null {
-  if (kind !== 'reset' && steps.some(({ risk }) => risk !== 'safe')) return null;
+/** Returns a key that is equal for machines with the same steps. Returns null if a step is destructive, because such steps always stand alone. */
+function workOf(
+  { host, address = host, steps }: Group,
+  kind: PlanReport['intent']['kind'],
+  diff: boolean,
+): string | null {
+  if (kind !== 'reset' && steps.some(({ risk }) => risk === 'destructive')) return null;
+  const shown = (c: Change): readonly string[] =>
+    diff ? (c.diff ?? []).map((line) => line.replaceAll(address, ' ')) : newValues(c);
   return JSON.stringify(
     steps.map((s) =>
-      [s.kind, s.title, ...s.changes.flatMap((c) => [`${c.summary} ${sizeOf(c.diff ?? [])}`, ...newValues(c)])].map(
+      [s.kind, s.risk, s.title, ...s.changes.flatMap((c) => [`${c.summary} ${sizeOf(c.diff ?? [])}`, ...shown(c)])].map(
         (text) => text.replaceAll(host, ' '),
       ),
     ),
@@ -317,11 +345,12 @@ function disturbance({ steps }: Plan, voters: number, style: Style, columns: num
   const [tightest] = careful.toSorted((a, b) => spare(a) - spare(b));
   if (tightest?.quorum === undefined) return [];
   const { stay, need } = tightest.quorum;
+  const order = [...new Set(careful.map(disturbed))];
   return [
     style.bold('Disturbed, one at a time'),
     ...hanging(
       '  ',
-      `${[...new Set(careful.map(disturbed))].join(' → ')}   as it is now, at worst ${stay} of ${voters} stay up, ${need} needed`,
+      `${areMany(order.length, voters) ? namesOf(order) : order.join(' → ')}   as it is now, at worst ${stay} of ${voters} stay up, ${need} needed`,
       columns,
     ),
     style.dim('  measured again just before each step'),

@@ -1,0 +1,23 @@
+import { count, list } from './text.ts';
+
+/** If more than this number of machines have the same steps, they share one line. */
+export const MOST_TWINS = 5;
+
+/** Names a few machines one by one, and many as ranges. */
+export function names(hosts: readonly string[]): string {
+  return hosts.length > MOST_TWINS ? namesOf(hosts) : list(hosts);
+}
+
+/** Abbreviates consecutive host names to ranges, for example `worker-1 to worker-996, db-0 (997 machines)`. */
+export function namesOf(hosts: readonly string[]): string {
+  const runs: { first: string; last: string; next: string }[] = [];
+  for (const host of hosts) {
+    const [, name = '', digits] = /^(.*?)([1-9]\d*|0)$/.exec(host) ?? [];
+    const next = digits === undefined ? '' : `${name}${Number(digits) + 1}`;
+    const run = runs.at(-1);
+    if (run?.next === host) Object.assign(run, { last: host, next });
+    else runs.push({ first: host, last: host, next });
+  }
+  const ranges = runs.map(({ first, last }) => (first === last ? first : `${first} to ${last}`));
+  return `${ranges.join(', ')} (${count(hosts.length, 'machine')})`;
+}

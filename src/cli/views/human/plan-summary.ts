@@ -1,0 +1,72 @@
+import { isMap } from '../../../model/fields.ts';
+import type { HostId } from '../../../model/ids.ts';
+import type { FieldChange } from '../../../operations/reports/field-changes.ts';
+import type { Plan, PlannedStep } from '../../../plan/types.ts';
+import { names } from './host-names.ts';
+
+// The first screen of a plan, for the terminal and for the HTML report.
+
+export const UNCHANGED = 'cluster.yaml has not changed since the last apply.';
+
+/** A changed field in words. Equal changes of many machines share one. */
+export interface FieldLine {
+  field: string;
+  before: string | null;
+  after: string | null;
+}
+
+export function fieldLines(changes: readonly FieldChange[]): readonly FieldLine[] {
+  const all = changes.flatMap(({ path, before, after }) => {
+    const [first = '', second = '', ...rest] = path[0] === 'spec' ? path.slice(1) : path;
+    const host = first === 'hosts' && second !== '' ? second.slice(1, -1) : null;
+    const isWholeHost = host !== null && rest.length === 0;
+    const line = { before: textOf(before), after: textOf(after) };
+    // A new section brings empty defaults with it.
+    const isField = second !== '' && path.at(-1)?.startsWith('[') === false;
+    if (isField && !FILLED.test(`${line.before ?? ''}${line.after ?? ''}`)) return [];
+    const short = isWholeHost ? { before: rolesOf(before), after: rolesOf(after) } : line;
+    return [{ host, place: host === null ? [first, second, ...rest] : rest, line, short }];
+  });
+  const groups = Map.groupBy(all, (one) => (one.host === null ? one : JSON.stringify([one.place, one.short])));
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const hosts = [first, ...others].flatMap(({ host }) => host ?? []);
+    const place = hosts.length === 0 ? first.place : ['hosts', `[${names(hosts)}]`, ...first.place];
+    const field = place.reduce((text, part) => (part === '' || part.startsWith('[') ? text + part : `${text}.${part}`));
+    return [{ field, ...(others.length === 0 ? first.line : first.short) }];
+  });
+}
+
+/** Matches the text of a value unless it is an empty list or map. */
+const FILLED = /[^[\]{}]/;
+
+function rolesOf(host: unknown): string | null {
+  return isMap(host) ? textOf({ roles: host.roles }) : null;
+}
+
+/** Returns a value in YAML's flow style, without empty fields. An argument stands as `name=value`. */
+function textOf(value: unknown): string | null {
+  if (value === undefined) return null;
+  if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
+  if (!isMap(value)) return value === '' ? '""' : String(value);
+  if (Object.keys(value).join() === 'name,value') return `${value.name}=${value.value}`;
+  const fields = Object.entries(value).map(([name, one]) => [name, textOf(one) ?? ''] as const);
+  return `{${fields.flatMap(([name, text]) => (FILLED.test(text) ? `${name}: ${text}` : [])).join(', ')}}`;
+}
+
+/** A plan with more steps does not fit on one screen. */
+const FEW_STEPS = 8;
+
+/** Returns the steps of a long plan that are not safe. Steps that differ only in their machine share one line. */
+export function riskySteps({ steps }: Plan): readonly Pick<PlannedStep, 'title' | 'risk'>[] {
+  if (steps.length <= FEW_STEPS) return [];
+  const around = ({ title, on }: PlannedStep): string[] => title.split(new RegExp(`(?<![\\w-])${on}(?![\\w-])`));
+  const groups = Map.groupBy(
+    steps.filter(({ risk }) => risk !== 'safe'),
+    (step) => JSON.stringify([step.risk, around(step)]),
+  );
+  return [...groups.values()].flatMap((same) => {
+    const hosts: HostId[] = [...new Set(same.map(({ on }) => on))];
+    return same.slice(0, 1).map((first) => ({ title: around(first).join(names(hosts)), risk: first.risk }));
+  });
+}

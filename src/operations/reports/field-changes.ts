@@ -1,0 +1,53 @@
+import { isDeepStrictEqual } from 'node:util';
+import { configDigest } from '../../config/digest.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import { inventoryIn } from '../../facts/inventory.ts';
+import type { View } from '../../facts/types.ts';
+import { digestOf } from '../../model/canonical-json.ts';
+import { isMap } from '../../model/fields.ts';
+import type { Vault } from '../../ports/vault.ts';
+
+/** A field of cluster.yaml that has changed since the last apply. */
+export interface FieldChange {
+  /** The field's place. An entry of a list stands as `[NAME]`: `['spec', 'hosts', '[cp-0]', 'address']`. */
+  path: readonly string[];
+  /** Absent if the field is new. */
+  before?: unknown;
+  /** Absent if the field was removed. */
+  after?: unknown;
+}
+
+/** Returns the changes since the last apply. Returns undefined if the vault does not have the configuration of that apply. */
+export async function changesSinceApply(view: View, vault: Vault): Promise<readonly FieldChange[] | undefined> {
+  const digest = inventoryIn(view)?.configDigest;
+  if (digest === undefined) return undefined;
+  if (digest === configDigest(view.desired.config)) return [];
+  const applied = await vault.appliedConfig();
+  // An earlier version of keelson writes the inventory, but not the configuration.
+  if (applied === null || digestOf(applied) !== digest) return undefined;
+  return fieldChanges(applied, JSON.parse(JSON.stringify(view.desired.config)) as ClusterConfig);
+}
+
+export function fieldChanges(before: unknown, after: unknown, path: readonly string[] = []): FieldChange[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  const isEntry = path.at(-1)?.startsWith('[') === true;
+  const [old, now] = [before, after].map((value) => (value === undefined && !isEntry ? new Map() : partsOf(value)));
+  if (old === undefined || now === undefined || old.size + now.size === 0)
+    return [{ path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) }];
+  const names = new Set([...now.keys(), ...old.keys()]);
+  return [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
+}
+
+/** Returns the fields of a map, or the entries of a list by their names. Returns undefined for a value that is compared as a whole. */
+function partsOf(value: unknown): ReadonlyMap<string, unknown> | undefined {
+  if (isMap(value)) return new Map(Object.entries(value));
+  if (!Array.isArray(value) || !value.every((entry) => isMap(entry) && typeof entry.name === 'string'))
+    return undefined;
+  const entries = new Map(
+    value.map(({ name, ...rest }) => [
+      `[${name}]`,
+      isDeepStrictEqual(Object.keys(rest), ['value']) ? rest.value : rest,
+    ]),
+  );
+  return entries.size === value.length ? entries : undefined;
+}
