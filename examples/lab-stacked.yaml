@@ -16,6 +16,10 @@ spec:
     # The machines share this computer's kernel, which may have swap, and cgroups of version 1 only.
     failCgroupV1: false
     failSwapOn: false
+    # They also share its disk. By default a kubelet evicts pods when less than 15 % of it is free, however much that is.
+    evictionHard: { nodefs.available: 1Gi, imagefs.available: 1Gi }
+    mergeDefaultEvictionSettings: true
+    imageGCHighThresholdPercent: 100
   kubeProxy:
     # For the same reason these settings of the kernel cannot be changed.
     conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s }

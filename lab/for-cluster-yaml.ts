@@ -13,7 +13,7 @@ interface ForLab {
   isEmulated: boolean;
 }
 
-/** Returns the lines that a lab's machines need below `spec` of cluster.yaml: key, programs, and what their shared kernel asks for. */
+/** Returns the lines that a lab's machines need below `spec` of cluster.yaml: key, programs, and what their shared kernel and disk ask for. */
 export function linesForClusterYaml(lab: ForLab): string[] {
   const { identityFile, bundle, machines, software, hasContainers, isEmulated } = lab;
   const source =
@@ -28,7 +28,16 @@ export function linesForClusterYaml(lab: ForLab): string[] {
   return [
     `ssh: { user: root, identityFile: ${identityFile} }`,
     ...source,
-    ...(hasContainers ? ['kubelet: { failCgroupV1: false, failSwapOn: false }'] : []),
+    ...(hasContainers
+      ? [
+          'kubelet:',
+          '  failCgroupV1: false',
+          '  failSwapOn: false',
+          '  evictionHard: { nodefs.available: 1Gi, imagefs.available: 1Gi }',
+          '  mergeDefaultEvictionSettings: true',
+          '  imageGCHighThresholdPercent: 100',
+        ]
+      : []),
     ...(hasContainers && machines.some(({ name }) => roleOf(name) !== 'etcd')
       ? [
           'kubeProxy: { conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s } }',

@@ -14,6 +14,7 @@ import { classify, isRefusedBy, sshError } from './ssh-failure.ts';
 import { jumpsOf, type SshTarget, sshCommand } from './ssh-target.ts';
 import { newShellStart, type ShellStart, startShell } from './start-shell.ts';
 import type { SudoPassword } from './sudo-passwords.ts';
+import { swappedAddress } from './swapped-address.ts';
 import type { Watcher } from './watcher.ts';
 
 export interface Traffic extends ShellTraffic {
@@ -22,6 +23,7 @@ export interface Traffic extends ShellTraffic {
 
 /** Settings and state that all connections share. */
 export interface ConnectionContext {
+  hosts: readonly SshTarget[];
   program: string;
   version: number;
   folder: string;
@@ -122,6 +124,8 @@ export function createConnection(target: SshTarget, context: ConnectionContext):
         `the jump host ${jump.host}, on the way to ${id}, refuses the login`,
         error.details,
       );
+    if (error.code === 'host.key-changed')
+      return swappedAddress(id, said, { hosts: context.hosts, recorded: await context.recorded() }) ?? error;
     if (error.code !== 'host.auth') return error;
     const options = ['-F', context.configFile, ...targetOptions(target, context.settings, await context.recorded())];
     const ssh = { program: context.program, args: [...options, '--', target.address] };

@@ -59,3 +59,14 @@ it('says that ssh does not look for keys in HOME, where a CI has set another one
   );
   expect(action).toContain('spec.ssh.identityFile');
 });
+
+it.each([
+  ['20200101:20200102', /^the SSH certificate .*id-cert\.pub expired at 2020-01-02T00:00:00$/],
+  ['-1d:+1d', /^none$/],
+])('looks at the SSH certificate beside the key, valid %s', async (validity, expected) => {
+  const key = join(folder, 'id');
+  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
+  execFileSync('ssh-keygen', ['-q', '-s', key, '-I', 'test', '-n', 'root', '-V', validity, `${key}.pub`]);
+  expect((await loginProblem(DENIED, key, sshWith()))?.text ?? 'none').toMatch(expected);
+  expect((await loginProblem(DENIED, undefined, sshWith(key)))?.text ?? 'none').toMatch(expected);
+});

@@ -35,7 +35,7 @@ export async function loginProblem(
     return { text: 'ssh has offered too many keys before the right one', action: NAME_THE_KEY };
   if (identityFile !== undefined) {
     const text = await identityFileProblem(expandHome(identityFile));
-    return text === null ? null : { text, action: CORRECT };
+    return text === null ? expiredCertificate(expandHome(identityFile)) : { text, action: CORRECT };
   }
   if ((await runProgram('ssh-add', ['-l'])).code === 0) return null;
   return usualKeysProblem(ssh);
@@ -50,7 +50,8 @@ async function usualKeysProblem({ program, args }: { program: string; args: read
     .map(([, path = '']) => path.replace(/^~(?=\/)/, home))
     .filter((path) => existsSync(path));
   const problems = await Promise.all(files.map(identityFileProblem));
-  if (problems.includes(null)) return null;
+  if (problems.includes(null))
+    return (await Promise.all(files.map(expiredCertificate))).find((one) => one !== null) ?? null;
   const [text] = problems;
   if (text !== undefined && text !== null)
     return { text, action: 'Fix the key, or name another one in spec.ssh.identityFile.' };
@@ -60,6 +61,17 @@ async function usualKeysProblem({ program, args }: { program: string; args: read
     text: `ssh looks for keys in ${home}/.ssh, as /etc/passwd says, and not in HOME, ${other}`,
     action: 'Name the key in cluster.yaml: spec.ssh.identityFile: ~/.ssh/KEY is looked for in HOME.',
   };
+}
+
+/** Checks the SSH certificate that ssh offers with a key. ssh-keygen prints its validity in local time. */
+async function expiredCertificate(key: string): Promise<LoginProblem | null> {
+  const path = `${key.replace(/\.pub$/, '')}-cert.pub`;
+  if (!existsSync(path)) return null;
+  const end = /^\s*Valid: .*(?:to|before) (\S+)$/m.exec(
+    (await runProgram('ssh-keygen', ['-L', '-f', path])).printed,
+  )?.[1];
+  if (end === undefined || new Date(end).getTime() > Date.now()) return null;
+  return { text: `the SSH certificate ${path} expired at ${end}`, action: 'Get a new certificate from your SSH CA.' };
 }
 
 function homeOfUser(): string {

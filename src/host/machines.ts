@@ -87,6 +87,7 @@ export async function openMachines(options: MachinesOptions): Promise<Machines> 
   const watcher = createWatcher(folder);
   let sockets = 0;
   const context: ConnectionContext = {
+    hosts: options.hosts,
     program,
     version,
     folder,

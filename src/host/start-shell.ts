@@ -97,11 +97,11 @@ function waitForReady(
   const out = createSplitter(start.marker, () => CHATTER_LIMIT, onLine, flood);
   const err = createSplitter(start.marker, () => CHATTER_LIMIT, onLine, flood);
 
-  function fail(why: string): void {
+  function fail(why: string, action?: string): void {
     const own = [start.greeting, start.prompt].filter((word) => word !== '');
     const said = own.reduce((text, word) => text.replaceAll(word, ''), `${seen.stdout}\n${seen.stderr}`);
     const output = plainText(said, TAIL);
-    const details = { host, ...(output === '' ? {} : { output }) };
+    const details = { host, ...(output === '' ? {} : { output }), ...(action === undefined ? {} : { action }) };
     if (options.isLost()) reject(options.lost());
     else if (become !== undefined && greetings > 0) {
       reject(new KeelsonError('host.sudo', `${user} on ${host} cannot become root by sudo: ${why}`, details));
@@ -127,7 +127,11 @@ function waitForReady(
       tried(false);
       return fail('the password is wrong');
     }
-    if (options.password === undefined) return fail('it asks for a password, but keelson cannot ask you for one');
+    if (options.password === undefined)
+      return fail(
+        'it asks for a password, but keelson cannot ask you for one',
+        `Run keelson at a terminal, or give ${user} a NOPASSWD rule in sudoers.`,
+      );
     clearTimeout(timer);
     try {
       const password = await options.password();

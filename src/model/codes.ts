@@ -961,7 +961,7 @@ export const errorCodes = {
   },
   'check.address': {
     exit: 3,
-    when: 'A machine does not have the address that cluster.yaml gives it, or cannot listen on this address.',
+    when: 'A machine does not have the address that cluster.yaml gives it, cannot listen on this address, or has only leased it.',
     action:
       'In cluster.yaml, use an address that the machine itself has. etcd does not work behind address translation (NAT).',
   },
@@ -1637,8 +1637,9 @@ export const errorCodes = {
   },
   'change.address': {
     exit: 5,
-    when: 'The address of a machine was changed in cluster.yaml. keelson supports this only for the machines of an external etcd, and only if at least one of them keeps its address.',
-    action: 'Restore the old address. In an external etcd, at least one member must keep its address.',
+    when: 'The address of a machine was changed in cluster.yaml. keelson supports this for workers, and for the machines of an external etcd if at least one of them keeps its address.',
+    action:
+      'Give the machine its old address back, or replace it with a machine of another name. In an external etcd, at least one member must keep its address.',
   },
   'change.name': {
     exit: 5,

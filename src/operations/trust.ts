@@ -1,5 +1,6 @@
 import { type ScannedHost, scanHostKeys } from '../host/host-keys.ts';
-import { recordHostKeys } from '../host/known-hosts.ts';
+import { readKnownHosts, recordHostKeys } from '../host/known-hosts.ts';
+import { swappedAddress } from '../host/swapped-address.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { formerOf, hostTargets, type Located, locate, type OpenOptions } from './open/context.ts';
 import { type FormerHost, nameIn } from './reset.ts';
@@ -23,6 +24,8 @@ export interface HostKeyScan {
   knownHostsFile: string;
   /** Jump hosts first, then machines in the configuration's order. */
   scanned: readonly ScannedHost[];
+  /** The errors for addresses at which another machine of the cluster has answered. */
+  swapped?: readonly KeelsonError[];
 }
 
 /** Scans the host keys of machines and of their jump hosts. Does not log in, and records nothing. */
@@ -49,7 +52,12 @@ export async function scanCluster(
   const { knownHostsFile, config } = located;
   const { concurrency } = config.spec;
   const scanned = await scanHostKeys({ hosts, knownHostsFile, concurrency }, signal);
-  return { cluster: config.metadata.name, knownHostsFile, scanned };
+  const recorded = await readKnownHosts(knownHostsFile);
+  const swapped = scanned.flatMap(({ host, result }) => {
+    if (host === null || result.is !== 'seen' || result.recorded !== 'changed') return [];
+    return swappedAddress(host, result.keys.map((key) => key.fingerprint).join(' '), { hosts: all, recorded }) ?? [];
+  });
+  return { cluster: config.metadata.name, knownHostsFile, scanned, ...(swapped.length === 0 ? {} : { swapped }) };
 }
 
 /** Returns the named machines that are not in the configuration. Their host keys are needed to reset a former member that has come back with its old disk. */
@@ -65,7 +73,12 @@ async function unlisted(located: Located, hosts: readonly string[]): Promise<rea
  * Throws if a machine's host key differs from the recorded or expected key. This may be a man-in-the-middle attack, so the caller must then record no keys at
  * all.
  */
-export function refuseChangedKeys({ scanned, knownHostsFile }: HostKeyScan, replaced: readonly string[] = []): void {
+export function refuseChangedKeys(
+  { scanned, knownHostsFile, swapped = [] }: HostKeyScan,
+  replaced: readonly string[] = [],
+): void {
+  // Not even --replace accepts such a key: it would take a healthy machine for dead.
+  if (swapped[0] !== undefined) throw swapped[0];
   const wrong = scanned.flatMap(({ host, place, expected, result }) => {
     const changed = result.is === 'seen' && result.recorded === 'changed' && !isReplaced(host, replaced);
     if (result.is !== 'seen' || (!changed && result.matches !== false)) return [];

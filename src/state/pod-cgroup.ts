@@ -5,7 +5,7 @@ import type { HostFactName, HostFacts, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { remembered } from '../model/remembered.ts';
 import { newerThan } from './fact.ts';
-import { wrongNodeName } from './node-name.ts';
+import { wrongNodeName } from './kubelet-flags.ts';
 
 // When a kubelet starts, it replaces every pod whose cgroup does not match the kubelet's configuration: `!pcm.Exists(pod) && !firstSync` in SyncPod,
 // pkg/kubelet/kubelet.go. This happens after a change of the cgroup driver, or of the kubelet's own cgroup settings.

@@ -49,9 +49,11 @@ import { kubeadmPatches } from './kubernetes/kubeadm/kubeadm-patches.ts';
 import { kubeletCertificate } from './kubernetes/kubelet/kubelet-certificate.ts';
 import { kubeletConfig } from './kubernetes/kubelet/kubelet-config.ts';
 import { kubeletServing } from './kubernetes/kubelet/kubelet-serving.ts';
+import { nodeAddress } from './kubernetes/kubelet/node-address.ts';
 import { nodeKubeconfig } from './kubernetes/kubelet/node-kubeconfig.ts';
 import { nodeKubelet } from './kubernetes/kubelet/node-kubelet.ts';
 import { nodeKubeletConfig } from './kubernetes/kubelet/node-kubelet-config.ts';
+import { nodeName } from './kubernetes/kubelet/node-name.ts';
 import { nodeRegistered } from './kubernetes/kubelet/node-registered.ts';
 import { nodeRuntime } from './kubernetes/kubelet/node-runtime.ts';
 import { dnsSized } from './kubernetes/node/dns-sized.ts';
@@ -141,6 +143,8 @@ export const stepKinds: readonly Step[] = [
   kubeletCertificate,
   nodeKubeconfig,
   nodeKubelet,
+  nodeName,
+  nodeAddress,
   kubeadmPatches,
   componentFiles,
   componentFilesRemoved,

@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { waitFor } from '../../lab/poll.ts';
 import type { Finding } from '../../src/model/finding.ts';
@@ -81,4 +83,35 @@ it('nodes whose kubelets have taken a new host name come back, and keep their na
   await cluster.keelsonEnds(0, ['reboot', 'worker-0', '--yes'], { timeoutMs: 600_000 });
   await isHealthy();
   expect(await kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', 'name')).toBe('node/cp-0\nnode/worker-0\n');
+});
+
+it('two machines with each other’s address are named, and not offered for replacement', LONG, async () => {
+  const file = join(cluster.vault, 'known_hosts');
+  const recorded = readFileSync(file, 'utf8');
+  const [one, other] = cluster.machines().map(({ address }) => address);
+  // To keelson, swapped records look the same as swapped machines.
+  writeFileSync(
+    file,
+    recorded.replace(/^\S+/gm, (address) => (address === one ? other : one) ?? ''),
+  );
+  for (const command of [['check'], ['hosts', 'trust', '--yes'], ['hosts', 'trust', '--replace', 'cp-0', '--yes']]) {
+    const { stdout, stderr } = await cluster.keelson(command);
+    const said = `${stdout}${stderr}`.replace(/\s+/g, ' ');
+    expect(said).toContain('the machine at the address of cp-0 shows the host key of worker-0');
+    expect(said).not.toContain('--replace');
+  }
+  writeFileSync(file, recorded);
+});
+
+it('a worker gets another address', LONG, async () => {
+  const { address } = cluster.machine('worker-0');
+  const other = address.replace(/\d+$/, '98');
+  const move = `ip address del ${address}/24 dev host0; ip address add ${other}/24 dev host0`;
+  await sh('worker-0', `${move}; ip route replace default via ${cluster.lab.gateway}`);
+  cluster.editConfig(({ spec }) => Object.assign(spec.hosts[1], { address: other }));
+  await cluster.keelsonEnds(0, ['hosts', 'trust', 'worker-0', '--yes']);
+  await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 });
+  expect(await kubectl(cluster.machine('cp-0'), 'get', 'node', 'worker-0', '-o', 'wide')).toContain(other);
+  await isHealthy();
+  await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
 });

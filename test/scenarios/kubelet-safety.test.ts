@@ -78,8 +78,7 @@ describe('a changed host name', () => {
   }
 
   /** kubeadm alone writes no name if it equals the host name. */
-  async function joinedWithoutName(): Promise<SimCluster> {
-    const sim = await runningCluster(shape, 1);
+  function removeNames(sim: SimCluster): SimCluster {
     for (const machine of sim.machines.values()) {
       const content = machine.files.get(paths.kubeletFlags)?.content.replace(/ --hostname-override=[\w-]+/, '') ?? '';
       machine.alter(paths.kubeletFlags, { content });
@@ -90,7 +89,7 @@ describe('a changed host name', () => {
   async function risks(sim: SimCluster): Promise<unknown> {
     const shown = await planOf(sim, shape);
     if (!('plan' in shown)) return shown.refusals;
-    return shown.plan.steps.filter(({ kind }) => kind === 'node-kubelet').map(({ on, risk }) => `${on} ${risk}`);
+    return shown.plan.steps.filter(({ kind }) => kind === 'node-name').map(({ on, risk }) => `${on} ${risk}`);
   }
 
   it('does not affect new nodes', async () => {
@@ -102,7 +101,7 @@ describe('a changed host name', () => {
   });
 
   it('does not affect older nodes after one apply, which restarts nothing', async () => {
-    const sim = await joinedWithoutName();
+    const sim = removeNames(await runningCluster(shape, 1));
     const pids = () => [...sim.machines.values()].map((machine) => unitOf(machine, KUBELET).pid);
     const before = pids();
     rename(sim);
@@ -114,8 +113,20 @@ describe('a changed host name', () => {
     expect(checkMade(sim)).toEqual([]);
   });
 
+  it('does not make a saved plan of an earlier version stale', async () => {
+    const changed: Shape = { ...shape, changed: ['a field of the kubelet'] };
+    const sim = await runningCluster(shape, 1);
+    sim.reconfigure(configOf(changed));
+    const saved = await planOf(sim, changed);
+    assert('plan' in saved);
+    removeNames(sim);
+    expect(describeApplied(await sim.clock.drive(apply(sim.process(), changed, { approved: saved.plan })))).toBe(
+      'done',
+    );
+  });
+
   it('is named by status when it has taken all nodes, and apply brings them back', async () => {
-    const sim = await joinedWithoutName();
+    const sim = removeNames(await runningCluster(shape, 1));
     rename(sim);
     await rebootAll(sim);
     expect(await findingsOf(sim, shape)).toContain(
@@ -126,4 +137,15 @@ describe('a changed host name', () => {
     expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
     expect(await applied(sim, shape)).toBe('nothing-to-do');
   });
+});
+
+it('a worker gets another address', async () => {
+  const shape = shapeOf('stacked-1+1', 'preinstalled');
+  const sim = await runningCluster(shape, 1);
+  const moved: Shape = { ...shape, changed: ['the address of worker-0'] };
+  sim.reconfigure(configOf(moved));
+  expect(await applied(sim, moved)).toBe('done');
+  expect([...sim.machines.values()].at(-1)?.files.get(paths.kubeletFlags)?.content).toContain('--node-ip=10.77.0.98 ');
+  expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
+  expect(await applied(sim, moved)).toBe('nothing-to-do');
 });

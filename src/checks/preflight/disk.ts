@@ -1,10 +1,12 @@
+import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
 import { paths } from '../../desired/paths.ts';
 import { CONFIG_DIRECTORY, folderOf, KUBELET_DIRECTORY, RUNTIME_DIRECTORY } from '../../facts/preflight/disks.ts';
+import type { Finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
 import { etcdQuota } from '../../state/etcd-space.ts';
 import { changeOn } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
-import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
+import { ofEachHost, ofEachKubelet, type Say, type Subject } from './types.ts';
 
 const MiB = 2 ** 20;
 
@@ -114,8 +116,21 @@ export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
       `${disk.mount} on ${id} has ${disk.freeInodes} of ${disk.inodes} inodes free`,
     );
   });
-  return [...tight, ...full, ...inodes];
+  return [...tight, auditRoom(subject, say), ...full, ...inodes];
 });
+
+/** Finds an audit log that may fill its disk. The log's present size is unknown, so only a limit near the disk's whole size is an error. */
+function auditRoom({ id, view, node, preflight }: Subject, say: Say): Finding | null {
+  const space = view.desired.config.spec.audit?.space;
+  const disk = preflight.disks?.get(AUDIT_VOLUME.mountPath);
+  if (space === undefined || disk === undefined || node?.role !== 'control-plane') return null;
+  if (space <= disk.availableBytes) return null;
+  return say(
+    space > (1 - THRESHOLDS[0].free) * disk.sizeBytes ? 'error' : 'warning',
+    `the audit log may grow to ${size(space)}, but ${disk.mount} on ${id} has ${size(disk.availableBytes)} of ${size(disk.sizeBytes)} free`,
+    `Lower spec.audit.space, or mount a larger disk at ${AUDIT_VOLUME.mountPath}.`,
+  );
+}
 
 /** Returns the text that explains what the disk space is needed for. It lists only parts that are larger than 10 MiB. */
 function parts(here: readonly Room[], which: 'need' | 'want'): string {

@@ -123,12 +123,20 @@ export const address = ofEachHost('check.address', (subject, say) => {
   return [say('error', `${id} cannot listen on ${machine.address}, its address in cluster.yaml (${said(self.why)})`)];
 });
 
-/** Reports a node whose network interfaces do not have the address that cluster.yaml gives it. */
-function hasNot({ id, machine, preflight }: Subject, say: Say): Finding[] {
+/** Reports a node whose network interfaces do not have the address that cluster.yaml gives it, or have only leased it. */
+function hasNot({ id, machine, node, preflight }: Subject, say: Say): Finding[] {
   const addresses = preflight.fitness?.addresses ?? [];
   const own = parseIp(machine.address);
   if (addresses.length === 0 || own === null) return [];
-  if (addresses.some(({ cidr }) => sameBytes(parseIp(cidr.replace(/\/.*$/, '')), own))) return [];
+  const isOwn = (cidr: string): boolean => sameBytes(parseIp(cidr.replace(/\/.*$/, '')), own);
+  if (preflight.fitness?.leased?.some(isOwn) === true) {
+    const action =
+      'Reserve the address at the DHCP server, or make it static. A control plane cannot get another address.';
+    return [
+      say(node?.role === 'worker' ? 'info' : 'warning', `${id} has only leased its address ${machine.address}`, action),
+    ];
+  }
+  if (addresses.some(({ cidr }) => isOwn(cidr))) return [];
   return [say('error', `${id} does not have the address ${machine.address} that cluster.yaml gives it`)];
 }
 

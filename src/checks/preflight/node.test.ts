@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { hostId } from '../../model/ids.ts';
 import { filesFact, machineFacts, recordFact } from '../../testing/views/facts.ts';
 import { CLUSTER_HOSTS, controlPlaneNode, runningCluster, STACKED } from '../../testing/views/nodes.ts';
-import { known, openVault, type Scene, scene } from '../../testing/views/scene.ts';
+import { disk, known, openVault, type Scene, scene } from '../../testing/views/scene.ts';
 import { checks, preflightFindings } from './index.ts';
 
 /** `SEVERITY HOST: MESSAGE` of one check. */
@@ -27,6 +27,13 @@ const brings = (host: string, change: Partial<FitnessFact>, more: Scene = {}): S
   bare({ ...more, preflight: { [host]: { fitness: { ...good, addresses: [], ...change } } } });
 const listens = (host: string, port: number, process: string, more: Scene = {}): Scene =>
   bare({ ...more, preflight: { [host]: { listeners: [{ address: '127.0.0.1', port, process, pid: 9 }] } } });
+
+const LOG_DISK = disk({ mount: '/var/log', sizeBytes: 20 * 2 ** 30, availableBytes: 15 * 2 ** 30 });
+const audited = (space: string): Scene =>
+  bare({
+    spec: `${STACKED}\n  audit: { space: ${space} }`,
+    preflight: { 'cp-0': { disks: new Map([['/var/log/kubernetes/audit', LOG_DISK]]) } },
+  });
 
 /** Changes the machine facts of worker-0, and adds `spec` to cluster.yaml. */
 const machineIs = (change: Partial<MachineFacts>, spec: string): Scene =>
@@ -224,6 +231,20 @@ const cases: readonly Case[] = [
     bad: brings('worker-0', { addresses: [{ interface: 'eth0', cidr: '10.77.0.99/24' }] }),
     says: ['error worker-0: worker-0 does not have the address 10.77.0.30 that cluster.yaml gives it'],
     good: brings('worker-0', { addresses: [{ interface: 'eth0', cidr: '10.77.0.30/24' }] }),
+  },
+  {
+    code: 'check.address',
+    when: 'a control plane has its address from DHCP',
+    bad: brings('cp-0', { addresses: [{ interface: 'eth0', cidr: '10.77.0.20/24' }], leased: ['10.77.0.20/24'] }),
+    says: ['warning cp-0: cp-0 has only leased its address 10.77.0.20'],
+    good: brings('cp-0', { addresses: [{ interface: 'eth0', cidr: '10.77.0.20/24' }], leased: ['192.168.0.5/24'] }),
+  },
+  {
+    code: 'check.disk-space',
+    when: 'the audit log may outgrow its disk',
+    bad: audited('50Gi'),
+    says: ['error cp-0: the audit log may grow to 50 GiB, but /var/log on cp-0 has 15 GiB of 20 GiB free'],
+    good: audited('5Gi'),
   },
   {
     code: 'check.port',

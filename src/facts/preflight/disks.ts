@@ -1,3 +1,4 @@
+import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Desired } from '../../desired/types.ts';
 import { diskSpace, fsyncLatency } from '../../ports/commands/preflight.ts';
@@ -20,6 +21,7 @@ export function writtenFolders(desired: Desired): string[] {
     CONFIG_DIRECTORY,
     paths.stateDirectory,
     '/run',
+    ...(desired.config.spec.audit === undefined ? [] : [AUDIT_VOLUME.mountPath]),
   ];
   return [...new Set([...folders, ...installs])];
 }

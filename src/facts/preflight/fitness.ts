@@ -18,6 +18,7 @@ export const fitnessProbe = defineProbe<FitnessFact>({
       ...(found.has('controllers') ? { cgroupControllers: found.get('controllers')?.[0]?.split(' ') ?? [] } : {}),
       ...(found.has('module') ? { missingModules: found.get('module') ?? [] } : {}),
       addresses: pairs('address').map(([name, cidr]) => ({ interface: name, cidr })),
+      ...(found.has('leased') ? { leased: found.get('leased') ?? [] } : {}),
       routes: pairs('route').map(([destination, name]) => ({ destination, interface: name })),
       // The default routes are unknown if the machine lacks the program `ip`.
       ...(found.has('address') ? { defaultRoutes: found.get('default') ?? [] } : {}),

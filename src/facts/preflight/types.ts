@@ -45,6 +45,8 @@ export interface FitnessFact {
   /** The kernel modules of a node that are not built in, and cannot be loaded. */
   missingModules?: readonly string[];
   addresses: readonly { interface: string; cidr: string }[];
+  /** The addresses that expire, such as those from DHCP, each with its prefix length. */
+  leased?: readonly string[];
   /** All routes but the default one. */
   routes: readonly { destination: string; interface: string }[];
   /** The IP versions (`4`, `6`) that have a default route. */

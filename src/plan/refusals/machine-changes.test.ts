@@ -38,9 +38,12 @@ describe('machines of a cluster that is there', () => {
       'change.hosts: worker-0 has the role worker; cluster.yaml gives it the role control-plane',
     ],
     [
-      'another address',
-      [cp, ['worker-0', 'worker', '10.77.0.31']],
-      'change.address: worker-0 has the address 10.77.0.30; cluster.yaml says 10.77.0.31',
+      'another address, unless it is a worker',
+      [
+        ['cp-0', 'control-plane', '10.77.0.21'],
+        ['worker-0', 'worker', '10.77.0.31'],
+      ],
+      'change.address: cp-0 has the address 10.77.0.20; cluster.yaml says 10.77.0.21',
     ],
   ] as const)('may not have %s', (_, after, says) => {
     expect(told([cp, worker], after)).toEqual([says]);

@@ -49,7 +49,7 @@ command -v ip >/dev/null || exit 0
 [ -z "$(ip -o -4 route show default)" ] || echo default=4
 [ -z "$(ip -o -6 route show default 2>/dev/null)" ] || echo default=6
 # If `ip` fails, the whole script is killed, because the pipeline would hide the exit code of `ip`.
-{ ip -o addr show || kill "$$"; } | awk '$3 == "inet" || $3 == "inet6" { print "address=" $2 "|" $4 }'
+{ ip -o addr show || kill "$$"; } | awk '$3 == "inet" || $3 == "inet6" { print "address=" $2 "|" $4; if (/ dynamic /) print "leased=" $4 }'
 {
   ip -o -4 route show || kill "$$"
   # A failure is ignored here, because this command fails on a kernel without IPv6.

@@ -135,6 +135,9 @@ const configChanges = {
   'the address of etcd-1': (spec: Spec) => {
     for (const host of spec.hosts) if (host.name === 'etcd-1') host.address = '10.77.0.99';
   },
+  'the address of worker-0': (spec: Spec) => {
+    for (const host of spec.hosts) if (host.name === 'worker-0') host.address = '10.77.0.98';
+  },
   'the addresses of etcd-1 and etcd-2': (spec: Spec) => {
     for (const host of spec.hosts) if (/^etcd-[12]$/.test(host.name)) host.address += '9';
   },

@@ -4,13 +4,18 @@ import type { HostId } from '../../../model/ids.ts';
 import { isFounded } from '../../../ports/vault.ts';
 import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-runtime.ts';
 import { mendable } from '../../../state/certificates.ts';
+import { nodeOf } from '../../../state/cluster-view.ts';
 import { isThere } from '../../../state/fact.ts';
-import { hasOldKubelet, isUnfinished, workersBehind } from '../../../state/workers-behind.ts';
+import { flagsWithNodeName, formerAddress, wrongNodeName } from '../../../state/kubelet-flags.ts';
+import { machineFacts } from '../../../state/reboot.ts';
+import { changeOn, hasOldKubelet, isUnfinished, workersBehind } from '../../../state/workers-behind.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { concernPatches, kubeadmPatches } from '../../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import { kubeletCertificate } from '../../../steps/kubernetes/kubelet/kubelet-certificate.ts';
+import { nodeAddress } from '../../../steps/kubernetes/kubelet/node-address.ts';
 import { nodeKubeconfig } from '../../../steps/kubernetes/kubelet/node-kubeconfig.ts';
 import { nodeKubelet } from '../../../steps/kubernetes/kubelet/node-kubelet.ts';
+import { nodeName } from '../../../steps/kubernetes/kubelet/node-name.ts';
 import { nodeRuntime } from '../../../steps/kubernetes/kubelet/node-runtime.ts';
 import { hostRecord } from '../../../steps/machine/host-record.ts';
 import { imageRegistries } from '../../../steps/machine/image-registries.ts';
@@ -123,10 +128,24 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
   );
   // An old kubelet may not start with the new configuration. The rest of its upgrade repairs it.
   const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
-  const kubelet = isHalfUpgraded ? own : add(nodeKubelet, on, [own], 'kubeadm configures and starts it');
+  const named = [own, ...keepNodeName(view, on, own, add)];
+  const started = isHalfUpgraded ? named : [add(nodeKubelet, on, named, 'kubeadm configures and starts it')];
+  const kubelet =
+    formerAddress(view, on) === null ? started : [add(nodeAddress, on, started, 'cluster.yaml has moved it')];
   const why = 'kubeadm reads them each time that it runs';
-  const patched = concernPatches(view, on) ? add(kubeadmPatches, on, [kubelet], why) : kubelet;
-  return { software, ready: giveFiles(view, on, [patched], add) };
+  const patched = concernPatches(view, on) ? [add(kubeadmPatches, on, kubelet, why)] : kubelet;
+  return { software, ready: giveFiles(view, on, patched, add) };
+}
+
+/**
+ * Lists the step for a node's name, and returns its key if other steps must wait for it. They need not while the host name is right and no other step writes
+ * the kubelet's flags. A saved plan without the step then still runs.
+ */
+function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly string[] {
+  if (flagsWithNodeName(view, on) === null && wrongNodeName(view, on) === null) return [];
+  const key = add(nodeName, on, [after], 'a host name can change at any boot');
+  const isNamedRight = machineFacts(view, on)?.hostname.toLowerCase() === nodeOf(view, on).name;
+  return isNamedRight && changeOn(view, on) === null && formerAddress(view, on) === null ? [] : [key];
 }
 
 /** Configures containerd if it comes from a package. A containerd from a bundle is already configured. */

@@ -7,7 +7,6 @@ import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import { kubeadmDropIn, kubeletWithoutProxy } from '../../../render/systemd.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
-import { flagsWithNodeName, wrongNodeName } from '../../../state/node-name.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
 import { hasOldKubelet } from '../../../state/workers-behind.ts';
 import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
@@ -22,7 +21,7 @@ import { restartKubelet } from './restart-kubelet.ts';
 
 /**
  * Prepares a node's kubelet as kubeadm expects it: enabled, with the drop-in that the packages install. kubeadm itself configures and starts the kubelet. If
- * the kubelet was stopped later, this step starts it again. It also keeps the node's name independent of the host name.
+ * the kubelet was stopped later, this step starts it again.
  */
 export const nodeKubelet = defineStep({
   kind: 'node-kubelet',
@@ -31,8 +30,6 @@ export const nodeKubelet = defineStep({
   attempts: 2,
   settleMs: 60_000,
   parse: noParams,
-  stops: (_params, view, on) =>
-    view.desired.controlPlanes.has(on) && wrongNodeName(view, on) !== null ? ['kube-apiserver'] : [],
   title: (_params, on) => `prepare the kubelet of ${on} for kubeadm`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
   judge: (_params, view, on) => {
@@ -40,11 +37,6 @@ export const nodeKubelet = defineStep({
     const unit = factOf(view, on, 'units').get(KUBELET);
     const changes: Change[] = filesOf(view, on).flatMap((spec) => fileChanges(files, spec));
     if (unit?.enabled !== true) changes.push({ summary: `enable ${KUBELET}` });
-    const wrongName = wrongNodeName(view, on);
-    if (wrongName !== null) {
-      const summary = `restart ${KUBELET}, which runs under the new host name ${wrongName}; this may replace static pods`;
-      return needed([...changes, { summary }], view.desired.controlPlanes.has(on) ? 'disruptive' : 'safe');
-    }
     if (!isStopped(view, on)) return needed(changes);
     const replaces = restartReplacesPods(view, on, runningConfig(view, on));
     changes.push({ summary: `start ${KUBELET}${replaces ? ', which replaces the containers of its pods' : ''}` });
@@ -55,7 +47,7 @@ export const nodeKubelet = defineStep({
     await placeFiles(world, view, on, filesOf(view, on));
     if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await must(world, systemctl('enable', [KUBELET]));
     await must(world, systemctl('daemon-reload'));
-    if (!isStopped(view, on) && wrongNodeName(view, on) === null) return;
+    if (!isStopped(view, on)) return;
     await restartKubelet(world, view, on, runningConfig(view, on));
   },
 });
@@ -83,7 +75,7 @@ function isStopped(view: View, on: HostId): boolean {
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
   const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;
-  return [...nodeKubeletFiles(view, on), ...[config, flagsWithNodeName(view, on)].filter((file) => file !== null)];
+  return [...nodeKubeletFiles(view, on), ...(config === null ? [] : [config])];
 }
 
 /**

@@ -1,0 +1,69 @@
+import type { Node } from '../desired/nodes.ts';
+import { paths } from '../desired/paths.ts';
+import { KUBELET } from '../desired/units.ts';
+import { inventoryIn } from '../facts/inventory.ts';
+import type { View } from '../facts/types.ts';
+import type { FileSpec } from '../model/file.ts';
+import type { HostId } from '../model/ids.ts';
+import { nodeFactOf, nodeOf } from './cluster-view.ts';
+import { newerThan } from './fact.ts';
+
+const ARGUMENTS = /^(KUBELET_KUBEADM_ARGS=)"?(.*?)"?[ \t\r]*$/m;
+
+/** Returns kubeadm's flags file after `change`. Returns null if that changes nothing, if the file is missing, or if kubeadm may be writing it. */
+function changedFlags(
+  { desired, facts }: View,
+  on: HostId,
+  change: (flags: string, node: Node) => string,
+): FileSpec | null {
+  const wanted = desired.nodes.find(({ host }) => host === on);
+  const { files, node } = facts.hosts.get(on) ?? {};
+  if (wanted === undefined || files?.is !== 'known' || node?.is !== 'known') return null;
+  if (node.value?.kubeconfigs.has('kubelet') !== true || node.value.kubeadmPids.length > 0) return null;
+  const [fact, text = ''] = [files.value.at.get(paths.kubeletFlags), files.value.text.get(paths.kubeletFlags)];
+  const flags = ARGUMENTS.exec(text)?.[2];
+  // kubeadm writes no quotes among the flags, and somebody's own quoting is left alone.
+  if (fact?.is !== 'file' || flags === undefined || /["'\\]/.test(flags)) return null;
+  const next = change(flags, wanted);
+  if (next === flags) return null;
+  return {
+    path: paths.kubeletFlags,
+    content: text.replace(ARGUMENTS, (_line, start) => `${start}"${next}"`),
+    mode: fact.mode,
+  };
+}
+
+/**
+ * Returns the flags file with the node's name added, if it lacks one. Without it, a kubelet takes the host name at each start. kubeadm sets the flag only if
+ * the two differ at the join, but cloud-init and DHCP change host names at a boot: https://github.com/kubernetes/kubeadm/issues/144
+ */
+export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
+  return changedFlags(view, on, (flags, { name }) =>
+    /--hostname-override\b/.test(flags) ? flags : `${flags} --hostname-override=${name}`.trim(),
+  );
+}
+
+/** Returns the address of a node at the last apply, if cluster.yaml has given the same machine another one. */
+export function formerAddress(view: View, on: HostId): string | null {
+  const before = inventoryIn(view)?.hosts.find(({ name, replaced }) => name === on && replaced !== true)?.address;
+  return before === undefined || before === nodeOf(view, on).address ? null : before;
+}
+
+/** Returns the flags file with the address of cluster.yaml, if it has another one. The second address of a dual-stack node stays. */
+export function flagsWithAddress(view: View, on: HostId): FileSpec | null {
+  return changedFlags(view, on, (flags, { address }) => flags.replace(/(?<=--node-ip=)[^\s,]+/, address));
+}
+
+/** Returns the host name that the running kubelet has taken for its node's name, which it cannot register. Returns null in all other cases. */
+export function wrongNodeName(view: View, on: HostId): string | null {
+  const name = view.desired.nodes.find(({ host }) => host === on)?.name;
+  const { machine, files, units } = view.facts.hosts.get(on) ?? {};
+  if (name === undefined || machine?.is !== 'known' || files?.is !== 'known' || units?.is !== 'known') return null;
+  const hostname = machine.value.hostname.toLowerCase();
+  const unit = units.value.get(KUBELET);
+  if (hostname === name || unit?.active !== 'active' || nodeFactOf(view, name)?.silent !== true) return null;
+  const startedWithout =
+    flagsWithNodeName(view, on) !== null || newerThan(files.value, paths.kubeletFlags, unit.startedAt);
+  const hasFlag = unit.argv.some((arg) => arg.startsWith('--hostname-override'));
+  return startedWithout && !hasFlag ? hostname : null;
+}

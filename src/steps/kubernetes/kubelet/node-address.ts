@@ -1,0 +1,69 @@
+import { paths } from '../../../desired/paths.ts';
+import { KUBELET } from '../../../desired/units.ts';
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { listAll } from '../../../ports/kube-list.ts';
+import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import { factOf, newerThan } from '../../../state/fact.ts';
+import { flagsWithAddress } from '../../../state/kubelet-flags.ts';
+import { fileChanges, needed } from '../../lib/compare.ts';
+import { noParams } from '../../lib/params.ts';
+import { placeFiles } from '../../lib/place-files.ts';
+import { type Change, defineStep } from '../../lib/types.ts';
+import { noApiServer } from '../control-plane/api-server.ts';
+import { runningConfig } from './node-kubelet.ts';
+import { restartKubelet } from './restart-kubelet.ts';
+
+/** The annotation with the address to which other nodes send this node's pod traffic. flannel sets it only when it starts. */
+const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
+const POD = { apiVersion: 'v1', kind: 'Pod' } as const;
+
+/** Gives a worker's kubelet, and then its flannel pod, the new address of the machine. kube-proxy follows the Node by itself. */
+export const nodeAddress = defineStep({
+  kind: 'node-address',
+  traits: { sparesEtcd: true, seenByApi: true },
+  risk: 'disruptive',
+  attempts: 2,
+  settleMs: 120_000,
+  parse: noParams,
+  stops: () => [],
+  title: (_params, on) => `give the node ${on} its new address`,
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
+  judge: (_params, view, on) => {
+    const changes = [
+      ...kubeletChanges(view, on),
+      ...(isFlannelBehind(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
+    ];
+    if (changes.length === 0 || view.desired.config.spec.network.cni.kind === 'flannel') return needed(changes);
+    const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
+    return { is: 'needed', changes, effect };
+  },
+  apply: async (_params, world, view, on) => {
+    const file = flagsWithAddress(view, on);
+    if (file !== null) await placeFiles(world, view, on, [file]);
+    if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on));
+    if (!isFlannelBehind(view, on)) return;
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const call = { on: cluster.through, signal: world.signal };
+    const namespace = 'kube-flannel';
+    const selection = { namespace, labels: 'app=flannel', fields: `spec.nodeName=${nodeOf(view, on).name}` };
+    const pods = await listAll(world.kube, call, POD, selection);
+    for (const { metadata } of pods.is === 'ok' ? pods.objects : [])
+      await world.kube.remove(call, { ...POD, namespace, name: metadata.name });
+  },
+});
+
+function kubeletChanges(view: View, on: HostId): readonly Change[] {
+  const files = factOf(view, on, 'files');
+  const file = flagsWithAddress(view, on);
+  const isStale = newerThan(files, paths.kubeletFlags, factOf(view, on, 'units').get(KUBELET)?.startedAt ?? 0);
+  if (file === null && !isStale) return [];
+  return [...(file === null ? [] : fileChanges(files, file)), { summary: `restart ${KUBELET} (containers go on)` }];
+}
+
+function isFlannelBehind(view: View, on: HostId): boolean {
+  const { name, address } = nodeOf(view, on);
+  const published = nodeFactOf(view, name)?.annotations[FLANNEL_ADDRESS] ?? address;
+  return view.desired.config.spec.network.cni.kind === 'flannel' && published !== address;
+}

@@ -1,0 +1,36 @@
+import { KUBELET } from '../../../desired/units.ts';
+import { factOf } from '../../../state/fact.ts';
+import { flagsWithNodeName, wrongNodeName } from '../../../state/kubelet-flags.ts';
+import { fileChanges, needed } from '../../lib/compare.ts';
+import { noParams } from '../../lib/params.ts';
+import { placeFiles } from '../../lib/place-files.ts';
+import { defineStep } from '../../lib/types.ts';
+import { runningConfig } from './node-kubelet.ts';
+import { restartKubelet } from './restart-kubelet.ts';
+
+/** Adds the node's name to the flags of a kubelet that has joined without it. The kubelet restarts only if it has already taken another name. */
+export const nodeName = defineStep({
+  kind: 'node-name',
+  traits: { putsBack: true, mayWait: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 10_000,
+  parse: noParams,
+  stops: (_params, view, on) =>
+    view.desired.controlPlanes.has(on) && wrongNodeName(view, on) !== null ? ['kube-apiserver'] : [],
+  title: (_params, on) => `make the node name of ${on} independent of its host name`,
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
+  judge: (_params, view, on) => {
+    const file = flagsWithNodeName(view, on);
+    const changes = file === null ? [] : fileChanges(factOf(view, on, 'files'), file);
+    const wrongName = wrongNodeName(view, on);
+    if (wrongName === null) return needed(changes);
+    const summary = `restart ${KUBELET}, which runs under the new host name ${wrongName}; this may replace static pods`;
+    return needed([...changes, { summary }], view.desired.controlPlanes.has(on) ? 'disruptive' : 'safe');
+  },
+  apply: async (_params, world, view, on) => {
+    const file = flagsWithNodeName(view, on);
+    if (file !== null) await placeFiles(world, view, on, [file]);
+    if (wrongNodeName(view, on) !== null) await restartKubelet(world, view, on, runningConfig(view, on));
+  },
+});
