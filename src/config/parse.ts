@@ -59,6 +59,18 @@ export function parseEtcdCluster(text: string, file: string): Parsed<EtcdCluster
   return parse(etcdCluster, text, file);
 }
 
+/** Gives each problem its position in a text that was parsed before, and returns them in the order of the file. */
+export function placedProblems(
+  problems: readonly FieldProblem[],
+  given: string,
+  file: string,
+): readonly ConfigProblem[] {
+  const text = withLines(given);
+  const { place } = readDocument(text);
+  const found = problems.map((problem) => ({ ...problem, offset: placeOf(place, problem) }));
+  return failed(found, file, positionsIn(text)).problems;
+}
+
 /** Whether the file's kind is EtcdCluster. A file that cannot be read, or has no kind, is treated as a Cluster. */
 export function isEtcdCluster(text: string): boolean {
   if (checkText(text).length > 0) return false;
@@ -139,7 +151,11 @@ function placeOf(root: Place, problem: FieldProblem): number {
   return aboutKeys.has(problem.code) ? keyOffsetOf(root, problem.path) : offsetOf(root, problem.path);
 }
 
-function failed(found: readonly Found[], file: string, position: (offset: number) => Position): Parsed<never> {
+function failed(
+  found: readonly Found[],
+  file: string,
+  position: (offset: number) => Position,
+): Parsed<never> & { ok: false } {
   const problems = found
     .toSorted((a, b) => a.offset - b.offset)
     .map(({ code, path, offset, message, action }): ConfigProblem => {

@@ -140,7 +140,7 @@ const Software = z
 
 const Kubelet = kubeletFields.meta({
   description:
-    'Any field of KubeletConfiguration (kubelet.config.k8s.io/v1beta1), merged over keelson’s own. What keelson and kubeadm decide is refused; the container runtime’s fields are in `spec.runtime`.',
+    'Any field of KubeletConfiguration (kubelet.config.k8s.io/v1beta1), merged over keelson’s own. What keelson and kubeadm decide is refused, and so are values with which the kubelet exits; the container runtime’s fields are in `spec.runtime`.',
   examples: [{ failSwapOn: false, maxPods: 20 }],
 });
 

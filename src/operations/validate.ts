@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readEtcdCluster } from './etcd-cluster/read.ts';
 import { type OpenOptions, readConfig, readConfiguredCa } from './open/context.ts';
-import { readOperatorFiles } from './open/operator-files.ts';
+import { readForPlans } from './open/operator-files.ts';
 import { resolvePath } from './open/paths.ts';
 
 export interface ValidationReport {
@@ -23,7 +23,7 @@ export async function validateCluster({ file, text }: Pick<OpenOptions, 'file' |
   const etcd = await readEtcdCluster(source);
   if (etcd !== null) return { file, cluster: etcd.metadata.name, hosts: 0, members: etcd.spec.replicas };
   const read = await readConfig(source);
-  await readOperatorFiles(read.config, read.folder);
+  await readForPlans(read, file);
   await readConfiguredCa(read);
   await checkCaKey(read);
   return { file, cluster: read.config.metadata.name, hosts: read.config.spec.hosts.length };

@@ -26,3 +26,14 @@ export function parseQuantity(text: string): number | null {
   const bytes = Number(match[1]) * (factors[match[2] ?? ''] ?? Number.NaN);
   return Number.isSafeInteger(bytes) ? bytes : null;
 }
+
+const anyQuantity = /^([+-]?)(\d*\.?\d*)(?:[eE]([+-]?\d+)|([KMGTPE])i|([numkMGTPE]))?$/;
+
+/** Returns the value of any text that Kubernetes reads as a quantity, such as `250m`, `1.5Gi` or `1e3`; null for other texts. The value may be rounded. */
+export function quantityValue(text: string): number | null {
+  const match = text === '' ? null : anyQuantity.exec(text);
+  if (match === null) return null;
+  const [, sign, digits, exponent = '0', binary = ' ', decimal = ' '] = match;
+  const unit = 1024 ** ' KMGTPE'.indexOf(binary) * 1000 ** ('num kMGTPE'.indexOf(decimal) - 3);
+  return (Number(`${sign}${digits}`) || 0) * 10 ** Number(exponent) * unit;
+}

@@ -156,7 +156,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   const { config, folder, knownHostsFile } = located;
   const { software: named, softwareUnread } = await softwareOf(options.software, config, folder);
   const software = await withOffered(named, located);
-  const { files: listed, filesUnread } = await filesOf(options.software, config, folder);
+  const { files: listed, filesUnread } = await filesOf(options.software, located, options.file);
   const files =
     config.spec.backup === undefined
       ? listed

@@ -82,9 +82,11 @@ describe('manifests of the pod network', () => {
 
   it('that cannot be read keep nobody from looking at the cluster', async () => {
     const config = named('none.yaml');
-    await expect(filesOf('required', config, folder)).rejects.toMatchObject({ code: 'config.unreadable' });
-    expect(await filesOf('unread', config, folder)).toEqual({ files: noFiles });
-    expect(await filesOf('if-readable', config, folder)).toEqual({
+    await expect(filesOf('required', { config, folder, text: '' }, 'cluster.yaml')).rejects.toMatchObject({
+      code: 'config.unreadable',
+    });
+    expect(await filesOf('unread', { config, folder, text: '' }, 'cluster.yaml')).toEqual({ files: noFiles });
+    expect(await filesOf('if-readable', { config, folder, text: '' }, 'cluster.yaml')).toEqual({
       files: noFiles,
       filesUnread: expect.objectContaining({
         code: 'config.unreadable',

@@ -4,7 +4,10 @@ import { isAddonName } from '../../config/fields/addons.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
+import { placedProblems } from '../../config/parse.ts';
+import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
@@ -16,6 +19,12 @@ import { readComponentFiles } from './component-files.ts';
 import { readPatches } from './patch-files.ts';
 import { resolvePath } from './paths.ts';
 
+interface ReadConfig {
+  config: ClusterConfig;
+  folder: string;
+  text: string;
+}
+
 interface ReadFiles {
   files: OperatorFiles;
   /** Why the files were not read. `files` is then empty, so it must not be used for a plan. */
@@ -25,18 +34,26 @@ interface ReadFiles {
 /** Reads the files that cluster.yaml refers to. `need` selects whether an unreadable file throws, is returned as a finding, or whether nothing is read. */
 export async function filesOf(
   need: 'required' | 'if-readable' | 'unread' = 'required',
-  config: ClusterConfig,
-  folder: string,
+  read: ReadConfig,
+  file: string,
 ): Promise<ReadFiles> {
   // No `filesUnread` finding is needed here. With `unread` the software source is not read either, and its finding already makes every plan fail.
   if (need === 'unread') return { files: noFiles };
-  if (need === 'required') return { files: await readOperatorFiles(config, folder) };
+  if (need === 'required') return { files: await readForPlans(read, file) };
   try {
-    return { files: await readOperatorFiles(config, folder) };
+    return { files: await readForPlans(read, file) };
   } catch (error) {
     const { code, message, action } = asKeelsonError(error);
     return { files: noFiles, filesUnread: { code, severity: 'error', message, action } };
   }
+}
+
+/** Reads the files that cluster.yaml refers to, and then applies the rules that a configuration must keep for a plan. */
+export async function readForPlans({ config, folder, text }: ReadConfig, file: string): Promise<OperatorFiles> {
+  const files = await readOperatorFiles(config, folder);
+  const problems = plannedRules.flatMap((rule) => rule(config, files.patches));
+  if (problems.length === 0) return files;
+  throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
 }
 
 /** Reads and validates the registry CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */

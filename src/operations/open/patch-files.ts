@@ -1,7 +1,10 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type PatchFile, parsePatchName, patchProblems, syntaxProblems } from '../../config/fields/kubeadm-patches.ts';
+import { kubeletProblems, patchFieldProblems } from '../../config/kubelet/problems.ts';
+import type { KubeletProblem } from '../../config/kubelet/values.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { formatPath } from '../../config/yaml/path.ts';
 import { type Node, nodesOf } from '../../desired/nodes.ts';
 import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -24,38 +27,60 @@ interface Folder {
  * name, the machine's file wins. A machine gets only patches for components that it runs.
  */
 export async function readPatches(config: ClusterConfig, folder: string): Promise<OperatorFiles['patches']> {
-  const { kubeadm, hosts, etcd, monitoring } = config.spec;
+  const { kubeadm, hosts, etcd, monitoring, kubernetesVersion } = config.spec;
   const stacked = etcd.topology === 'stacked';
   const problems: string[] = [];
   const read = async (path: string | undefined, wrong: (file: PatchFile) => string | null): Promise<Folder | null> => {
     if (path === undefined) return null;
     const found = await readFolder(path, folder, problems);
-    for (const file of found.files) problems.push(...problemsOf(`${path}/${file.name}`, file, wrong));
+    for (const file of found.files)
+      problems.push(...problemsOf(`${path}/${file.name}`, file, wrong, kubernetesVersion));
     return found;
   };
   const unfit = (file: PatchFile): string | null =>
-    tooNew(file, config.spec.kubernetesVersion) ??
+    tooNew(file, kubernetesVersion) ??
     notOfCluster(file, stacked) ??
     (monitoring === undefined ? null : takesMetricsPort(file));
   const common = await read(kubeadm.patches, unfit);
   const patches: Record<string, readonly PatchFile[]> = {};
+  const refused = new Set<string>();
+  const asked = new Set<string | undefined>();
   for (const node of nodesOf(config)) {
     const { patches: path } = hosts.find(({ name }) => name === node.name) ?? {};
     const own = await read(path, (file) => unfit(file) ?? notOfMachine(file, node));
     const byName = new Map([...(common?.files ?? []), ...(own?.files ?? [])].map((file) => [file.name, file]));
     const files = [...byName.values()].filter((file) => concerns(file, node));
     if (files.length > 0) patches[node.host] = files.sort((a, b) => (a.name < b.name ? -1 : 1));
+    // Machines with the same folder have the same kubelet settings.
+    if (problems.length > 0 || asked.has(path)) continue;
+    asked.add(path);
+    for (const { patch, ...problem } of kubeletProblems(config, files)) {
+      const from = own?.files.some(({ name }) => name === patch?.file) === true ? own : common;
+      if (patch !== undefined) refused.add(worded(`${from?.path}/${patch.file}:${patch.line}`, problem));
+    }
   }
+  problems.push(...refused);
   if (problems.length === 0) return patches;
   throw new KeelsonError('kubeadm.patch', `patches for kubeadm cannot be used:\n${problems.join('\n')}`);
 }
 
-function problemsOf(where: string, file: PatchFile, wrong: (file: PatchFile) => string | null): string[] {
+function problemsOf(
+  where: string,
+  file: PatchFile,
+  wrong: (file: PatchFile) => string | null,
+  version: string,
+): string[] {
   const misplaced = wrong(file);
   if (misplaced !== null) return [`${where}: ${misplaced}`];
   const broken = parsePatchName(file.name) === null ? [] : syntaxProblems(file);
   if (broken.length > 0) return broken.map(({ line, text }) => `${where}:${line}: ${text}`);
-  return patchProblems(file).map((why) => `${where}: ${why}`);
+  const unusable = patchProblems(file).map((why) => `${where}: ${why}`);
+  if (unusable.length > 0) return unusable;
+  return patchFieldProblems(file, version).map((problem) => worded(`${where}:${problem.line}`, problem));
+}
+
+function worded(where: string, { path, message, action }: KubeletProblem): string {
+  return `${where}: ${formatPath(path)}: ${message}; ${action}`;
 }
 
 function targetOf({ name }: PatchFile): string | undefined {

@@ -1,0 +1,30 @@
+import type { PatchFile } from '../fields/kubeadm-patches.ts';
+import type { ClusterConfig } from '../schema.ts';
+
+/** The patches of each machine, by its name. */
+export type PatchesByHost = Readonly<Record<string, readonly PatchFile[]>>;
+
+/**
+ * Asks `find` about the kubelet of each machine, and returns each different answer once. `on` names the machines of an answer, such as ` (on etcd-0 and 2
+ * more)`, and is empty if it concerns all. A machine of an external etcd has no patches, so spec.kubelet alone must suit its kubelet.
+ */
+export function ofEachKubelet<T>(
+  { spec }: ClusterConfig,
+  patches: PatchesByHost,
+  find: (patches: readonly PatchFile[]) => readonly T[],
+): readonly { found: T; on: string }[] {
+  const names = spec.hosts.filter(({ roles }) => !roles.includes('load-balancer')).map(({ name }) => name);
+  const own = (name: string) =>
+    (Object.hasOwn(patches, name) ? (patches[name] ?? []) : []).filter((file) =>
+      file.name.startsWith('kubeletconfiguration'),
+    );
+  const answers = [...Map.groupBy(names, (name) => JSON.stringify(own(name))).values()].flatMap((hosts) =>
+    find(own(hosts[0] ?? '')).map((found) => ({ found, hosts })),
+  );
+  return [...Map.groupBy(answers, ({ found }) => JSON.stringify(found)).values()].flatMap((same) => {
+    const hosts = same.flatMap((one) => one.hosts);
+    const more = hosts.length > 1 ? ` and ${hosts.length - 1} more` : '';
+    const on = hosts.length === names.length ? '' : ` (on ${hosts[0]}${more})`;
+    return same.slice(0, 1).map(({ found }) => ({ found, on }));
+  });
+}

@@ -1,0 +1,47 @@
+import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments, type Tags } from 'yaml';
+import type { Path } from './path.ts';
+import { MAX_ALIASES, offsetOf } from './yaml-problems.ts';
+
+export interface GoDocument {
+  /** Undefined if a merge key (`<<`) names something that is not a map. */
+  value: unknown;
+  /** Returns the line of a field's name or of a list's item. For a path that is not in the document, returns the line of the nearest one above it. */
+  lineOf: (path: Path) => number;
+}
+
+/**
+ * Reads the documents of a file as Kubernetes' programs do: by the rules of YAML 1.1, where `no` is a boolean, but without its dates and times. The text must
+ * have no syntax problems. Empty documents are left out.
+ */
+export function readGoYaml(text: string): GoDocument[] {
+  const lineCounter = new LineCounter();
+  return parseAllDocuments(text, { version: '1.1', customTags: withoutTimes, logLevel: 'silent', lineCounter })
+    .map((document) => ({
+      value: plainValue(document),
+      lineOf: (path: Path) => lineCounter.linePos(offsetIn(document, path)).line || 1,
+    }))
+    .filter(({ value }) => value !== null);
+}
+
+function plainValue(document: Document.Parsed): unknown {
+  try {
+    return document.toJS({ maxAliasCount: MAX_ALIASES });
+  } catch {
+    return undefined;
+  }
+}
+
+function withoutTimes(tags: Tags): Tags {
+  return tags.filter((tag) => typeof tag === 'string' || (tag.format !== 'TIME' && !tag.tag.endsWith(':timestamp')));
+}
+
+function offsetIn({ contents }: Document.Parsed, path: Path): number {
+  let [node, named]: unknown[] = [contents, contents];
+  for (const part of path) {
+    const pair = isMap(node) ? node.items.find(({ key }) => isScalar(key) && key.value === part) : undefined;
+    const next = isSeq(node) ? node.items[Number(part)] : pair?.key;
+    if (!isNode(next)) break;
+    [node, named] = [pair === undefined ? next : pair.value, next];
+  }
+  return offsetOf(named);
+}

@@ -1,0 +1,129 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { KeelsonError } from '../model/errors.ts';
+import { NEWEST_MINOR } from '../model/kubernetes/minors.ts';
+import { readConfig } from './open/context.ts';
+import { filesOf } from './open/operator-files.ts';
+import { validateCluster } from './validate.ts';
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'keelson-validate-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+function put(path: string, text: string): string {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+  return join(folder, path);
+}
+
+/** Writes a cluster.yaml whose `settings` begin at line 5. */
+function cluster(settings: string, { etcd = 'stacked', worker = '', version = 'v1.36.3' } = {}): string {
+  return put(
+    'cluster.yaml',
+    `apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata: { name: shop }
+spec:
+  ${settings.replaceAll('\n', '\n  ')}
+  kubernetesVersion: ${version}
+  etcd: { topology: ${etcd} }
+  hosts:
+    - { name: cp-0, address: 10.20.0.10, roles: [control-plane] }
+    - { name: worker-0, address: 10.20.0.20, roles: [worker], ${worker} }
+    ${etcd === 'external' ? '- { name: etcd-0, address: 10.20.0.30, roles: [etcd] }' : ''}
+`,
+  );
+}
+
+/** Returns the code of the refusal and its problems; nothing for a valid file. */
+async function refusal(file: string): Promise<string[]> {
+  try {
+    await validateCluster({ file });
+    return [];
+  } catch (error) {
+    if (!(error instanceof KeelsonError)) throw error;
+    return [error.code, ...error.message.replaceAll(`${folder}/`, '').split('\n').slice(1)];
+  }
+}
+
+describe('settings of the kubelet', () => {
+  const STATIC = 'kubelet: { cpuManagerPolicy: static }';
+  const PATCHES = 'kubeadm: { patches: ./patches }';
+  const NO_CPU = 'is static, but no CPU is reserved';
+  const RESERVE = 'add reservedSystemCPUs: "0", or cpu in kubeReserved or systemReserved';
+
+  it('with which it exits are refused, each once and with its line', async () => {
+    expect(await refusal(cluster('kubelet:\n  cpuManagerPolicy: static\n  evictionHard: { memory: 500Mi }'))).toEqual([
+      'config.invalid',
+      `cluster.yaml:6:23: spec.kubelet.cpuManagerPolicy: ${NO_CPU}; ${RESERVE}`,
+      'cluster.yaml:7:29: spec.kubelet.evictionHard.memory: is not an eviction signal; did you mean memory.available?',
+    ]);
+  });
+
+  it('stop plans, but do not keep status and backups from opening the cluster', async () => {
+    const file = cluster(STATIC);
+    const read = await readConfig({ file });
+    await expect(filesOf('required', read, file)).rejects.toThrow(NO_CPU);
+    expect((await filesOf('if-readable', read, file)).filesUnread?.message).toContain(NO_CPU);
+  });
+
+  it.each([
+    ['kubeletconfiguration.yaml', 'reservedSystemCPUs: "0"'],
+    ['kubeletconfiguration+merge.yaml', 'cpuManagerPolicy: null'],
+    ['kubeletconfiguration+json.yaml', '[{ op: add, path: /kubeReserved, value: { cpu: 100m } }]'],
+    ['kubeletconfiguration+json.yaml', '[{ op: remove, path: /cpuManagerPolicy }]'],
+    ['kubeletconfiguration+json.yaml', '[{ op: copy, from: /kubeReserved, path: /systemReserved }]'],
+    ['kubeletconfiguration.yaml', 'kubeReserved: { $patch: replace, cpu: "1" }'],
+  ])('may be completed by the patch %s: %s', async (name, text) => {
+    put(`patches/${name}`, text);
+    expect(await refusal(cluster(`${STATIC}\n${PATCHES}`))).toEqual([]);
+  });
+
+  it('must suit the machines that get no patch', async () => {
+    put('patches/kubeletconfiguration.yaml', 'reservedSystemCPUs: "0"');
+    expect((await refusal(cluster(`${STATIC}\n${PATCHES}`, { etcd: 'external' })))[1]).toContain(
+      `${NO_CPU} (on etcd-0);`,
+    );
+    expect((await refusal(cluster(STATIC, { worker: 'patches: ./patches' })))[1]).toContain(`${NO_CPU} (on cp-0);`);
+  });
+
+  it('in a patch need the kubelet’s field names and types, as kubeadm reads them', async () => {
+    const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailSwapOn: no';
+    put('patches/kubeletconfiguration.yaml', `${head}\nmaxpods: 50\nmemorySwap:\n  behavior: NoSwap\n`);
+    put(
+      'patches/kubeletconfiguration1+json.yaml',
+      '- { op: test, path: /a, value: 1 }\n- { op: add, path: /maxPods, value: "50" }\n',
+    );
+    expect(await refusal(cluster(PATCHES))).toEqual([
+      'kubeadm.patch',
+      './patches/kubeletconfiguration.yaml:4: maxpods: is not a field of KubeletConfiguration; did you mean maxPods?',
+      './patches/kubeletconfiguration.yaml:6: memorySwap.behavior: is not a field of memorySwap; it has swapBehavior',
+      './patches/kubeletconfiguration1+json.yaml:2: maxPods: is not a whole number; write one without quotes, such as 50',
+    ]);
+  });
+
+  it('in a patch are judged with spec.kubelet and the other patches, and refused at their line', async () => {
+    put('patches/kubeletconfiguration0.yaml', 'imageGCHighThresholdPercent: 70\n');
+    put('big/kubeletconfiguration1.yaml', 'maxPods: 250\n---\ncpuManagerPolicy: static\n');
+    const file = cluster(`kubelet: { imageGCLowThresholdPercent: 60 }\n${PATCHES}`, { worker: 'patches: ./big' });
+    expect(await refusal(file)).toEqual([
+      'kubeadm.patch',
+      `./big/kubeletconfiguration1.yaml:3: cpuManagerPolicy: ${NO_CPU}; ${RESERVE}`,
+    ]);
+  });
+
+  it('that only the newest version takes are accepted, and all of a version that keelson does not know', async () => {
+    const newest =
+      'kubelet: { systemReserved: { hugepages-2Mi: 4Mi }, memorySwap: { swapBehavior: WorkloadControlledSwap } }';
+    expect(await refusal(cluster(newest))).toEqual([]);
+    put('patches/kubeletconfiguration.yaml', 'newField: 1');
+    const version = `v1.${NEWEST_MINOR + 1}.0`;
+    expect(
+      await refusal(cluster(`${STATIC}\n${PATCHES}\nallowUntestedVersion: it has a fix that we need`, { version })),
+    ).toEqual([]);
+  });
+});
