@@ -28,6 +28,13 @@ ${more}`;
     expect({ code, out }).toEqual({ code: 0, out: `${join(own, 'cluster.yaml')} is valid: cluster lab, 1 machine.\n` });
     expect(readdirSync(own)).toEqual(['cluster.yaml']);
   });
+  it('warns about a setting that is probably not meant, and ends with 0', async () => {
+    const file = join(folder, 'cluster.yaml');
+    writeFileSync(file, spec('  kubelet: { evictionHard: { memory.available: 500Mi } }\n'));
+    const { code, out } = await run(['validate', '-f', file]);
+    expect(code).toBe(0);
+    expect(out).toMatch(/^Warnings\n.*nodefs\.available.*mergeDefaultEvictionSettings.* is valid: /s);
+  });
   it.each([
     ['a field', '  colour: blue\n', /cluster\.yaml:9:3: spec\.colour: /],
     ['a manifest that is not there', '  network: { cni: { kind: manifest, manifests: [cni.yaml] } }\n', /cni\.yaml/],

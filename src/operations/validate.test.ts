@@ -127,3 +127,25 @@ describe('settings of the kubelet', () => {
     ).toEqual([]);
   });
 });
+
+async function warnings(file: string): Promise<string[]> {
+  return ((await validateCluster({ file })).warnings ?? []).map(({ message }) => message);
+}
+
+describe('hard eviction thresholds', () => {
+  const LOST = 'the kubelet’s evictionHard switches off the default thresholds that it does not name:';
+  const SOME = 'memory.available: 500Mi, nodefs.available: 5%, imagefs.available: 5%';
+
+  it('that leave out signals get a warning, also in a patch', async () => {
+    const lost = `${LOST} nodefs.inodesFree, imagefs.inodesFree`;
+    expect(await warnings(cluster(`kubelet: { evictionHard: { ${SOME} } }`))).toEqual([lost]);
+    put('own/kubeletconfiguration.yaml', `evictionHard: { ${SOME} }`);
+    expect(await warnings(cluster('kubelet: {}', { worker: 'patches: ./own' }))).toEqual([`${lost} (on worker-0)`]);
+  });
+
+  it.each([
+    `evictionHard: { ${SOME} }, mergeDefaultEvictionSettings: true`,
+    `evictionHard: { ${SOME} }, mergeDefaultEvictionSettings: false`,
+    `evictionHard: { ${SOME}, nodefs.inodesFree: 5%, imagefs.inodesFree: 0% }`,
+  ])('get none with %s', async (kubelet) => expect(await warnings(cluster(`kubelet: { ${kubelet} }`))).toEqual([]));
+});

@@ -1,4 +1,6 @@
 import { existsSync } from 'node:fs';
+import type { Finding } from '../model/finding.ts';
+import { settingWarnings } from '../plan/setting-warnings.ts';
 import { readEtcdCluster } from './etcd-cluster/read.ts';
 import { type OpenOptions, readConfig, readConfiguredCa } from './open/context.ts';
 import { readForPlans } from './open/operator-files.ts';
@@ -11,6 +13,8 @@ export interface ValidationReport {
   hosts: number;
   /** The number of members of an etcd on Kubernetes; absent for a cluster of machines. */
   members?: number;
+  /** Settings that are valid, but probably not meant; absent when there are none. */
+  warnings?: readonly Finding[];
 }
 
 /**
@@ -23,10 +27,12 @@ export async function validateCluster({ file, text }: Pick<OpenOptions, 'file' |
   const etcd = await readEtcdCluster(source);
   if (etcd !== null) return { file, cluster: etcd.metadata.name, hosts: 0, members: etcd.spec.replicas };
   const read = await readConfig(source);
-  await readForPlans(read, file);
+  const { patches } = await readForPlans(read, file);
   await readConfiguredCa(read);
   await checkCaKey(read);
-  return { file, cluster: read.config.metadata.name, hosts: read.config.spec.hosts.length };
+  const { metadata, spec } = read.config;
+  const warnings = settingWarnings(read.config, patches);
+  return { file, cluster: metadata.name, hosts: spec.hosts.length, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 
 /**

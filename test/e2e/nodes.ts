@@ -20,7 +20,12 @@ export function createNodes(options: TestClusterOptions): Promise<TestCluster> {
       };
       // Lab machines share this computer's disk. Below 15 % of free space, their kubelets would remove images that no registry brings back.
       const evictionHard = { 'nodefs.available': '100Mi', 'imagefs.available': '100Mi' };
-      spec.kubelet = { ...spec.kubelet, imageGCHighThresholdPercent: 100, evictionHard };
+      spec.kubelet = {
+        ...spec.kubelet,
+        imageGCHighThresholdPercent: 100,
+        evictionHard,
+        mergeDefaultEvictionSettings: false,
+      };
       spec.kubeadm = { ignorePreflightErrors: ['SystemVerification'] };
       for (const host of spec.hosts) host.roles = [ROLES[/^[a-z]+/.exec(host.name)?.[0] ?? ''] ?? 'worker'];
       spec.etcd = {

@@ -16,6 +16,7 @@ import { rotateKeys } from '../refusals/rotate-keys.ts';
 import { twins } from '../refusals/twins.ts';
 import type { PlanRefusal } from '../refusals/types.ts';
 import { unreached } from '../refusals/unreached.ts';
+import { settingWarnings } from '../setting-warnings.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
@@ -51,6 +52,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
     warnings: (view, intent) => [
       ...heldWarnings(view, intent),
+      ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
     ],
     awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),
