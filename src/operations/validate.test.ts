@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { KeelsonError } from '../model/errors.ts';
 import { NEWEST_MINOR } from '../model/kubernetes/minors.ts';
+import { AUDIT_POLICY } from '../render/audit-policy.ts';
 import { readConfig } from './open/context.ts';
 import { filesOf } from './open/operator-files.ts';
 import { validateCluster } from './validate.ts';
@@ -148,4 +149,60 @@ describe('hard eviction thresholds', () => {
     `evictionHard: { ${SOME} }, mergeDefaultEvictionSettings: false`,
     `evictionHard: { ${SOME}, nodefs.inodesFree: 5%, imagefs.inodesFree: 0% }`,
   ])('get none with %s', async (kubelet) => expect(await warnings(cluster(`kubelet: { ${kubelet} }`))).toEqual([]));
+});
+
+describe('an own audit policy', () => {
+  const HEAD = 'apiVersion: audit.k8s.io/v1\nkind: Policy\n';
+  function problems(policy: string): Promise<string[]> {
+    put('audit.yaml', policy);
+    return refusal(cluster('audit: { space: 1Gi, policy: ./audit.yaml }'));
+  }
+
+  it.each([
+    ['keelson’s own', AUDIT_POLICY],
+    ['JSON', '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}'],
+    [
+      'anchors, empty fields and YAML 1.1',
+      `---\n${HEAD}metadata: { name: own }\nomitManagedFields: yes\nrules:
+  - &quiet { level: None, nonResourceURLs: ['/healthz*', '*'], users: null }
+  - { <<: *quiet, level: Metadata, resources: [], userGroups: [2026-01-01] }\n---\n`,
+    ],
+  ])('is accepted: %s', async (_what, policy) => expect(await problems(policy)).toEqual([]));
+
+  it('is refused with the line of each mistake', async () => {
+    const rules = `rules:
+  - level: None
+    user: [system:kube-proxy]
+  - { level: Everything, verbs: get }
+  - { omitStages: [Received] }
+  - level: Metadata
+    resources:
+      - { group: apps/v1 }
+      - { resourceNames: [a] }
+  - { level: None, nonResourceURLs: [healthz] }
+  - { level: None, nonResourceURLs: [/healthz], namespaces: [a] }
+---
+rules: []
+`;
+    expect(await problems(HEAD + rules)).toEqual([
+      'config.invalid-value',
+      './audit.yaml:5: rules[0].user: is not a field; did you mean users?',
+      './audit.yaml:6: rules[1].level: is not possible here; use None or Metadata or Request or RequestResponse',
+      './audit.yaml:6: rules[1].verbs: is not a list; write one, such as [a, b]',
+      './audit.yaml:7: rules[2].level: is missing; use None or Metadata or Request or RequestResponse',
+      './audit.yaml:7: rules[2].omitStages[0]: is not possible here; use RequestReceived or ResponseStarted or ResponseComplete or Panic',
+      './audit.yaml:10: rules[3].resources[0].group: is not an API group; write it without a version, such as apps',
+      './audit.yaml:11: rules[3].resources[1].resourceNames: needs resources; add them, such as resources: [configmaps]',
+      './audit.yaml:12: rules[4].nonResourceURLs[0]: is not a URL path; begin it with /, and use * only at its end',
+      './audit.yaml:13: rules[5].nonResourceURLs: cannot be combined with resources or namespaces; write two rules',
+      './audit.yaml:15: is a second document, which the API server ignores; keep all rules in one',
+    ]);
+  });
+
+  it.each([
+    ['# nothing\n', ':1: is empty'],
+    [`${HEAD}rules: []`, ':3: rules: lists no rule'],
+    [`${HEAD}rules: [*nothing]`, ':1: document: is not a map'],
+    ['apiVersion: audit.k8s.io/v1beta1\nrules: [{ level: Metadata }]', ':1: apiVersion: is not possible here'],
+  ])('is refused: %j', async (policy, says) => expect((await problems(policy))[1]).toContain(`./audit.yaml${says}`));
 });

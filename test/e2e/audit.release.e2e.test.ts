@@ -120,7 +120,9 @@ describe('a control plane with an audit log and an admission configuration', () 
       spec.audit.policy = './audit.yaml';
     });
     write('audit.yaml', 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: Everything }]\n');
-    expect(await refusal()).toContain('Everything');
+    const { stderr } = await cluster.keelsonEnds(1, ['apply', '--yes']);
+    expect(stderr).toContain('./audit.yaml:3: rules[0].level: is not possible here');
+    expect(await state()).toEqual(before);
     cluster.editConfig(({ spec }) => {
       spec.audit = { space: '100Mi' };
     });

@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { LineCounter, parseAllDocuments } from 'yaml';
+import { auditPolicyProblems } from '../../config/fields/audit-policy.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { componentFile, POLICY_FILE } from '../../desired/component-files.ts';
 import type { ComponentFile } from '../../desired/operator-files.ts';
@@ -22,6 +23,7 @@ export async function readComponentFiles({ spec }: ClusterConfig, folder: string
   if (policy === undefined) return found;
   const text = await readOne(policy, folder, 'spec.audit.policy');
   mustBeYaml(text, policy);
+  mustBePolicy(text, policy);
   return [...found, componentFile(POLICY_FILE, text)];
 }
 
@@ -37,6 +39,15 @@ async function readOne(path: string, folder: string, field: string): Promise<str
   const text = bytes.toString('utf8');
   if (Buffer.from(text).equals(bytes)) return text;
   throw new KeelsonError('config.encoding', `${path} is not UTF-8 text`, { where: file });
+}
+
+function mustBePolicy(text: string, path: string): void {
+  const problems = auditPolicyProblems(text).map((problem) => `${path}:${problem.line}: ${problem.text}`);
+  if (problems.length === 0) return;
+  throw new KeelsonError('config.invalid-value', `the audit policy cannot be used:\n${problems.join('\n')}`, {
+    where: path,
+    action: 'Correct the lines that the message names.',
+  });
 }
 
 function mustBeYaml(text: string, path: string): void {
