@@ -206,3 +206,37 @@ rules: []
     ['apiVersion: audit.k8s.io/v1beta1\nrules: [{ level: Metadata }]', ':1: apiVersion: is not possible here'],
   ])('is refused: %j', async (policy, says) => expect((await problems(policy))[1]).toContain(`./audit.yaml${says}`));
 });
+
+describe('a Cilium that replaces kube-proxy', () => {
+  function problems({ data = '', container = '', withoutKubeProxy = true }): Promise<string[]> {
+    put(
+      'cilium.yaml',
+      `{ apiVersion: v1, kind: ConfigMap, metadata: { name: cilium-config, namespace: kube-system }, data: { kube-proxy-replacement: "true", ${data} } }
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: cilium, namespace: kube-system }
+spec: { template: { spec: { containers: [{ name: cilium-agent, ${container} }] } } }
+`,
+    );
+    return refusal(
+      cluster(
+        `network: { withoutKubeProxy: ${withoutKubeProxy}, cni: { kind: manifest, manifests: [./cilium.yaml] } }`,
+      ),
+    );
+  }
+
+  it('is refused without the API server’s address, with the values to write', async () => {
+    expect(await problems({ data: 'k8s-api-server-urls: ""' })).toEqual([
+      'kube.manifest',
+      './cilium.yaml:3: DaemonSet cilium: has no KUBERNETES_SERVICE_HOST, so it cannot reach the API server without kube-proxy; render Cilium’s chart with k8sServiceHost=10.20.0.10 and k8sServicePort=6443',
+    ]);
+  });
+
+  it.each([
+    { container: 'env: [{ name: KUBERNETES_SERVICE_HOST, value: 10.20.0.10 }]' },
+    { container: 'envFrom: [{ configMapRef: { name: api } }]' },
+    { data: 'k8s-api-server-urls: "https://10.20.0.10:6443"' },
+    { withoutKubeProxy: false },
+  ])('is accepted with %j', async (given) => expect(await problems(given)).toEqual([]));
+});

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { isAddonName } from '../../config/fields/addons.ts';
+import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
@@ -9,6 +10,7 @@ import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
+import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
@@ -91,8 +93,9 @@ async function readCertificates({ spec }: ClusterConfig, folder: string): Promis
   return found;
 }
 
-async function readManifests({ spec }: ClusterConfig, folder: string): Promise<KubeManifest[]> {
-  const { cni, podSubnet } = spec.network;
+async function readManifests(config: ClusterConfig, folder: string): Promise<KubeManifest[]> {
+  const { spec } = config;
+  const { cni, podSubnet, withoutKubeProxy } = spec.network;
   if (cni.kind !== 'manifest') return [];
   const manifests: KubeManifest[] = [];
   for (const [n, file] of cni.manifests.entries())
@@ -100,6 +103,7 @@ async function readManifests({ spec }: ClusterConfig, folder: string): Promise<K
   const problems = [
     ...twice(manifests),
     ...subnetProblems(manifests, podSubnet),
+    ...(withoutKubeProxy === true ? apiAddressProblems(manifests, controlPlaneEndpoint(config)) : []),
     ...apiProblems(manifests, spec.kubernetesVersion),
   ];
   if (problems.length === 0) return manifests;
