@@ -240,3 +240,15 @@ spec: { template: { spec: { containers: [{ name: cilium-agent, ${container} }] }
     { withoutKubeProxy: false },
   ])('is accepted with %j', async (given) => expect(await problems(given)).toEqual([]));
 });
+
+it('kube-vip before v0.9.0 is refused', async () => {
+  const balancer = (tag: string) =>
+    cluster(`controlPlane:
+  endpoint: 10.20.0.100:6443
+  loadBalancer: { kind: kube-vip, virtualIP: 10.20.0.100, images: { kubeVip: "ghcr.io/kube-vip/kube-vip:${tag}" } }`);
+  expect(await refusal(balancer('v0.8.10'))).toEqual([
+    'config.invalid',
+    'cluster.yaml:7:80: spec.controlPlane.loadBalancer.images.kubeVip: is kube-vip v0.8.10, but keelson’s manifest needs v0.9.0 or newer; choose a newer image, or remove the field',
+  ]);
+  for (const tag of ['v0.9.0', 'v1.0.1', 'main']) expect(await refusal(balancer(tag))).toEqual([]);
+});

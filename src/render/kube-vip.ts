@@ -17,8 +17,8 @@ export interface KubeVipPod {
 /**
  * Returns kube-vip's static pod. It only moves the control plane's virtual IP, with ARP and one lease.
  *
- * Source: the output of `kube-vip manifest pod --interface --address --controlplane --arp --leaderElection` of 0.9 and newer. Older versions read the prefix
- * length from `vip_cidr`; without that variable they use the same length as is set here.
+ * Source: the output of `kube-vip manifest pod --interface --address --controlplane --arp --leaderElection` of 0.9 and newer. Older versions want a slash in
+ * `vip_subnet`, so their images are refused.
  *
  * Unlike in that output, the kubeconfig's volume has a type. Otherwise the container runtime would create a folder in place of a missing file, and kubeadm
  * could not write the file.

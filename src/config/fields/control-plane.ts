@@ -158,7 +158,7 @@ const LoadBalancer = z
           examples: ['registry.example.com/keepalived:2.0.20'],
         }),
         kubeVip: imageReference.default('ghcr.io/kube-vip/kube-vip:v1.0.1').meta({
-          description: 'Image of kube-vip.',
+          description: 'Image of kube-vip, v0.9.0 or newer.',
           examples: ['registry.example.com/kube-vip:v1.0.1'],
         }),
       })

@@ -16,8 +16,23 @@ const kubeletValues: PlannedRule = (config, patches) =>
     }),
   );
 
+/** Refuses a kube-vip that cannot read keelson's manifest: v0.7 and v0.8 append `vip_subnet` to the address without a slash. */
+const kubeVipVersion: PlannedRule = ({ spec }) => {
+  const balancer = spec.controlPlane?.loadBalancer;
+  const [, tag] = /kube-vip[\w-]*:(v?0\.[0-8]\.\d+)/.exec(balancer?.images.kubeVip ?? '') ?? [];
+  if (balancer?.kind !== 'kube-vip' || tag === undefined) return [];
+  return [
+    {
+      code: 'config.load-balancer',
+      path: ['spec', 'controlPlane', 'loadBalancer', 'images', 'kubeVip'],
+      message: `is kube-vip ${tag}, but keelson’s manifest needs v0.9.0 or newer`,
+      action: 'choose a newer image, or remove the field',
+    },
+  ];
+};
+
 /**
  * Rules that stop `validate`, `render` and every plan, but not the reading of cluster.yaml. So `status` and `backup create` still work for a cluster that has
  * such a setting. They get the whole configuration, with its defaults and its patches.
  */
-export const plannedRules: readonly PlannedRule[] = [kubeletValues];
+export const plannedRules: readonly PlannedRule[] = [kubeletValues, kubeVipVersion];
