@@ -1,5 +1,7 @@
 import { LineCounter } from 'yaml';
 import type { z } from 'zod';
+import { isMap } from '../model/fields.ts';
+import { nearest } from '../model/nearest.ts';
 import { type ConfigDraft, draftOf } from './draft.ts';
 import { type EtcdClusterDraft, etcdClusterRules } from './etcd-cluster/rules.ts';
 import { type EtcdClusterConfig, EtcdClusterFile } from './etcd-cluster/schema.ts';
@@ -10,7 +12,7 @@ import { supportedVersion } from './rules/supported-version.ts';
 import { ClusterConfig } from './schema.ts';
 import { readDocument } from './yaml/document.ts';
 import { aboutKeys, type FieldProblem, fieldProblems } from './yaml/issues.ts';
-import { formatPath, type Path } from './yaml/path.ts';
+import { formatPath, type Path, quote } from './yaml/path.ts';
 import { type ConfigSource, keyOffsetOf, offsetOf, type Place, type Position } from './yaml/place.ts';
 import type { ConfigProblem } from './yaml/problem.ts';
 import { unsay } from './yaml/problem-text.ts';
@@ -26,14 +28,29 @@ interface Kind<C, D extends object> {
   schema: z.ZodType<C>;
   jsonSchema: () => JsonSchema;
   rules: readonly ((draft: D) => readonly FieldProblem[])[];
+  /** Finds a file that is meant to be of another kind. Its fields are not checked, because all would be wrong. */
+  misspeltKind?: (value: unknown) => FieldProblem | null;
 }
 
-const cluster: Kind<ClusterConfig, ConfigDraft> = { schema: ClusterConfig, jsonSchema: clusterJsonSchema, rules };
+const cluster: Kind<ClusterConfig, ConfigDraft> = {
+  schema: ClusterConfig,
+  jsonSchema: clusterJsonSchema,
+  rules,
+  misspeltKind: nearlyEtcdCluster,
+};
 const etcdCluster: Kind<EtcdClusterConfig, EtcdClusterDraft> = {
   schema: EtcdClusterFile,
   jsonSchema: etcdClusterJsonSchema,
   rules: etcdClusterRules,
 };
+
+function nearlyEtcdCluster(value: unknown): FieldProblem | null {
+  const kind = isMap(value) ? value.kind : undefined;
+  if (typeof kind !== 'string' || kind === 'EtcdCluster') return null;
+  if (!/etcd/i.test(kind) && nearest(kind, ['Cluster', 'EtcdCluster']) !== 'EtcdCluster') return null;
+  const message = `${quote(kind)} is not possible here`;
+  return { code: 'config.invalid-value', path: ['kind'], message, action: 'did you mean EtcdCluster?' };
+}
 
 const MAX_PROBLEMS = 100;
 
@@ -99,6 +116,8 @@ function parse<C, D extends object>(
   const document = readDocument(text);
   const found = document.problems.map(fromSaid);
   if (document.value === undefined) return failed(found, file, position);
+  const misspelt = kind.misspeltKind?.(document.value) ?? null;
+  if (misspelt !== null) return failed([{ ...misspelt, offset: placeOf(document.place, misspelt) }], file, position);
   const parsed = kind.schema.safeParse(withAddresses(document.value, addresses));
   const first = new FirstOfEachPath(found);
   for (const issue of parsed.error?.issues ?? []) {
