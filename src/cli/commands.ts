@@ -447,7 +447,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'render',
     summary: 'Write every file of every host into a folder, without touching a host',
     details:
-      'Private keys are never written. What only a machine can make is named in its place. Of an EtcdCluster it writes the manifests and a kustomization.yaml, for kubectl apply -k and for GitOps.',
+      'Private keys are never written. What only a machine can make is named in its place, and so is a signing key that apply downloads. Of an EtcdCluster it writes the manifests and a kustomization.yaml, for kubectl apply -k and for GitOps.',
     arguments: [{ name: '<DIR>', description: 'an empty or new folder', values: 'folders' }],
     options: [
       { flags: '--force', description: 'write into a folder that holds something' },

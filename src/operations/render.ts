@@ -26,6 +26,7 @@ import { sourceFiles } from '../steps/machine/packages.ts';
 import { runtimeFiles } from '../steps/machine/software.ts';
 import { metricsFiles } from '../steps/monitoring/metrics-ports.ts';
 import { vaultReadme } from '../vault/readme.ts';
+import { keyUrlOf } from './open/software.ts';
 import { renderedBalancer } from './render-balancer.ts';
 import { renderedNode } from './render-node.ts';
 import type { Subject } from './run.ts';
@@ -132,9 +133,9 @@ async function filesOf(
   const host = desired.hosts.get(on);
   const node = desired.nodes.find((one) => one.host === on);
   const kubelets = host !== undefined || node !== undefined;
-  const specs: (FileSpec & { note?: string })[] = [
+  const specs: (Rendered | (FileSpec & { note?: string }))[] = [
     ...(software.source === 'bundle' && kubelets ? runtimeFiles(view, on) : []),
-    ...(software.source === 'packages' && kubelets ? sourceFiles(view, on) : []),
+    ...(software.source === 'packages' && kubelets ? repositoryFiles(view, on, software.repository.url) : []),
     // On a Kubernetes node, kubeadm writes the kubelet's configuration. So a node gets other kubelet files than a dedicated etcd machine.
     ...(node === undefined ? [] : [...systemFiles(view), ...nodeKubeletFiles(view, on)]),
     ...(node === undefined && host !== undefined ? kubeletFiles(view, on) : []),
@@ -161,6 +162,13 @@ async function filesOf(
           await manifestFile(host, desired, bundleKubeadm, signal),
         ]),
   ];
+}
+
+/** The signing key is empty if it was not fetched. */
+function repositoryFiles(view: View, on: HostId, url: string): (Rendered | FileSpec)[] {
+  const { origin, pathname } = keyUrlOf(url);
+  const note = `fetched by apply from ${origin}${pathname}`;
+  return sourceFiles(view, on).map((file) => (file.content === '' ? { ...file, content: null, note } : file));
 }
 
 function vaultFiles({ cluster, caCertificate }: Desired): Rendered[] {

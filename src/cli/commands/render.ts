@@ -49,7 +49,7 @@ async function renderMachines(session: Session, { text }: { text?: string }, fol
       ]);
       return 0;
     },
-    { connect: false, ...(text === undefined ? {} : { text }) },
+    { connect: false, offline: true, ...(text === undefined ? {} : { text }) },
   );
 }
 

@@ -20,10 +20,11 @@ export async function softwareOf(
   need: 'required' | 'if-readable' | 'unread' = 'required',
   config: ClusterConfig,
   folder: string,
+  offline = false,
 ): Promise<ReadSoftware> {
-  if (need === 'required') return { software: await readSoftware(config, folder) };
+  if (need === 'required') return { software: await readSoftware(config, folder, offline) };
   try {
-    if (need === 'if-readable') return { software: await readSoftware(config, folder) };
+    if (need === 'if-readable') return { software: await readSoftware(config, folder, offline) };
     throw new KeelsonError('software.bundle', 'the software’s source was not looked at');
   } catch (error) {
     const { code, message, action } = asKeelsonError(error);
@@ -32,13 +33,13 @@ export async function softwareOf(
 }
 
 /** Reads the software source: the bundle's manifest, or the repository's signing key. The checksums of the bundle's files are not verified here. */
-async function readSoftware(config: ClusterConfig, folder: string): Promise<Software> {
+async function readSoftware(config: ClusterConfig, folder: string, offline: boolean): Promise<Software> {
   const { software, kubernetesVersion } = config.spec;
   if (software.source === 'preinstalled') return { source: 'preinstalled' };
   if (software.source === 'packages') {
     const { containerdFrom: from } = software;
     const runtime = from === undefined ? {} : { runtime: await readRuntime(resolvePath(from, folder)) };
-    return { source: 'packages', repository: await readRepository(config, folder), ...runtime };
+    return { source: 'packages', repository: await readRepository(config, folder, offline), ...runtime };
   }
   const directory = resolvePath(software.bundle ?? 'bundle', folder);
   const file = join(directory, 'bundle.json');
@@ -106,13 +107,23 @@ const KEY_MS = 10_000;
 /** The download limit for a signing key. A real key has only a few KiB. */
 const LARGEST_KEY = 1024 * 1024;
 
-async function readRepository(config: ClusterConfig, near: string): Promise<{ url: string; signingKey: string }> {
+/** Returns where a repository publishes its signing key. */
+export function keyUrlOf(repository: string): URL {
+  const folder = repository.endsWith('/') ? repository : `${repository}/`;
+  return new URL(folder.endsWith('/rpm/') ? 'repodata/repomd.xml.key' : 'Release.key', folder);
+}
+
+async function readRepository(
+  config: ClusterConfig,
+  near: string,
+  offline: boolean,
+): Promise<{ url: string; signingKey: string }> {
   const { repository } = config.spec.software;
   const url = repository.url;
   if (repository.signingKey !== undefined)
     return { url, signingKey: await readTextFile(resolvePath(repository.signingKey, near), 'software.repository') };
-  const folder = url.endsWith('/') ? url : `${url}/`;
-  const keyUrl = new URL(folder.endsWith('/rpm/') ? 'repodata/repomd.xml.key' : 'Release.key', folder);
+  if (offline) return { url, signingKey: '' };
+  const keyUrl = keyUrlOf(url);
   // Imported only here, because most commands need no signing key, and start faster without this module.
   const { bytesOf, httpClient } = await import('../bundle/http.ts');
   const http = httpClient(process.env);
