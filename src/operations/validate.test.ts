@@ -252,3 +252,13 @@ it('kube-vip before v0.9.0 is refused', async () => {
   ]);
   for (const tag of ['v0.9.0', 'v1.0.1', 'main']) expect(await refusal(balancer(tag))).toEqual([]);
 });
+
+it('a clusterDNS gets a warning unless it is the address of kube-dns or of a node-local cache', async () => {
+  const asking = (address: string) =>
+    warnings(cluster(`network: { serviceSubnet: 10.233.0.0/18 }\nkubelet: { clusterDNS: [${address}] }`));
+  expect(await asking('10.233.0.3')).toEqual([
+    'the kubelet’s clusterDNS sends pods to "10.233.0.3", but the Service kube-dns has 10.233.0.10',
+  ]);
+  expect(await asking('10.233.0.10')).toEqual([]);
+  expect(await asking('169.254.25.10')).toEqual([]);
+});

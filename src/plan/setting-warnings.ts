@@ -1,6 +1,9 @@
+import { normalizeAddress } from '../config/fields/address.ts';
 import { ofEachKubelet, type PatchesByHost } from '../config/kubelet/machines.ts';
 import { type KubeletSettings, kubeletSettings, textsOf } from '../config/kubelet/settings.ts';
 import type { ClusterConfig } from '../config/schema.ts';
+import { quote } from '../config/yaml/path.ts';
+import { serviceAddresses } from '../desired/service-addresses.ts';
 import { type Finding, finding } from '../model/finding.ts';
 
 type Warning = (settings: KubeletSettings, config: ClusterConfig) => readonly { message: string; action: string }[];
@@ -29,7 +32,22 @@ const partialEviction: Warning = ({ fields, isKnown }) => {
   ];
 };
 
-const warnings: readonly Warning[] = [partialEviction];
+/** A link-local address is that of a node-local cache. Another address may be a DNS server of the user's, so it is not refused. */
+const otherDns: Warning = ({ fields: { clusterDNS }, isKnown }, config) => {
+  if (!Array.isArray(clusterDNS) || clusterDNS.length === 0 || !isKnown('clusterDNS')) return [];
+  if (!config.spec.hosts.some(({ roles }) => roles.includes('control-plane'))) return [];
+  const { dns } = serviceAddresses(config);
+  const addresses = clusterDNS.map((given) => normalizeAddress(String(given)) ?? '');
+  if (addresses.some((address) => address === dns || /^(?:169\.254\.|fe80:)/.test(address))) return [];
+  return [
+    {
+      message: `the kubelet’s clusterDNS sends pods to ${clusterDNS.map(quote).join(' and ')}, but the Service kube-dns has ${dns}`,
+      action: `Set clusterDNS to [${dns}], unless a DNS server of your own answers there.`,
+    },
+  ];
+};
+
+const warnings: readonly Warning[] = [partialEviction, otherDns];
 
 /** Warns about kubelet settings that are valid, but probably not meant. */
 export function settingWarnings(config: ClusterConfig, patches: PatchesByHost): readonly Finding[] {

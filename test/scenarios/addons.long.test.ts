@@ -112,6 +112,16 @@ it('the DNS cache is not deleted while kubelets send pods to it', async () => {
   expect(find(sim, inSystem('DaemonSet', 'node-local-dns'))).toBeUndefined();
 });
 
+it('a wrong clusterDNS can be deleted in the way that the refusal names', async () => {
+  const sim = await runningCluster(shape, 1);
+  expect(await applied(sim, having({ kubelet: { clusterDNS: ['10.96.0.3'] } }))).toBe('done');
+  expect(await applied(sim, plain)).toMatch(/^change\.setting: .*would keep \["10\.96\.0\.3"\]/);
+  expect(JSON.stringify(await planOf(sim, shape, policy, plain))).toContain('Set it to [10.96.0.10]');
+  expect(await applied(sim, having({ kubelet: { clusterDNS: ['10.96.0.10'] } }))).toBe('done');
+  expect(await applied(sim, plain)).toBe('done');
+  expect(await applied(sim, plain)).toBe('nothing-to-do');
+});
+
 it('with IPVS the DNS cache comes before the kubelets’ setting, and the plan names that setting', async () => {
   const subject = having({ addons: ['node-local-dns'], kubeProxy: { mode: 'ipvs' } });
   const planned = await planOf(await runningCluster(shape, 1), shape, policy, subject);

@@ -61,6 +61,9 @@ const SAYS = (where: string, was: string, is: string): string[] => [
   `change.setting: this cluster was made with ${was} for spec.${where}; cluster.yaml says ${is}`,
 ];
 
+const KEEPS_DNS =
+  'change.setting: cluster.yaml no longer sets spec.kubelet.clusterDNS, but the kubelets would keep ["10.96.0.11"]';
+
 describe('a setting that nothing applies', () => {
   it.each<[string, Seen, string[]]>([
     ['none is changed', {}, []],
@@ -94,12 +97,18 @@ describe('a setting that nothing applies', () => {
     [
       'a field of the kubelet that kubeadm had worked out',
       { told: { kubelet: { clusterDNS: ['10.96.0.11'], maxPods: 5 } } },
-      SAYS('kubelet.clusterDNS', '["10.96.0.11"]', 'nothing'),
+      [KEEPS_DNS],
     ],
     [
       'such a field that an apply has written before it failed',
       { since: { clusterDNS: ['10.96.0.11'] }, kubelet: 'clusterDNS: [10.96.0.11]\n' },
-      SAYS('kubelet.clusterDNS', '["10.96.0.11"]', 'nothing'),
+      [KEEPS_DNS],
+    ],
+    ['such a field with kubeadm’s own value', { told: { kubelet: { clusterDNS: ['10.96.0.10'] } } }, []],
+    [
+      'such a field whose correction has not reached all nodes',
+      { told: { kubelet: { clusterDNS: ['10.96.0.11'] } }, since: { clusterDNS: ['10.96.0.10'] } },
+      [KEEPS_DNS],
     ],
     [
       'such a field that it has not come to',

@@ -1,6 +1,7 @@
 import { componentManifests } from '../../desired/components.ts';
 import { API_SERVER_PORT, KUBEADM_IMAGES, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { paths } from '../../desired/paths.ts';
+import { serviceAddresses } from '../../desired/service-addresses.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding, refusal } from '../../model/finding.ts';
@@ -104,6 +105,7 @@ function recorded(view: View): Finding[] {
   return found;
 }
 
+/** Refuses to delete a kubelet field that kubeadm computes, because the kubelets would keep the deleted value. */
 function ofKubeadmsOwn(view: View): Finding[] {
   const text = view.facts.kube.is === 'known' ? (view.facts.kube.value.cluster?.kubeletConfig ?? '') : '';
   const [before, perhaps] = [toldBefore(view)?.kubelet ?? {}, perhapsTold(view).kubelet];
@@ -111,7 +113,14 @@ function ofKubeadmsOwn(view: View): Finding[] {
     const value = perhaps[name];
     if (value === undefined || view.desired.config.spec.kubelet[name] !== undefined) return [];
     const isTold = before[name] !== undefined || sameValue(toldSetting(text, [name]), value);
-    return isTold ? [changed(`kubelet.${name}`, value, 'nothing')] : [];
+    const computed = name === 'clusterDNS' ? [serviceAddresses(view.desired.config).dns] : undefined;
+    if (!isTold || (sameValue(value, computed) && sameValue(before[name] ?? value, computed))) return [];
+    const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}`;
+    const action =
+      computed === undefined
+        ? 'Keep the field, with the file that the kubelets should read.'
+        : `Set it to [${computed.join()}], the address of the Service kube-dns, and run keelson apply. Then you can delete the line.`;
+    return [finding('change.setting', 'error', message, { action })];
   });
 }
 
