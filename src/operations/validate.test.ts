@@ -262,3 +262,11 @@ it('a clusterDNS gets a warning unless it is the address of kube-dns or of a nod
   expect(await asking('10.233.0.10')).toEqual([]);
   expect(await asking('169.254.25.10')).toEqual([]);
 });
+
+it('kube-proxy’s profiling is refused on a port that monitoring opens', async () => {
+  const profiling = 'kubeProxy: { enableProfiling: true }';
+  expect(await refusal(cluster(profiling))).toEqual([]);
+  expect((await refusal(cluster(`${profiling}\nmonitoring: { readers: [monitoring/prometheus] }`)))[1]).toMatch(
+    /^cluster\.yaml:5:33: spec\.kubeProxy\.enableProfiling: lets everybody read profiles/,
+  );
+});

@@ -31,8 +31,21 @@ const kubeVipVersion: PlannedRule = ({ spec }) => {
   ];
 };
 
+/** Refuses kube-proxy's profiling beside `spec.monitoring`, because kube-proxy serves it on its metrics port, without authentication. */
+const proxyProfiling: PlannedRule = ({ spec }) => {
+  if (spec.monitoring === undefined || spec.kubeProxy.enableProfiling !== true) return [];
+  return [
+    {
+      code: 'config.monitoring',
+      path: ['spec', 'kubeProxy', 'enableProfiling'],
+      message: 'lets everybody read profiles and change the log level, on the port that spec.monitoring opens',
+      action: 'remove it',
+    },
+  ];
+};
+
 /**
  * Rules that stop `validate`, `render` and every plan, but not the reading of cluster.yaml. So `status` and `backup create` still work for a cluster that has
  * such a setting. They get the whole configuration, with its defaults and its patches.
  */
-export const plannedRules: readonly PlannedRule[] = [kubeletValues, kubeVipVersion];
+export const plannedRules: readonly PlannedRule[] = [kubeletValues, kubeVipVersion, proxyProfiling];
