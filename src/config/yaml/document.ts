@@ -31,12 +31,12 @@ export interface ConfigDocument {
   problems: readonly DocumentProblem[];
 }
 
-// The limit for the number of values. A cluster of a thousand machines with ten fields each has about 10,000. A value counts again each time an alias repeats
+// The limit for the number of values. Kubernetes supports 5,000 nodes, which have about 50,000 with ten fields each. A value counts again each time an alias repeats
 // it.
-const MAX_VALUES = 50_000;
+const MAX_VALUES = 100_000;
 const MAX_DEPTH = 32;
-// The limit for the number of tokens. A real file with a thousand machines has about 40,000, but a single wrong character can produce far more.
-const MAX_TOKENS = 200_000;
+// The limit for the number of tokens. A real file with 5,000 machines has up to 400,000, but a single wrong character can produce far more.
+const MAX_TOKENS = 500_000;
 const MAX_SCALAR = 8192;
 const MAX_KEY = 256;
 const MAX_SYNTAX_PROBLEMS = 10;
@@ -60,7 +60,10 @@ export function readDocument(text: string): ConfigDocument {
 
 function compose(text: string): { document: Document | null; problems: DocumentProblem[] } {
   if (hasTooManyTokens(text)) {
-    const large = said('is longer than any cluster needs', 'check that this is the right file');
+    const large = said(
+      `has more than ${MAX_TOKENS} YAML tokens, which is keelson’s limit`,
+      'check that this is the right file',
+    );
     return { document: null, problems: [problem('config.too-large', 0, large)] };
   }
   // The parser's check for duplicate keys is off, because it compares every pair of keys, which takes minutes with a hostile file. keelson checks for
