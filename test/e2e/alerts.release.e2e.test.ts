@@ -52,13 +52,35 @@ it.each<[string, Record<string, string>]>([
   ['KubeVersionMismatch', { 'kubernetes_build_info{job="kubelet",minor="35",git_version="v1.35.4"}': '1x400' }],
   ['KubernetesSupportEnding', { 'kubernetes_build_info{job="apiserver",minor="1",git_version="v1.36.3"}': '1x400' }],
   ['KeelsonUpkeepFailed', { 'keelson_upkeep_failed{job="keelson",instance="cp-0",task="renewal"}': '1x400' }],
-])('the only alert is “%s”', async (alert, fault) => {
+])('the only alert is “%s”', (alert, fault) =>
+  expectFiring(fault, 'count by (alertname) (ALERTS{alertstate="firing"})', alert),
+);
+
+it.each([
+  ['apiserver', 'KubeAPIServersAllDown'],
+  ['kube-controller-manager', 'KubeControllerManagersAllDown'],
+  ['kube-scheduler', 'KubeSchedulersAllDown'],
+  ['kubelet', 'KubeletsAllDown'],
+  ['kube-proxy', 'KubeProxiesAllDown'],
+  ['haproxy', 'HaproxiesAllDown'],
+])('it is critical only when no %s is up', async (job, alert) => {
+  const critical = 'count by (alertname) (ALERTS{alertstate="firing",severity="critical"})';
+  const up = (second: string) => ({
+    [`up{job="${job}",instance="cp-0"}`]: '0x400',
+    [`up{job="${job}",instance="cp-1"}`]: second,
+  });
+  await expectFiring(up('1x400'), critical, '');
+  await expectFiring(up('0x400'), critical, alert);
+});
+
+/** Expects that `expr` finds only this alert, or none for an empty name. */
+async function expectFiring(fault: Record<string, string>, expr: string, alert: string): Promise<void> {
   const test = {
     interval: '1m',
     input_series: Object.entries({ ...healthy, ...fault }).map(([series, values]) => ({ series, values })),
     promql_expr_test: [
       {
-        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        expr,
         eval_time: '390m',
         exp_samples: alert === '' ? [] : [{ labels: `{alertname="${alert}"}`, value: 1 }],
       },
@@ -72,4 +94,4 @@ it.each<[string, Record<string, string>]>([
     join(directory, 'test.yaml'),
   ]);
   expect(stdout).toContain('SUCCESS');
-});
+}

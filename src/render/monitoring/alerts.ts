@@ -28,6 +28,10 @@ function down(job: string, alert: string, what: string): Alert {
   return { job, alert, expr: `up{job="${job}"} == 0`, for: '5m', severity: 'warning', summary };
 }
 
+function allDown(job: string, alert: string, summary: string): Alert {
+  return { job, alert, expr: `max(up{job="${job}"}) == 0`, for: '3m', severity: 'critical', summary };
+}
+
 const ofEtcd: readonly Alert[] = [
   down('etcd', 'EtcdMemberDown', 'The member of etcd'),
   {
@@ -82,6 +86,16 @@ const ofKubernetes: readonly Alert[] = [
   down('kubelet', 'KubeletDown', 'The kubelet'),
   down('kube-proxy', 'KubeProxyDown', 'kube-proxy'),
   down('haproxy', 'HaproxyDown', 'haproxy'),
+  allDown('apiserver', 'KubeAPIServersAllDown', 'No API server answers.'),
+  allDown(
+    'kube-controller-manager',
+    'KubeControllerManagersAllDown',
+    'No controller manager answers, so lost pods are not replaced.',
+  ),
+  allDown('kube-scheduler', 'KubeSchedulersAllDown', 'No scheduler answers, so new pods get no node.'),
+  allDown('kubelet', 'KubeletsAllDown', 'No kubelet answers.'),
+  allDown('kube-proxy', 'KubeProxiesAllDown', 'No kube-proxy answers, so changes of Services reach no node.'),
+  allDown('haproxy', 'HaproxiesAllDown', 'No haproxy answers, so the endpoint leads to no API server.'),
   {
     job: 'haproxy',
     alert: 'HaproxyServerDown',
