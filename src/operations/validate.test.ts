@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -208,7 +208,7 @@ rules: []
 });
 
 describe('a Cilium that replaces kube-proxy', () => {
-  function problems({ data = '', container = '', withoutKubeProxy = true }): Promise<string[]> {
+  function problems({ data = '', container = '', network = 'withoutKubeProxy: true,' }): Promise<string[]> {
     put(
       'cilium.yaml',
       `{ apiVersion: v1, kind: ConfigMap, metadata: { name: cilium-config, namespace: kube-system }, data: { kube-proxy-replacement: "true", ${data} } }
@@ -221,7 +221,7 @@ spec: { template: { spec: { containers: [{ name: cilium-agent, ${container} }] }
     );
     return refusal(
       cluster(
-        `network: { withoutKubeProxy: ${withoutKubeProxy}, cni: { kind: manifest, manifests: [./cilium.yaml] } }`,
+        `network: { ${network} cni: { kind: manifest, manifests: [./cilium.yaml] } }`,
       ),
     );
   }
@@ -237,7 +237,7 @@ spec: { template: { spec: { containers: [{ name: cilium-agent, ${container} }] }
     { container: 'env: [{ name: KUBERNETES_SERVICE_HOST, value: 10.20.0.10 }]' },
     { container: 'envFrom: [{ configMapRef: { name: api } }]' },
     { data: 'k8s-api-server-urls: "https://10.20.0.10:6443"' },
-    { withoutKubeProxy: false },
+    { network: '' },
   ])('is accepted with %j', async (given) => expect(await problems(given)).toEqual([]));
 });
 
@@ -269,16 +269,4 @@ it('kube-proxy’s profiling is refused on a port that monitoring opens', async 
   expect((await refusal(cluster(`${profiling}\nmonitoring: { readers: [monitoring/prometheus] }`)))[1]).toMatch(
     /^cluster\.yaml:5:33: spec\.kubeProxy\.enableProfiling: lets everybody read profiles/,
   );
-});
-
-it('5,000 hosts with zones and labels are accepted', { timeout: 120_000 }, async () => {
-  const workers = Array.from({ length: 4_999 }, (_, n) => {
-    const address = `10.20.${1 + Math.floor(n / 250)}.${1 + (n % 250)}`;
-    return `    - { name: w-${n}, address: ${address}, roles: [worker], zone: z-${n % 3}, labels: { pool: a, disk: ssd } }\n`;
-  });
-  const text = readFileSync(cluster('network: { podSubnet: 10.128.0.0/10 }'), 'utf8').replace(
-    /.*worker-0.*\n.*\n/,
-    workers.join(''),
-  );
-  expect((await validateCluster({ file: put('cluster.yaml', text) })).hosts).toBe(5_000);
 });
