@@ -219,11 +219,7 @@ metadata: { name: cilium, namespace: kube-system }
 spec: { template: { spec: { containers: [{ name: cilium-agent, ${container} }] } } }
 `,
     );
-    return refusal(
-      cluster(
-        `network: { ${network} cni: { kind: manifest, manifests: [./cilium.yaml] } }`,
-      ),
-    );
+    return refusal(cluster(`network: { ${network} cni: { kind: manifest, manifests: [./cilium.yaml] } }`));
   }
 
   it('is refused without the API server’s address, with the values to write', async () => {
