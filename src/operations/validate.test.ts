@@ -1,0 +1,268 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { KeelsonError } from '../model/errors.ts';
+import { NEWEST_MINOR } from '../model/kubernetes/minors.ts';
+import { AUDIT_POLICY } from '../render/audit-policy.ts';
+import { readConfig } from './open/context.ts';
+import { filesOf } from './open/operator-files.ts';
+import { validateCluster } from './validate.ts';
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'keelson-validate-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+function put(path: string, text: string): string {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+  return join(folder, path);
+}
+
+/** Writes a cluster.yaml whose `settings` begin at line 5. */
+function cluster(settings: string, { etcd = 'stacked', worker = '', version = 'v1.36.3' } = {}): string {
+  return put(
+    'cluster.yaml',
+    `apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata: { name: shop }
+spec:
+  ${settings.replaceAll('\n', '\n  ')}
+  kubernetesVersion: ${version}
+  etcd: { topology: ${etcd} }
+  hosts:
+    - { name: cp-0, address: 10.20.0.10, roles: [control-plane] }
+    - { name: worker-0, address: 10.20.0.20, roles: [worker], ${worker} }
+    ${etcd === 'external' ? '- { name: etcd-0, address: 10.20.0.30, roles: [etcd] }' : ''}
+`,
+  );
+}
+
+/** Returns the code of the refusal and its problems; nothing for a valid file. */
+async function refusal(file: string): Promise<string[]> {
+  try {
+    await validateCluster({ file });
+    return [];
+  } catch (error) {
+    if (!(error instanceof KeelsonError)) throw error;
+    return [error.code, ...error.message.replaceAll(`${folder}/`, '').split('\n').slice(1)];
+  }
+}
+
+describe('settings of the kubelet', () => {
+  const STATIC = 'kubelet: { cpuManagerPolicy: static }';
+  const PATCHES = 'kubeadm: { patches: ./patches }';
+  const NO_CPU = 'is static, but no CPU is reserved';
+  const RESERVE = 'add reservedSystemCPUs: "0", or cpu in kubeReserved or systemReserved';
+
+  it('with which it exits are refused, each once and with its line', async () => {
+    expect(await refusal(cluster('kubelet:\n  cpuManagerPolicy: static\n  evictionHard: { memory: 500Mi }'))).toEqual([
+      'config.invalid',
+      `cluster.yaml:6:23: spec.kubelet.cpuManagerPolicy: ${NO_CPU}; ${RESERVE}`,
+      'cluster.yaml:7:29: spec.kubelet.evictionHard.memory: is not an eviction signal; did you mean memory.available?',
+    ]);
+  });
+
+  it('stop plans, but do not keep status and backups from opening the cluster', async () => {
+    const file = cluster(STATIC);
+    const read = await readConfig({ file });
+    await expect(filesOf('required', read, file)).rejects.toThrow(NO_CPU);
+    expect((await filesOf('if-readable', read, file)).filesUnread?.message).toContain(NO_CPU);
+  });
+
+  it.each([
+    ['kubeletconfiguration.yaml', 'reservedSystemCPUs: "0"'],
+    ['kubeletconfiguration+merge.yaml', 'cpuManagerPolicy: null'],
+    ['kubeletconfiguration+json.yaml', '[{ op: add, path: /kubeReserved, value: { cpu: 100m } }]'],
+    ['kubeletconfiguration+json.yaml', '[{ op: remove, path: /cpuManagerPolicy }]'],
+    ['kubeletconfiguration+json.yaml', '[{ op: copy, from: /kubeReserved, path: /systemReserved }]'],
+    ['kubeletconfiguration.yaml', 'kubeReserved: { $patch: replace, cpu: "1" }'],
+  ])('may be completed by the patch %s: %s', async (name, text) => {
+    put(`patches/${name}`, text);
+    expect(await refusal(cluster(`${STATIC}\n${PATCHES}`))).toEqual([]);
+  });
+
+  it('must suit the machines that get no patch', async () => {
+    put('patches/kubeletconfiguration.yaml', 'reservedSystemCPUs: "0"');
+    expect((await refusal(cluster(`${STATIC}\n${PATCHES}`, { etcd: 'external' })))[1]).toContain(
+      `${NO_CPU} (on etcd-0);`,
+    );
+    expect((await refusal(cluster(STATIC, { worker: 'patches: ./patches' })))[1]).toContain(`${NO_CPU} (on cp-0);`);
+  });
+
+  it('in a patch need the kubelet’s field names and types, as kubeadm reads them', async () => {
+    const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailSwapOn: no';
+    put('patches/kubeletconfiguration.yaml', `${head}\nmaxpods: 50\nmemorySwap:\n  behavior: NoSwap\n`);
+    put(
+      'patches/kubeletconfiguration1+json.yaml',
+      '- { op: test, path: /a, value: 1 }\n- { op: add, path: /maxPods, value: "50" }\n',
+    );
+    expect(await refusal(cluster(PATCHES))).toEqual([
+      'kubeadm.patch',
+      './patches/kubeletconfiguration.yaml:4: maxpods: is not a field of KubeletConfiguration; did you mean maxPods?',
+      './patches/kubeletconfiguration.yaml:6: memorySwap.behavior: is not a field of memorySwap; it has swapBehavior',
+      './patches/kubeletconfiguration1+json.yaml:2: maxPods: is not a whole number; write one without quotes, such as 50',
+    ]);
+  });
+
+  it('in a patch are judged with spec.kubelet and the other patches, and refused at their line', async () => {
+    put('patches/kubeletconfiguration0.yaml', 'imageGCHighThresholdPercent: 70\n');
+    put('big/kubeletconfiguration1.yaml', 'maxPods: 250\n---\ncpuManagerPolicy: static\n');
+    const file = cluster(`kubelet: { imageGCLowThresholdPercent: 60 }\n${PATCHES}`, { worker: 'patches: ./big' });
+    expect(await refusal(file)).toEqual([
+      'kubeadm.patch',
+      `./big/kubeletconfiguration1.yaml:3: cpuManagerPolicy: ${NO_CPU}; ${RESERVE}`,
+    ]);
+  });
+
+  it('that only the newest version takes are accepted, and all of a version that keelson does not know', async () => {
+    const newest =
+      'kubelet: { systemReserved: { hugepages-2Mi: 4Mi }, memorySwap: { swapBehavior: WorkloadControlledSwap } }';
+    expect(await refusal(cluster(newest))).toEqual([]);
+    put('patches/kubeletconfiguration.yaml', 'newField: 1');
+    const version = `v1.${NEWEST_MINOR + 1}.0`;
+    expect(
+      await refusal(cluster(`${STATIC}\n${PATCHES}\nallowUntestedVersion: it has a fix that we need`, { version })),
+    ).toEqual([]);
+  });
+});
+
+async function warnings(file: string): Promise<string[]> {
+  return ((await validateCluster({ file })).warnings ?? []).map(({ message }) => message);
+}
+
+describe('hard eviction thresholds', () => {
+  const LOST = 'the kubelet’s evictionHard switches off the default thresholds that it does not name:';
+  const SOME = 'memory.available: 500Mi, nodefs.available: 5%, imagefs.available: 5%';
+
+  it('that leave out signals get a warning, also in a patch', async () => {
+    const lost = `${LOST} nodefs.inodesFree, imagefs.inodesFree`;
+    expect(await warnings(cluster(`kubelet: { evictionHard: { ${SOME} } }`))).toEqual([lost]);
+    put('own/kubeletconfiguration.yaml', `evictionHard: { ${SOME} }`);
+    expect(await warnings(cluster('kubelet: {}', { worker: 'patches: ./own' }))).toEqual([`${lost} (on worker-0)`]);
+  });
+
+  it.each([
+    `evictionHard: { ${SOME} }, mergeDefaultEvictionSettings: true`,
+    `evictionHard: { ${SOME} }, mergeDefaultEvictionSettings: false`,
+    `evictionHard: { ${SOME}, nodefs.inodesFree: 5%, imagefs.inodesFree: 0% }`,
+  ])('get none with %s', async (kubelet) => expect(await warnings(cluster(`kubelet: { ${kubelet} }`))).toEqual([]));
+});
+
+describe('an own audit policy', () => {
+  const HEAD = 'apiVersion: audit.k8s.io/v1\nkind: Policy\n';
+  function problems(policy: string): Promise<string[]> {
+    put('audit.yaml', policy);
+    return refusal(cluster('audit: { space: 1Gi, policy: ./audit.yaml }'));
+  }
+
+  it.each([
+    ['keelson’s own', AUDIT_POLICY],
+    ['JSON', '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}'],
+    [
+      'anchors, empty fields and YAML 1.1',
+      `---\n${HEAD}metadata: { name: own }\nomitManagedFields: yes\nrules:
+  - &quiet { level: None, nonResourceURLs: ['/healthz*', '*'], users: null }
+  - { <<: *quiet, level: Metadata, resources: [], userGroups: [2026-01-01] }\n---\n`,
+    ],
+  ])('is accepted: %s', async (_what, policy) => expect(await problems(policy)).toEqual([]));
+
+  it('is refused with the line of each mistake', async () => {
+    const rules = `rules:
+  - level: None
+    user: [system:kube-proxy]
+  - { level: Everything, verbs: get }
+  - { omitStages: [Received] }
+  - level: Metadata
+    resources:
+      - { group: apps/v1 }
+      - { resourceNames: [a] }
+  - { level: None, nonResourceURLs: [healthz] }
+  - { level: None, nonResourceURLs: [/healthz], namespaces: [a] }
+---
+rules: []
+`;
+    expect(await problems(HEAD + rules)).toEqual([
+      'config.invalid-value',
+      './audit.yaml:5: rules[0].user: is not a field; did you mean users?',
+      './audit.yaml:6: rules[1].level: is not possible here; use None or Metadata or Request or RequestResponse',
+      './audit.yaml:6: rules[1].verbs: is not a list; write one, such as [a, b]',
+      './audit.yaml:7: rules[2].level: is missing; use None or Metadata or Request or RequestResponse',
+      './audit.yaml:7: rules[2].omitStages[0]: is not possible here; use RequestReceived or ResponseStarted or ResponseComplete or Panic',
+      './audit.yaml:10: rules[3].resources[0].group: is not an API group; write it without a version, such as apps',
+      './audit.yaml:11: rules[3].resources[1].resourceNames: needs resources; add them, such as resources: [configmaps]',
+      './audit.yaml:12: rules[4].nonResourceURLs[0]: is not a URL path; begin it with /, and use * only at its end',
+      './audit.yaml:13: rules[5].nonResourceURLs: cannot be combined with resources or namespaces; write two rules',
+      './audit.yaml:15: is a second document, which the API server ignores; keep all rules in one',
+    ]);
+  });
+
+  it.each([
+    ['# nothing\n', ':1: is empty'],
+    [`${HEAD}rules: []`, ':3: rules: lists no rule'],
+    [`${HEAD}rules: [*nothing]`, ':1: document: is not a map'],
+    ['apiVersion: audit.k8s.io/v1beta1\nrules: [{ level: Metadata }]', ':1: apiVersion: is not possible here'],
+  ])('is refused: %j', async (policy, says) => expect((await problems(policy))[1]).toContain(`./audit.yaml${says}`));
+});
+
+describe('a Cilium that replaces kube-proxy', () => {
+  function problems({ data = '', container = '', network = 'withoutKubeProxy: true,' }): Promise<string[]> {
+    put(
+      'cilium.yaml',
+      `{ apiVersion: v1, kind: ConfigMap, metadata: { name: cilium-config, namespace: kube-system }, data: { kube-proxy-replacement: "true", ${data} } }
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: cilium, namespace: kube-system }
+spec: { template: { spec: { containers: [{ name: cilium-agent, ${container} }] } } }
+`,
+    );
+    return refusal(cluster(`network: { ${network} cni: { kind: manifest, manifests: [./cilium.yaml] } }`));
+  }
+
+  it('is refused without the API server’s address, with the values to write', async () => {
+    expect(await problems({ data: 'k8s-api-server-urls: ""' })).toEqual([
+      'kube.manifest',
+      './cilium.yaml:3: DaemonSet cilium: has no KUBERNETES_SERVICE_HOST, so it cannot reach the API server without kube-proxy; render Cilium’s chart with k8sServiceHost=10.20.0.10 and k8sServicePort=6443',
+    ]);
+  });
+
+  it.each([
+    { container: 'env: [{ name: KUBERNETES_SERVICE_HOST, value: 10.20.0.10 }]' },
+    { container: 'envFrom: [{ configMapRef: { name: api } }]' },
+    { data: 'k8s-api-server-urls: "https://10.20.0.10:6443"' },
+    { network: '' },
+  ])('is accepted with %j', async (given) => expect(await problems(given)).toEqual([]));
+});
+
+it('kube-vip before v0.9.0 is refused', async () => {
+  const balancer = (tag: string) =>
+    cluster(`controlPlane:
+  endpoint: 10.20.0.100:6443
+  loadBalancer: { kind: kube-vip, virtualIP: 10.20.0.100, images: { kubeVip: "ghcr.io/kube-vip/kube-vip:${tag}" } }`);
+  expect(await refusal(balancer('v0.8.10'))).toEqual([
+    'config.invalid',
+    'cluster.yaml:7:80: spec.controlPlane.loadBalancer.images.kubeVip: is kube-vip v0.8.10, but keelson’s manifest needs v0.9.0 or newer; choose a newer image, or remove the field',
+  ]);
+  for (const tag of ['v0.9.0', 'v1.0.1', 'main']) expect(await refusal(balancer(tag))).toEqual([]);
+});
+
+it('a clusterDNS gets a warning unless it is the address of kube-dns or of a node-local cache', async () => {
+  const asking = (address: string) =>
+    warnings(cluster(`network: { serviceSubnet: 10.233.0.0/18 }\nkubelet: { clusterDNS: [${address}] }`));
+  expect(await asking('10.233.0.3')).toEqual([
+    'the kubelet’s clusterDNS sends pods to "10.233.0.3", but the Service kube-dns has 10.233.0.10',
+  ]);
+  expect(await asking('10.233.0.10')).toEqual([]);
+  expect(await asking('169.254.25.10')).toEqual([]);
+});
+
+it('kube-proxy’s profiling is refused on a port that monitoring opens', async () => {
+  const profiling = 'kubeProxy: { enableProfiling: true }';
+  expect(await refusal(cluster(profiling))).toEqual([]);
+  expect((await refusal(cluster(`${profiling}\nmonitoring: { readers: [monitoring/prometheus] }`)))[1]).toMatch(
+    /^cluster\.yaml:5:33: spec\.kubeProxy\.enableProfiling: lets everybody read profiles/,
+  );
+});
