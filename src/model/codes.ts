@@ -863,7 +863,7 @@ export const errorCodes = {
   },
   'kubeadm.patch': {
     exit: 1,
-    when: 'A kubeadm patch has an invalid name or content, or changes a field that must not be patched. The message lists each error with its file.',
+    when: 'A kubeadm patch has an invalid name or content, changes a field that must not be patched, or sets a value that the kubelet refuses. The message lists each error with its file.',
     action: 'Correct the files that the message names.',
   },
   'kube.manifest': {
@@ -945,7 +945,7 @@ export const errorCodes = {
   },
   'check.setting': {
     exit: 3,
-    when: 'cluster.yaml has a flag, a feature gate or an API version that its Kubernetes version has removed, or a feature gate that it has locked to another value. As a warning, it names a setting that a later version removes.',
+    when: 'cluster.yaml has a flag, a feature gate or an API version that its Kubernetes version has removed, or a feature gate that it has locked to another value. As a warning, it names a setting that a later version removes, or a kubelet setting that is probably not meant.',
     action: 'Remove or replace the setting that the message names.',
   },
   'check.images': {
