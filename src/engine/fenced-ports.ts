@@ -40,6 +40,7 @@ const kubeCalls: Calls<KubeApi> = {
   remove: 'writes',
   evict: 'writes',
   podLog: 'reads',
+  kubeletHealth: 'reads',
   readyz: 'reads',
   deprecatedUses: 'reads',
   version: 'reads',

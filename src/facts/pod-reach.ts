@@ -9,7 +9,7 @@ import { remembered } from '../model/remembered.ts';
 import { ask } from '../ports/answer.ts';
 import { dnsProblem, podReach } from '../ports/commands/service-reach.ts';
 import type { ReadHost } from '../ports/host.ts';
-import type { KubeApi } from '../ports/kube-api.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { keyValues } from './probe.ts';
 import type { KubeNodeFact, View } from './types.ts';
@@ -22,10 +22,15 @@ export interface PodReach {
   dns: { address: string; problem: string | null } | null;
   /** Whether a CoreDNS pod on another node has answered, by the name of that node. */
   peers: ReadonlyMap<string, boolean>;
+  /** Why the API server does not reach the kubelet. Absent if it does, or was not asked. */
+  kubeletProblem?: string;
 }
 
 /** Each node asks pods on this many other nodes. With two, a node's own fault can be told from that of the other node. */
 const PEERS = 2;
+
+/** In a larger cluster only a sample of this many kubelets is called, because each call is a request of its own. */
+const KUBELETS = 50;
 
 /** Tests each Ready node in one round trip. A node that cannot be tested is left out. */
 export async function gatherPodReach(
@@ -39,14 +44,32 @@ export async function gatherPodReach(
   const call = { on: cluster.through, signal };
   const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'Pod' }, selection).catch(untested);
   const servers = dnsServersIn(listed?.is === 'ok' ? listed.objects : [], cluster.nodes);
-  const tested = view.desired.nodes.map(async (node): Promise<[HostId, PodReach][]> => {
+  const stride = Math.ceil(view.desired.nodes.length / KUBELETS);
+  const tested = view.desired.nodes.map(async (node, n): Promise<[HostId, PodReach][]> => {
     const host = hosts.get(node.host);
     if (host === undefined || cluster.nodes.get(node.name)?.ready !== true) return [];
-    const reach = await testOn(view, node, { host, servers }, signal).catch(untested);
-    return reach === null ? [] : [[node.host, reach]];
+    const [reach, kubeletProblem] = await Promise.all([
+      testOn(view, node, { host, servers }, signal).catch(untested),
+      n % stride === 0 ? kubeletProblemOf(kube, call, node.name).catch(untested) : null,
+    ]);
+    return reach === null ? [] : [[node.host, { ...reach, ...(kubeletProblem === null ? {} : { kubeletProblem }) }]];
   });
   return new Map((await Promise.all(tested)).flat());
 }
+
+async function kubeletProblemOf(kube: KubeApi, call: KubeCall, node: string): Promise<string | null> {
+  try {
+    const answer = await kube.kubeletHealth(call, node);
+    // Other refusals concern the API server itself.
+    return answer.is === 'refused' && answer.message.includes(UNREACHED) ? answer.message.replace(UNREACHED, '') : null;
+  } catch (error) {
+    if (error instanceof KeelsonError && error.code === 'kube.timeout') return 'no answer in time';
+    throw error;
+  }
+}
+
+/** The words of the API server's proxy, in k8s.io/apimachinery/pkg/util/proxy. */
+const UNREACHED = 'error trying to reach service: ';
 
 /** Other findings report a machine or an API server that does not answer. */
 function untested(error: unknown): null {

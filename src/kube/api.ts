@@ -221,6 +221,11 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
       return answer.status === 200 ? { is: 'ok', text: answer.text } : refused(answer);
     },
 
+    kubeletHealth: async (call, node) => {
+      const answer = await read(call, `/api/v1/nodes/${encodeURIComponent(node)}/proxy/healthz/ping`);
+      return answer.status === 200 ? { is: 'ok' } : refused(answer);
+    },
+
     readyz: async (call) => {
       const answer = await read(call, '/readyz?verbose');
       const checks = answer.status === 200 || answer.status === 500 ? readChecks(answer.text) : null;

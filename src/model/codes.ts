@@ -836,7 +836,7 @@ export const errorCodes = {
   },
   'node.network': {
     exit: 1,
-    when: 'A node cannot reach the Services, the DNS or the pods of its own cluster, or it cannot give pods a resolver.',
+    when: 'A node cannot reach the Services, the DNS or the pods of its own cluster, it cannot give pods a resolver, or the API server cannot reach its kubelet.',
     action:
       'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines, and look at the pods of kube-proxy, CoreDNS and the pod network.',
   },

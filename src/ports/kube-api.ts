@@ -240,6 +240,8 @@ export interface KubeApi {
   /** Evicts a pod with a `policy/v1` Eviction, which respects PodDisruptionBudgets. `ok` means that the eviction has begun, not that the pod is gone. */
   readonly evict: (call: KubeCall, pod: KubePodRef, options?: KubeEviction) => Promise<KubeEvicted>;
   readonly podLog: (call: KubeCall, pod: KubePodRef, query: KubeLogQuery) => Promise<KubeLog>;
+  /** Lets this one server call a node's kubelet, as it does for `kubectl logs`. */
+  readonly kubeletHealth: (call: KubeCall, node: string) => Promise<{ is: 'ok' } | KubeRefused>;
   /** Reads `/readyz?verbose` of this one server. */
   readonly readyz: (call: KubeCall) => Promise<KubeReadiness>;
   /** Returns the deprecated APIs that clients have requested from this one server, according to its metrics. */

@@ -58,6 +58,15 @@ it('a resolver file that is gone is named', LONG, async () => {
   await isHealthy();
 });
 
+it('kubelets that wait for their serving certificates are named', LONG, async () => {
+  await applyWith({ serverTLSBootstrap: true });
+  const { action } = await reported(/kubectl logs and exec fail on worker-0/);
+  expect(action).toContain('kubectl certificate approve');
+  const requests = await kubectl(cluster.machine('cp-0'), 'get', 'csr', '-o', 'name');
+  await kubectl(cluster.machine('cp-0'), 'certificate', 'approve', ...requests.trim().split('\n'));
+  await isHealthy();
+});
+
 it('a kubelet that exits with a new setting gets its previous configuration back', LONG, async () => {
   cluster.editConfig(({ spec }) =>
     Object.assign(spec.kubelet, { cpuManagerPolicy: 'static', reservedSystemCPUs: '0' }),

@@ -66,3 +66,11 @@ it('status names a resolver file that is gone', async () => {
     found: [['worker-2', `no new pod starts on worker-2: the kubelet’s resolvConf ${file} is missing`]],
   });
 });
+
+it('status names a kubelet that the API server does not reach', async () => {
+  const sim = await clusterWith((host) => (host === 'worker-2' ? 'serverTLSBootstrap: true' : ''));
+  expect(await statusOf(sim)).toMatchObject({
+    healthy: false,
+    found: [['worker-2', expect.stringMatching(/^kubectl logs and exec fail on worker-2, .*tls: internal error$/)]],
+  });
+});

@@ -9,16 +9,17 @@ import { ofCluster } from './nodes.ts';
 
 type Tested = readonly (readonly [HostId, PodReach])[];
 
-/** Finds Ready nodes on which no pod starts, or whose pods reach no DNS or no other node. */
+/** Finds Ready nodes on which no pod starts, whose pods reach no DNS or no other node, or whose kubelet the API server does not reach. */
 export const podReach = ofCluster(({ view, reach }) => {
   const tested = [...reach];
   const resolvers = tested.flatMap(([host, { missingResolver: file }]) =>
     file === null ? [] : [noResolver(host, file)],
   );
-  if (view.desired.config.spec.network.cni.kind === 'none') return resolvers;
+  const own = [...resolvers, ...unreachedKubelets(view, tested)];
+  if (view.desired.config.spec.network.cni.kind === 'none') return own;
   const cutOff = brokenPaths(view, tested);
   // The DNS Service leads to pods on other nodes, so a broken path explains its silence.
-  return [...resolvers, ...(cutOff.length > 0 ? cutOff : silentDns(view, tested))];
+  return [...own, ...(cutOff.length > 0 ? cutOff : silentDns(view, tested))];
 });
 
 function noResolver(host: HostId, file: string): Finding {
@@ -31,6 +32,19 @@ function noResolver(host: HostId, file: string): Finding {
       action: `Start the service that writes the file, such as systemd-resolved. Or set spec.kubelet.resolvConf to a file that every node has, such as /etc/resolv.conf, and run keelson apply.`,
     },
   );
+}
+
+function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[] {
+  return tested.flatMap(([host, { kubeletProblem: why }]) => {
+    if (why === undefined) return [];
+    const awaitsApproval =
+      desired.config.spec.kubelet.serverTLSBootstrap === true && why.includes('tls: internal error');
+    const action = awaitsApproval
+      ? 'With serverTLSBootstrap, somebody must approve each kubelet’s request: kubectl get csr, then kubectl certificate approve NAME. Or remove that field, and set spec.pki.signKubelets to true.'
+      : 'Check that the control planes reach the kubelet’s port, by default TCP 10250, and that they accept its certificate.';
+    const message = `kubectl logs and exec fail on ${host}, because the API server does not reach its kubelet: ${said(why)}`;
+    return [finding('node.network', 'error', message, { host, action })];
+  });
 }
 
 /** A NetworkPolicy can keep a machine from CoreDNS although its pods get through. Only flannel is known to enforce none. */

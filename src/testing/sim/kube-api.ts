@@ -5,6 +5,7 @@ import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.t
 import type { KubeApi, KubeCall, KubeReadiness, KubeRefused } from '../../ports/kube-api.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
+import { KUBELET_CONFIG } from './kubelet.ts';
 import { evictPod, removePod } from './pods.ts';
 import type { InProcess } from './ports.ts';
 
@@ -100,6 +101,14 @@ export function simKubeApi(own: InProcess): KubeApi {
       verb(`log ${name}`, call, (store) => {
         const pod = store.find({ apiVersion: 'v1', kind: 'Pod', namespace, name });
         return pod === undefined ? ({ is: 'absent' } as const) : ({ is: 'ok', text: '' } as const);
+      }),
+    // Nobody approves the request of a kubelet that asks the cluster for its serving certificate.
+    kubeletHealth: (call, node) =>
+      verb(`kubelet ${node}`, call, () => {
+        const config = [...machines.values()].find(({ id }) => id === node)?.files.get(KUBELET_CONFIG)?.content ?? '';
+        if (!/^serverTLSBootstrap: true$/m.test(config)) return { is: 'ok' } as const;
+        const message = 'error trying to reach service: remote error: tls: internal error';
+        return { is: 'refused', status: 503, reason: 'ServiceUnavailable', message } as const;
       }),
     servedCertificate: (call) =>
       asked('certificate', call, () => {
