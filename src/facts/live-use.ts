@@ -26,21 +26,19 @@ export interface NodeUse {
   troubles: readonly string[];
 }
 
-/** The current use of the cluster: resource requests, missing quotas, administrators and DNS pods. */
+/** The current use of the cluster: resource requests, missing quotas, Pod Security and DNS pods. */
 export interface LiveUse {
   nodes: readonly NodeUse[];
-  /** User namespaces that have pods but no ResourceQuota. */
-  unlimited: readonly string[];
-  /** The subjects that are bound to `cluster-admin`, as `User NAME (binding)`. The default groups and keelson's own binding are left out. */
-  admins: readonly string[];
+  /** User namespaces that have pods but no ResourceQuota. `charged` is the most that a quota would count for these pods. */
+  unlimited: readonly { name: string; charged: Room }[];
+  /** The Pod Security level that each namespace enforces. A namespace without the label has no entry. */
+  podSecurity: ReadonlyMap<string, string>;
   dnsPods: number;
 }
 
-const RBAC = 'rbac.authorization.k8s.io/v1';
-/** The administrator groups that every kubeadm cluster has. */
-const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins']);
-/** The binding that keelson creates for administrators. */
-const OWN_BINDING = 'keelson:admins';
+const ENFORCE = 'pod-security.kubernetes.io/enforce';
+/** The requests that a container without any gets in a namespace with keelson's quota. */
+const DEFAULT_REQUESTS = { cpu: '100m', memory: '128Mi' };
 
 /** Reads how the cluster is used. Returns null when any of the list requests fails. */
 export async function gatherLiveUse(
@@ -52,32 +50,50 @@ export async function gatherLiveUse(
     const listed = await listAll(kube, call, { apiVersion, kind });
     return listed.is === 'ok' ? listed.objects : null;
   };
-  const [nodes, pods, quotas, bindings] = await Promise.all([
+  const [nodes, pods, quotas, namespaces] = await Promise.all([
     list('v1', 'Node'),
     listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, {}, (pod) => [podUse(pod)]),
     list('v1', 'ResourceQuota'),
-    list(RBAC, 'ClusterRoleBinding'),
+    list('v1', 'Namespace'),
   ]);
-  if (nodes === null || pods.is !== 'ok' || quotas === null || bindings === null) return null;
+  if (nodes === null || pods.is !== 'ok' || quotas === null || namespaces === null) return null;
   const live = pods.objects.filter(({ ended }) => !ended);
   // The pod network's namespaces are not reported as lacking a quota, because a quota could keep the network's pod from starting on a node.
   const limited = new Set(
     [...quotas, ...network.map(({ object }) => object)].map(({ metadata }) => metadata.namespace),
   );
-  const used = new Set(live.map(({ namespace }) => namespace));
+  const used = Map.groupBy(live, ({ namespace }) => namespace);
   const byNode = Map.groupBy(live, ({ node }) => node);
   return {
     nodes: nodes.map((node) => nodeUse(node, byNode.get(node.metadata.name) ?? [])),
-    unlimited: [...used].filter((name) => !limited.has(name) && !name.startsWith('kube-')).sort(),
-    admins: bindings.flatMap(adminsIn),
+    unlimited: [...used]
+      .filter(([name]) => !limited.has(name) && !name.startsWith('kube-'))
+      .toSorted(([a], [b]) => (a < b ? -1 : 1))
+      .map(([name, own]) => ({ name, charged: total(own.map(({ charged }) => charged)) })),
+    podSecurity: new Map(
+      namespaces.flatMap(({ metadata: { name, labels } }) =>
+        labels?.[ENFORCE] === undefined ? [] : [[name, labels[ENFORCE]]],
+      ),
+    ),
     dnsPods: live.filter(({ isDns }) => isDns).length,
   };
 }
 
+interface Requests {
+  cpu?: string;
+  memory?: string;
+}
+
+interface Requesting {
+  resources?: { requests?: Requests };
+}
+
 interface PodShape {
-  spec?: {
+  spec?: Requesting & {
     nodeName?: string;
-    containers?: readonly { resources?: { requests?: { cpu?: string; memory?: string } } }[];
+    containers?: readonly Requesting[];
+    initContainers?: readonly Requesting[];
+    overhead?: Requests;
   };
   status?: { phase?: string };
 }
@@ -85,22 +101,24 @@ interface PodShape {
 function podUse(object: KubeObject) {
   const { metadata } = object;
   const { spec, status } = object as PodShape;
-  const asks = (spec?.containers ?? []).map(({ resources }) => resources?.requests ?? {});
+  const { containers = [], initContainers = [], resources: ofPod, overhead = {} } = spec ?? {};
+  const all = [...containers, ...initContainers].map(({ resources }) => ({
+    ...DEFAULT_REQUESTS,
+    ...resources?.requests,
+  }));
   return {
     namespace: metadata.namespace ?? 'default',
     node: spec?.nodeName,
     ended: status?.phase === 'Succeeded' || status?.phase === 'Failed',
     isDns: metadata.namespace === 'kube-system' && metadata.labels?.['k8s-app'] === 'kube-dns',
-    asked: {
-      cpu: sum(asks.map(({ cpu }) => readQuantity(cpu ?? '0'))),
-      memory: sum(asks.map(({ memory }) => readQuantity(memory ?? '0'))),
-    },
+    asked: total(containers.map(({ resources }) => roomOf(resources?.requests))),
+    charged: total([...all, ofPod?.requests, overhead].map(roomOf)),
   };
 }
 
 interface NodeShape {
   spec?: { unschedulable?: boolean; taints?: readonly { effect: string }[] };
-  status?: { allocatable?: { cpu?: string; memory?: string } };
+  status?: { allocatable?: Requests };
 }
 
 function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]): NodeUse {
@@ -108,11 +126,8 @@ function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]):
   const { ready, pressures, troubles, cores } = nodeFact(object);
   return {
     name: object.metadata.name,
-    room: {
-      cpu: readQuantity(status?.allocatable?.cpu ?? '0'),
-      memory: readQuantity(status?.allocatable?.memory ?? '0'),
-    },
-    asked: { cpu: sum(own.map(({ asked }) => asked.cpu)), memory: sum(own.map(({ asked }) => asked.memory)) },
+    room: roomOf(status?.allocatable),
+    asked: total(own.map(({ asked }) => asked)),
     takesPods: spec.unschedulable !== true && !(spec.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule'),
     pods: own.length,
     cores,
@@ -120,18 +135,10 @@ function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]):
   };
 }
 
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((all, one) => all + one, 0);
+function roomOf({ cpu = '0', memory = '0' }: Requests = {}): Room {
+  return { cpu: readQuantity(cpu), memory: readQuantity(memory) };
 }
 
-interface BindingShape {
-  roleRef?: { name?: string };
-  subjects?: readonly { kind: string; name: string }[];
-}
-
-function adminsIn(object: KubeObject): readonly string[] {
-  const { roleRef, subjects = [] } = object as KubeObject & BindingShape;
-  const { name } = object.metadata;
-  if (roleRef?.name !== 'cluster-admin' || name === OWN_BINDING) return [];
-  return subjects.filter((one) => !USUAL.has(one.name)).map((one) => `${one.kind} ${one.name} (${name})`);
+function total(rooms: readonly Room[]): Room {
+  return rooms.reduce((all, { cpu, memory }) => ({ cpu: all.cpu + cpu, memory: all.memory + memory }), roomOf());
 }

@@ -2,6 +2,7 @@ import { productionDemands } from '../checks/production/index.ts';
 import type { Demand } from '../checks/production/types.ts';
 import { nodesOf } from '../desired/nodes.ts';
 import type { Ports } from '../engine/types.ts';
+import { gatherGrants } from '../facts/live-grants.ts';
 import { gatherLiveUse } from '../facts/live-use.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { clusterOf } from '../state/cluster-view.ts';
@@ -13,6 +14,8 @@ export interface ProductionReport {
   cluster: string;
   /** The time of the report, in ISO 8601. */
   at: string;
+  /** The machines that did not answer; absent when all did. */
+  unanswered?: readonly string[];
   demands: readonly Demand[];
 }
 
@@ -28,17 +31,21 @@ export async function readProduction(
     });
   const { view, result } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const through = clusterOf(view)?.through;
-  const use =
-    through === undefined
-      ? null
-      : await gatherLiveUse(ports.kube, { on: through, signal }, view.desired.network).catch(() => null);
+  const call = through === undefined ? null : { on: through, signal };
+  const [use, grants] = await Promise.all([
+    call && gatherLiveUse(ports.kube, call, view.desired.network).catch(() => null),
+    call && gatherGrants(ports.kube, call),
+  ]);
   signal.throwIfAborted();
   const waiting = result.ok ? result.plan.steps : (result.wanted ?? []);
-  const workloads = clusterOf(view)?.workloads ?? [];
+  const unanswered = view.desired.machines
+    .map(({ id }) => id)
+    .filter((id) => view.facts.hosts.get(id)?.machine.is !== 'known');
   const now = ports.clock.now();
   return {
     cluster: config.metadata.name,
     at: now.toISOString(),
-    demands: productionDemands({ config, use, now, waiting, workloads }),
+    ...(unanswered.length === 0 ? {} : { unanswered }),
+    demands: productionDemands({ config, view, use, grants, now, waiting }),
   };
 }

@@ -3,12 +3,13 @@ import { inEffect } from './in-effect.ts';
 import { limitDemands } from './limits.ts';
 import { peopleDemands } from './people.ts';
 import type { Demand, ProductionInput } from './types.ts';
+import { unlessWaiting } from './waiting.ts';
 import { workerDemands } from './workers.ts';
 
 /** Checks the cluster against each requirement of the Kubernetes documentation page "Production environment", in the order of that page. */
 export function productionDemands(input: ProductionInput): readonly Demand[] {
   return [...controlPlaneDemands, ...workerDemands, ...peopleDemands, ...limitDemands].map(({ judge, ...demand }) => ({
     ...demand,
-    ...inEffect(demand.id, judge(input), input.waiting ?? []),
+    ...unlessWaiting(demand.id, inEffect(demand.id, judge(input), input), input.waiting ?? []),
   }));
 }

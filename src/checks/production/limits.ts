@@ -1,22 +1,15 @@
+import type { LiveUse } from '../../facts/live-use.ts';
 import { dnsReplicasFor } from '../../state/dns-size.ts';
 import { plural } from '../text.ts';
-import type { DemandCheck } from './types.ts';
-import { ofLive } from './workers.ts';
+import { ofLive } from './live.ts';
+import type { DemandCheck, Verdict } from './types.ts';
 
 export const limitDemands: readonly DemandCheck[] = [
   {
     id: 'limits.namespaces',
     part: 'limits',
     demand: 'quotas for namespaces',
-    judge: ofLive(({ unlimited }) =>
-      unlimited.length === 0
-        ? { is: 'met', found: 'every namespace with pods has a quota' }
-        : {
-            is: 'missing',
-            found: `no quota in ${unlimited.slice(0, 10).join(', ')}${unlimited.length > 10 ? ` and ${unlimited.length - 10} more` : ''}`,
-            next: `namespaces: [{ name: ${unlimited[0]}, quota: { cpu: 16, memory: 64Gi } }]`,
-          },
-    ),
+    judge: ofLive(quotas),
   },
   {
     id: 'limits.dns',
@@ -44,3 +37,19 @@ export const limitDemands: readonly DemandCheck[] = [
     }),
   },
 ];
+
+/** Suggests twice today's requests, because a rolling update runs old and new pods side by side. */
+function quotas({ unlimited }: LiveUse): Verdict {
+  const [first] = unlimited;
+  if (first === undefined) return { is: 'met', found: 'every namespace with pods has a quota' };
+  const names = unlimited.slice(0, 10).map(({ name }) => name);
+  const more = unlimited.length > 10 ? ` and ${unlimited.length - 10} more` : '';
+  const [cpu, memory] = [first.charged.cpu, first.charged.memory / 2 ** 30].map((now) =>
+    Math.max(1, Math.ceil(2 * now)),
+  );
+  return {
+    is: 'missing',
+    found: `no quota in ${names.join(', ')}${more}`,
+    next: `namespaces: [{ name: ${first.name}, quota: { cpu: ${cpu}, memory: ${memory}Gi } }]  # at least twice today’s requests`,
+  };
+}

@@ -1,11 +1,10 @@
 import { FILES_VOLUME } from '../../config/fields/component-files.ts';
+import { administrators } from './administrators.ts';
+import { ADMISSION, podSecurity } from './pod-security.ts';
 import type { DemandCheck } from './types.ts';
-import { ofLive } from './workers.ts';
 
 const ADD_ACCESS =
   'access: { login: { issuer: "https://login.example.com", client: kubernetes }, admins: ["group:platform"] }';
-
-const ADMISSION = 'admission-control-config-file';
 
 export const peopleDemands: readonly DemandCheck[] = [
   {
@@ -31,7 +30,7 @@ export const peopleDemands: readonly DemandCheck[] = [
         ? {
             is: 'missing',
             found: 'every kubeconfig that keelson writes is an administrator’s',
-            next: 'namespaces: [{ name: shop, editors: [ci-shop] }]',
+            next: 'namespaces: [{ name: shop, editors: [ci-shop], podSecurity: baseline }]',
           }
         : { is: 'met', found: 'cluster.yaml says who may do what' },
   },
@@ -49,22 +48,11 @@ export const peopleDemands: readonly DemandCheck[] = [
       };
     },
   },
+  { id: 'people.pod-security', part: 'people', demand: 'Pod Security where editors create pods', judge: podSecurity },
   {
     id: 'people.administrators',
     part: 'people',
     demand: 'few administrators, all of them known',
-    judge: ofLive(({ admins }) =>
-      admins.length === 0
-        ? {
-            is: 'met',
-            found:
-              'only those of cluster.yaml, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires',
-          }
-        : {
-            is: 'missing',
-            found: `others may do everything, too: ${admins.join(', ')}`,
-            next: 'delete the bindings that nobody needs (kubectl delete clusterrolebinding NAME)',
-          },
-    ),
+    judge: administrators,
   },
 ];

@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { ClusterConfig } from '../../config/schema.ts';
+import { desire } from '../../desired/desire.ts';
+import { noFiles } from '../../desired/operator-files.ts';
+import { gatherGrants } from '../../facts/live-grants.ts';
 import { gatherLiveUse, type LiveUse, type NodeUse } from '../../facts/live-use.ts';
 import { hostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubePage } from '../../ports/kube-api.ts';
 import { productionDemands } from './index.ts';
+import type { ProductionInput } from './types.ts';
+import { unlessWaiting } from './waiting.ts';
 
 const now = new Date('2026-12-01T00:00:00Z');
 
@@ -37,7 +42,7 @@ const large = configOf(
     backup: { schedule: '6h', to: [{ kind: 'ssh', url: 'backup@10.0.0.9:/srv/etcd' }] },
     pki: { autoRenew: true },
     monitoring: { readers: ['monitoring/prometheus'] },
-    access: { login: { issuer: 'https://login.example.com', client: 'kubernetes' } },
+    access: { login: { issuer: 'https://login.example.com', client: 'kubernetes' }, admins: ['oncall'] },
   },
   [
     ['cp-0', 'control-plane', 'a'],
@@ -47,8 +52,16 @@ const large = configOf(
   ],
 );
 
+/** Judges a cluster of which no machine answers. */
+function judged(config: ClusterConfig, more: Partial<ProductionInput> = {}) {
+  const unknown = { is: 'unknown', because: 'no answer' } as const;
+  const desired = desire(config, { is: 'absent' }, { source: 'preinstalled' }, null, noFiles);
+  const view = { desired, facts: { hosts: new Map(), etcd: unknown, kube: unknown, vault: unknown } };
+  return productionDemands({ config, view, use: null, grants: null, now, ...more });
+}
+
 const missing = (config: ClusterConfig, use: LiveUse | null): readonly string[] =>
-  productionDemands({ config, use, now }).flatMap(({ id, is }) => (is === 'missing' ? [id] : []));
+  judged(config, { use }).flatMap(({ id, is }) => (is === 'missing' ? [id] : []));
 
 describe('the demands of the page “Production environment”', () => {
   it('name what a small cluster lacks, each with the next step', () => {
@@ -65,11 +78,12 @@ describe('the demands of the page “Production environment”', () => {
       'people.authentication',
       'people.authorization',
     ]);
-    const open = productionDemands({ config: small, use: null, now }).filter(({ is }) => is === 'missing');
+    const open = judged(small).filter(({ is }) => is === 'missing');
     expect(open.filter(({ next }) => next === undefined)).toEqual([]);
   });
 
-  it('are met by a cluster that follows them', () => {
+  it('are not missed by a cluster.yaml that follows them, but none is met without a fact', () => {
+    expect(judged(large).filter(({ is }) => is === 'met')).toEqual([]);
     expect(missing(large, null)).toEqual(['control-plane.secrets', 'control-plane.audit']);
   });
 
@@ -77,9 +91,11 @@ describe('the demands of the page “Production environment”', () => {
     const extraArgs = [{ name: 'admission-control-config-file', value: '/etc/kubernetes/files/admission.yaml' }];
     const controlPlane = { files: { 'admission.yaml': './admission.yaml' }, apiServer: { extraArgs } };
     const config = configOf({ audit: { space: '5Gi' }, controlPlane }, [['cp-0', 'control-plane', 'a']]);
-    const both = (of: ClusterConfig) =>
-      productionDemands({ config: of, use: null, now }).filter(({ id }) => /\.(?:audit|admission)$/.test(id));
-    expect(both(config)).toMatchObject([{ is: 'met', found: expect.stringContaining('5 GiB') }, { is: 'met' }]);
+    const both = (of: ClusterConfig) => judged(of).filter(({ id }) => /\.(?:audit|admission)$/.test(id));
+    expect(both(config)).toMatchObject([
+      { is: 'unknown', found: 'cluster.yaml has it, but cp-0 did not answer' },
+      { is: 'unknown' },
+    ]);
     expect(both(small)).toMatchObject([{ next: 'audit: { space: 5Gi }' }, { is: 'yours' }]);
   });
 
@@ -89,7 +105,7 @@ describe('the demands of the page “Production environment”', () => {
       ['cp-1', 'control-plane', 'a'],
       ['cp-2', 'control-plane', 'b'],
     ]);
-    const zones = productionDemands({ config, use: null, now }).find(({ id }) => id === 'control-plane.zones');
+    const zones = judged(config).find(({ id }) => id === 'control-plane.zones');
     expect(zones?.found).toBe('the loss of a takes etcd’s quorum');
   });
 });
@@ -137,9 +153,23 @@ describe('a running cluster', () => {
     }),
   } as unknown as KubeApi;
 
+  const call = { on: hostId('cp-0'), signal: new AbortController().signal };
+
+  it('adds up more pods than one list may hold, and suggests a quota above their requests', async () => {
+    const page = Array.from({ length: 500 }, () => pod('shop', 'worker-0', '1Gi'));
+    const list: KubeApi['list'] = async (asked, kind, query) => {
+      if (kind.kind !== 'Pod') return kube.list(asked, kind, query);
+      const next = Number(query.continue ?? 0) + 1;
+      return { is: 'ok', objects: page, resourceVersion: '1', continue: next < 50 ? String(next) : null };
+    };
+    const demands = judged(large, { use: await gatherLiveUse({ ...kube, list }, call) });
+    expect(demands.find(({ id }) => id === 'workers.size')?.found).toContain('25000 pods of at most 150000');
+    // The second container of each pod has no requests, and will count with 100m and 128Mi.
+    expect(demands.find(({ id }) => id === 'limits.namespaces')?.next).toMatch(/cpu: 3000[01], memory: 56250Gi/);
+  });
+
   it('answers with figures', async () => {
-    const use = await gatherLiveUse(kube, { on: hostId('cp-0'), signal: new AbortController().signal });
-    const demands = productionDemands({ config: large, use, now });
+    const demands = judged(large, { use: await gatherLiveUse(kube, call), grants: await gatherGrants(kube, call) });
     const found = (id: string) => demands.find((one) => one.id === id)?.found;
     expect(found('workers.enough')).toBe(
       'without worker-0, pods ask for 141 % of the memory that is left, and for 38 % of the processors',
@@ -152,8 +182,8 @@ describe('a running cluster', () => {
   const demandOf = (id: string, ...nodes: readonly Partial<NodeUse>[]) => {
     const usual = { room: { cpu: 4, memory: 8 }, asked: { cpu: 2, memory: 1 }, takesPods: true, pods: 1, cores: 4 };
     const all = nodes.map((one, n) => ({ name: `worker-${n}`, troubles: [], ...usual, ...one }));
-    const use = { nodes: all, unlimited: [], admins: [], dnsPods: 2 };
-    return productionDemands({ config: large, use, now }).find((one) => one.id === id);
+    const use = { nodes: all, unlimited: [], podSecurity: new Map(), dnsPods: 2 };
+    return judged(large, { use }).find((one) => one.id === id);
   };
 
   it('names the worker whose loss hurts most, even if another one has more memory', () => {
@@ -174,10 +204,9 @@ describe('a running cluster', () => {
 });
 
 it('an audit log counts only when no API server waits for its flag', () => {
-  const config = configOf({ audit: { space: '1Gi' } }, [['cp-0', 'control-plane']]);
   const verdict = (line: string) => {
     const waiting = [{ kind: 'control-plane-component', title: 'restart', changes: [{ summary: '', diff: [line] }] }];
-    return productionDemands({ config, use: null, now, waiting }).find(({ id }) => id === 'control-plane.audit')?.is;
+    return unlessWaiting('control-plane.audit', { is: 'met', found: '' }, waiting).is;
   };
   expect([verdict('+    - --audit-policy-file=/a'), verdict('+    - --profiling=false')]).toEqual(['missing', 'met']);
 });

@@ -1,6 +1,7 @@
 import type { ClusterConfig } from '../../config/schema.ts';
+import type { LiveGrant } from '../../facts/live-grants.ts';
 import type { LiveUse } from '../../facts/live-use.ts';
-import type { KubeWorkloadFact } from '../../facts/types.ts';
+import type { View } from '../../facts/types.ts';
 import type { PlannedStep } from '../../plan/types.ts';
 
 /** The sections of the Kubernetes documentation page "Production environment". */
@@ -13,7 +14,7 @@ export interface Demand {
   part: DemandPart;
   /** The text of the requirement. */
   demand: string;
-  /** The result. `yours` means that keelson can neither check nor meet the requirement, so the user must. `unknown` means that the cluster did not answer. */
+  /** The result. `yours` means that keelson can neither check nor meet the requirement, so the user must. `unknown` means that the cluster did not give the fact that `met` needs. */
   is: 'met' | 'missing' | 'yours' | 'unknown';
   /** A description of the actual state, with figures if there are any. */
   found: string;
@@ -25,12 +26,14 @@ export type WaitingStep = Pick<PlannedStep, 'kind' | 'title' | 'changes'>;
 
 export interface ProductionInput {
   config: ClusterConfig;
+  view: View;
   /** Usage data of the running cluster; null when no API server answers. */
   use: LiveUse | null;
+  /** Who is bound to which role; null when no API server answers. */
+  grants: readonly LiveGrant[] | null;
   now: Date;
   /** The steps that `apply` would take now. */
   waiting?: readonly WaitingStep[];
-  workloads?: readonly KubeWorkloadFact[];
 }
 
 /** The result of checking a requirement, without the requirement's own id and text. */

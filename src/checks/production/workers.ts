@@ -1,15 +1,10 @@
 import type { LiveUse, NodeUse, Room } from '../../facts/live-use.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
 import { list, said } from '../text.ts';
+import { NO_API, ofLive } from './live.ts';
 import type { DemandCheck, ProductionInput, Verdict } from './types.ts';
 
 const part = 'workers';
-const UNKNOWN: Verdict = { is: 'unknown', found: 'the cluster’s API could not be asked' };
-
-/** Wraps a check that needs data from the running cluster. The result is `unknown` when no API server answers. */
-export const ofLive =
-  (judge: (use: LiveUse, input: ProductionInput) => Verdict) =>
-  (input: ProductionInput): Verdict =>
-    input.use === null ? UNKNOWN : judge(input.use, input);
 
 const MOST_PODS = 150_000;
 const MOST_NODES = 5_000;
@@ -88,16 +83,16 @@ function enough({ nodes }: LiveUse): Verdict {
   return { is: 'missing', found, next: 'hosts: add a machine with roles: [worker]' };
 }
 
-function detector({ config, use, workloads = [] }: ProductionInput): Verdict {
+function detector({ config, use, view }: ProductionInput): Verdict {
   const name = 'node-problem-detector';
-  const pods = workloads.find((workload) => workload.name === name);
+  const pods = clusterOf(view)?.workloads.find((workload) => workload.name === name);
   if (pods === undefined && config.spec.addons?.includes(name) !== true)
     return {
       is: 'yours',
       found: 'keelson status shows full disks, and every node condition that reports trouble',
       next: `addons: [${name}], which sets conditions for faults of the kernel`,
     };
-  if (use === null) return UNKNOWN;
+  if (use === null) return NO_API;
   if (pods === undefined) return { is: 'missing', found: `keelson has not installed ${name}`, next: 'keelson apply' };
   const found = `${name} runs on ${pods.ready} of ${pods.wanted} nodes`;
   return pods.ready < pods.wanted ? { is: 'missing', found, next: 'keelson status says why' } : { is: 'met', found };

@@ -2,7 +2,7 @@ import { lastDue, parseSchedule } from '../../config/fields/schedule.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { isMap, parseJson } from '../../model/fields.ts';
-import { finding } from '../../model/finding.ts';
+import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import {
   actionFor,
@@ -14,7 +14,7 @@ import {
   missedTargets,
 } from '../made-backup.ts';
 import { said } from '../text.ts';
-import type { StatusCheck } from './types.ts';
+import type { StatusInput } from './types.ts';
 
 interface Failure {
   host: HostId;
@@ -49,7 +49,7 @@ function records(view: View, path: string): { host: HostId; record: Readonly<Rec
 const CLOCKS_MS = 30_000;
 
 /** Finds backups that were not made, or that did not reach all of their targets. */
-export const backups: StatusCheck = ({ view, now }) => {
+export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): readonly Finding[] {
   const schedule = parseSchedule(view.desired.config.spec.backup?.schedule ?? '');
   if (schedule === null) return [];
   const last = lastBackup(view, now);
@@ -82,7 +82,7 @@ export const backups: StatusCheck = ({ view, now }) => {
     ...(last === null ? [] : missedTargets(last)),
     ...fromFuture(allMade(view), last, now),
   ];
-};
+}
 
 /** Returns when the first machine got its backup timer, in milliseconds; null when this is unknown. */
 function scheduledSince(view: View): number | null {

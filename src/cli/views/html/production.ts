@@ -1,7 +1,7 @@
 import { quorumOf } from '../../../model/quorum.ts';
 import type { Demand, ProductionReport } from '../../../operations/production.ts';
 import type { Layout } from '../../../operations/reports/layout.ts';
-import { titles } from '../human/production.ts';
+import { silence, titles } from '../human/production.ts';
 import { count } from '../human/text.ts';
 import { type Html, html } from './html.ts';
 import { machinesPicture, tileOf } from './machines.ts';
@@ -17,16 +17,20 @@ const RESULTS = {
   unknown: { text: 'could not be judged', tone: 'warn' },
 } as const satisfies Record<Demand['is'], Toned>;
 
-export function productionPage({ cluster, at, demands }: ProductionReport, layout: Layout): string {
+export function productionPage({ cluster, at, demands, unanswered = [] }: ProductionReport, layout: Layout): string {
   const of = (is: string): number => demands.filter((one) => one.is === is).length;
   const voters = layout.machines.filter(({ isMember }) => isMember).length;
   const parts = [...Map.groupBy(demands, ({ part }) => part)];
-  const verdict: Toned =
+  const result: Toned =
     of('missing') > 0
       ? { text: `${count(of('missing'), 'demand is', 'demands are')} not met`, tone: 'bad' }
       : of('unknown') > 0
         ? { text: `${count(of('unknown'), 'demand')} could not be judged`, tone: 'warn' }
         : { text: 'every demand that keelson can check is met', tone: 'good' };
+  const verdict: Toned =
+    unanswered.length === 0
+      ? result
+      : { text: `${silence(unanswered)}; ${result.text}`, tone: result.tone === 'good' ? 'warn' : result.tone };
   return page({
     kind: 'Readiness for production',
     subject: `Cluster ${cluster}`,

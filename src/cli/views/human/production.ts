@@ -1,3 +1,4 @@
+import { list } from '../../../model/text.ts';
 import type { Demand, ProductionReport } from '../../../operations/production.ts';
 import type { Style } from './style.ts';
 import { count, harmlessReport, wrap } from './text.ts';
@@ -11,8 +12,10 @@ export const titles = {
 
 const MARKS = { met: '✔', missing: '✖', yours: '·', unknown: '?' } as const;
 
+export const silence = (unanswered: readonly string[]): string => `${list(unanswered, 10)} did not answer`;
+
 export function productionLines(report: ProductionReport, style: Style, columns: number): string[] {
-  const { demands } = harmlessReport(report);
+  const { demands, unanswered = [] } = harmlessReport(report);
   const of = (is: Demand['is']): number => demands.filter((one) => one.is === is).length;
   const parts = (Object.keys(titles) as Demand['part'][]).flatMap((part) => [
     style.bold(titles[part]),
@@ -24,7 +27,9 @@ export function productionLines(report: ProductionReport, style: Style, columns:
     ...(of('yours') === 0 ? [] : [`${of('yours')} ${of('yours') === 1 ? 'is' : 'are'} for you to judge`]),
     ...(of('unknown') === 0 ? [] : [`${of('unknown')} could not be judged`]),
   ];
-  return [...parts, `${open.join(', ')}. Lines for cluster.yaml belong below spec.`];
+  const silent = unanswered.length === 0 ? [] : wrap(`${silence(unanswered)}, so this report is incomplete.`, columns);
+  const head = silent.length === 0 ? [] : [...silent.map((line) => style.bold(line)), ''];
+  return [...head, ...parts, `${open.join(', ')}. Lines for cluster.yaml belong below spec.`];
 }
 
 function demandLines({ demand, is, found, next }: Demand, style: Style, columns: number): string[] {

@@ -1,0 +1,35 @@
+import type { LiveGrant } from '../../facts/live-grants.ts';
+import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
+import { allowsEverything, otherAdministrators } from '../../state/administrators.ts';
+import { NO_API } from './live.ts';
+import type { ProductionInput, Verdict } from './types.ts';
+
+const named = (grants: readonly LiveGrant[]): string =>
+  grants.map((grant) => `${subjectText(grant)} (${bindingText(grant)})`).join(', ');
+
+/** Names everybody who has all rights or can take them, apart from the administrators of cluster.yaml. */
+export function administrators({ view: { desired }, grants }: ProductionInput): Verdict {
+  if (grants === null) return NO_API;
+  const others = otherAdministrators(desired, grants);
+  if (others.length === 0)
+    return {
+      is: 'met',
+      found:
+        'only those of cluster.yaml and its files, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires',
+    };
+  const [full, inEffect] = [others.filter(allowsEverything), others.filter((grant) => !allowsEverything(grant))];
+  const found = [
+    ...(full.length === 0 ? [] : [`others may do everything, too: ${named(full)}`]),
+    ...(inEffect.length === 0 ? [] : [`administrators in effect, who can take all rights: ${named(inEffect)}`]),
+  ].join('; ');
+  // Many operators cannot work without the right to create pods in every namespace.
+  if (full.length === 0 && inEffect.every(({ subject }) => subject.kind === 'ServiceAccount'))
+    return { is: 'yours', found, next: 'make sure that you trust these programs, and whoever may change them' };
+  return {
+    is: 'missing',
+    found,
+    next: others.some(grantedBy(desired.rights))
+      ? 'move the editors of the whole cluster and of kube-system to the namespaces that they need, or to access.admins'
+      : 'name those that you want in access.admins, or list the file with their binding in addons; remove the others from their bindings',
+  };
+}

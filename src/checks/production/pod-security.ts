@@ -1,0 +1,52 @@
+import { ordinaryGrants, SYSTEM_NAMESPACE } from '../../state/administrators.ts';
+import { list } from '../text.ts';
+import { NO_API } from './live.ts';
+import type { ProductionInput, Verdict } from './types.ts';
+
+export const ADMISSION = 'admission-control-config-file';
+
+const confines = (level: string | undefined): boolean => level === 'baseline' || level === 'restricted';
+
+/** Names each namespace whose editors can reach a machine, because it admits privileged pods and hostPath volumes. */
+export function podSecurity({ view: { desired }, use, grants }: ProductionInput): Verdict {
+  if (use === null || grants === null) return NO_API;
+  const { namespaces = [], controlPlane } = desired.config.spec;
+  // A program with rights in the whole cluster is a matter for the demand for known administrators.
+  const editors = ordinaryGrants(desired, grants).filter(
+    ({ power, subject, namespace }) =>
+      power !== 'less' && (namespace !== undefined || subject.kind !== 'ServiceAccount'),
+  );
+  const open = [...Map.groupBy(editors, ({ namespace = SYSTEM_NAMESPACE }) => namespace)]
+    .filter(([name]) => !confines(use.podSecurity.get(name)))
+    .toSorted(([a], [b]) => a.localeCompare(b));
+  if (open.length === 0) return { is: 'met', found: 'no namespace with editors admits privileged pods' };
+  const where = open
+    .map(([name, own]) => `${name} (${list([...new Set(own.map(({ subject }) => subject.name))], 3)})`)
+    .join(', ');
+  const needsPrivileges = new Set([
+    SYSTEM_NAMESPACE,
+    ...desired.network.map(({ object }) => object.metadata.namespace),
+  ]);
+  const names = open.map(([name]) => name);
+  const hasDefault = controlPlane?.apiServer.extraArgs.some(({ name }) => name === ADMISSION) === true;
+  if (hasDefault && names.every((name) => !use.podSecurity.has(name) && !needsPrivileges.has(name)))
+    return {
+      is: 'yours',
+      found: `your admission configuration decides, because these namespaces have editors and no level: ${where}`,
+      next: 'make sure that it enforces baseline or restricted there',
+    };
+  const found = `editors can reach a machine with a privileged pod in ${where}`;
+  const first = names.find((name) => !needsPrivileges.has(name));
+  if (first === undefined)
+    return {
+      is: 'missing',
+      found,
+      next: `${list(names)} must admit such pods: move these editors to other namespaces, or to access.admins`,
+    };
+  const isSet = confines(namespaces.find(({ name }) => name === first)?.podSecurity);
+  return {
+    is: 'missing',
+    found,
+    next: isSet ? 'keelson apply' : `namespaces: [{ name: ${first}, podSecurity: baseline }]`,
+  };
+}

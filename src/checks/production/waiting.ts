@@ -1,0 +1,38 @@
+import type { Verdict, WaitingStep } from './types.ts';
+
+type Concerns = (step: WaitingStep) => boolean;
+
+const ofKind =
+  (...kinds: readonly string[]): Concerns =>
+  (step) =>
+    kinds.includes(step.kind);
+
+/** Finds a step that adds this flag to a component. */
+const adds =
+  (flag: string): Concerns =>
+  ({ kind, changes }) =>
+    kind === 'control-plane-component' &&
+    changes.some(({ diff = [] }) => diff.some((line) => line.startsWith('+') && line.includes(`--${flag}=`)));
+
+/** The steps that bring a changed setting of a demand into effect. A kind of step never changes its name. */
+const stepsOf: Readonly<Record<string, Concerns>> = {
+  'control-plane.backups': ofKind('backup-schedule'),
+  'control-plane.certificates': ofKind('upkeep-schedule'),
+  'control-plane.secrets': ofKind('encryption-moved', 'objects-rewritten'),
+  'control-plane.audit': adds('audit-policy-file'),
+  'control-plane.monitoring': ofKind('metrics-ports'),
+  'people.authentication': adds('oidc-issuer-url'),
+  'people.authorization': ofKind('rights-given'),
+  'people.admission': adds('admission-control-config-file'),
+};
+
+/** Turns `met` into `missing` while the cluster still runs with an earlier setting, such as another schedule or issuer. */
+export function unlessWaiting(id: string, verdict: Verdict, waiting: readonly WaitingStep[]): Verdict {
+  const step = verdict.is === 'met' ? waiting.find((one) => stepsOf[id]?.(one)) : undefined;
+  if (step === undefined) return verdict;
+  return {
+    is: 'missing',
+    found: `cluster.yaml has it, but this step still waits: ${step.title}`,
+    next: 'keelson apply',
+  };
+}

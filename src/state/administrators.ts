@@ -1,0 +1,36 @@
+import type { Desired } from '../desired/types.ts';
+import type { LiveGrant } from '../facts/live-grants.ts';
+import { grantedBy, subjectText } from '../model/rbac.ts';
+
+/** Whoever runs pods in this namespace can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane. */
+export const SYSTEM_NAMESPACE = 'kube-system';
+
+/** The subjects that have great rights in every kubeadm cluster. */
+const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-controller-manager']);
+
+/** Returns the grants without those of Kubernetes itself, of `access.admins`, and of the pod network's and the add-ons' files. */
+export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
+  const isOfFile = grantedBy([...desired.network, ...desired.addons.flatMap(({ manifests }) => manifests)]);
+  const admins = new Set(
+    desired.config.spec.access?.admins?.map((name) => `${name.startsWith('group:') ? 'Group' : 'User'} ${name}`),
+  );
+  return grants.filter((grant) => !isBuiltIn(grant) && !isOfFile(grant) && !admins.has(subjectText(grant)));
+}
+
+function isBuiltIn({ subject: { kind, name, namespace }, binding }: LiveGrant): boolean {
+  if (kind !== 'ServiceAccount') return USUAL.has(name);
+  return namespace === SYSTEM_NAMESPACE && binding === `system:controller:${name}`;
+}
+
+/** Whether the grant is that of `cluster-admin`, whatever its role is called. */
+export function allowsEverything({ power, namespace }: LiveGrant): boolean {
+  return power === 'everything' && namespace === undefined;
+}
+
+/** Returns the grants that give all rights, or a way to take them, to somebody whom cluster.yaml does not name as an administrator. */
+export function otherAdministrators(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
+  const great = grants.filter(
+    ({ power, namespace = SYSTEM_NAMESPACE }) => power !== 'less' && namespace === SYSTEM_NAMESPACE,
+  );
+  return ordinaryGrants(desired, great);
+}
