@@ -1322,6 +1322,18 @@ export const errorCodes = {
     when: 'A namespace was deleted more than two minutes ago, and still exists. Usually an API service does not answer, or an object has a finalizer that no program removes.',
     action: 'Run kubectl describe namespace NAME, which shows what is left.',
   },
+  'status.other-administrators': {
+    exit: 0,
+    when: 'A user or a group has all rights in the cluster, although neither access.admins nor a file that cluster.yaml lists gives them.',
+    action:
+      'Name those that you want in access.admins, or list the file with their binding in spec.addons. Remove the others with kubectl edit clusterrolebinding NAME. keelson apply removes them only from keelson’s own bindings.',
+  },
+  'status.policies-ignored': {
+    exit: 0,
+    when: 'The cluster has NetworkPolicies, but its pod network is flannel, which does not enforce them. Every pod can reach every other pod.',
+    action:
+      'Add a controller that enforces them beside flannel, such as kube-network-policies, to spec.addons. For a new cluster, choose a pod network that enforces them, such as Calico or Cilium.',
+  },
   'status.login': {
     exit: 0,
     when: 'An API server cannot read the keys of the issuer in access.login, so it answers “Unauthorized” to every token. Certificates still work.',
@@ -1736,6 +1748,18 @@ export const errorCodes = {
     when: 'A node did not become Ready after its kubelet was upgraded.',
     action:
       'See the kubelet’s log on that machine (journalctl -u kubelet), remove the cause, and run the same command again.',
+  },
+  'plan.rights-kept': {
+    exit: 0,
+    when: 'Somebody still has rights that cluster.yaml no longer gives, because the plan was refused, or the run ended before it revoked them.',
+    action:
+      'Run keelson apply. While an API server answers, it revokes these rights even if a machine is down. Or remove the names from the bindings with kubectl edit.',
+  },
+  'plan.other-bindings': {
+    exit: 0,
+    when: 'The plan takes rights from somebody who is also named in bindings that do not come from spec.access or spec.namespaces. These bindings stay.',
+    action:
+      'If these rights should end too, remove the name from each binding: with kubectl edit, or in the file that defines it.',
   },
   'plan.stale': {
     exit: 1,
