@@ -9,6 +9,7 @@ import { isChosen, type MachineChoice } from './machine-choice.ts';
 import { refuseUnnamed, unnamedRemovals } from './removal.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
+import { withRevocation } from './revocation.ts';
 import { planOf, refused } from './run.ts';
 import { runAndReport, type Tells } from './run-and-report.ts';
 import type { LastControlPlane, MaxGap, Planned, Target, Wanted } from './target.ts';
@@ -49,7 +50,12 @@ const never = new AbortController().signal;
  * Makes the cluster match its configuration: plans, asks for confirmation, and runs the plan, and repeats this while more is needed. Returns the report of the
  * last run; null when a plan was not confirmed. Rejects if a part of the cluster still does not match the configuration afterwards.
  */
-export async function apply(target: Target, request: ApplyRequest): Promise<RunReport | null> {
+export function apply(target: Target, request: ApplyRequest): Promise<RunReport | null> {
+  const { signals = { cancel: never, stop: never } } = request;
+  return withRevocation(target, { ...request, signals }, (watched) => runPlans(watched, request));
+}
+
+async function runPlans(target: Target, request: ApplyRequest): Promise<RunReport | null> {
   const { approved, note, signals = { cancel: never, stop: never } } = request;
   let changes = 0;
   let isSaved = request.skipBackup === true;

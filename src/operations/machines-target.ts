@@ -5,6 +5,7 @@ import { hostId } from '../model/ids.ts';
 import type { IntentOf } from '../plan/types.ts';
 import { NO_HISTORY } from '../ports/history.ts';
 import { theftWork } from '../state/history.ts';
+import { revokedGrants } from '../state/revoked-rights.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { needsBackup } from './backup/before-upgrade.ts';
@@ -19,6 +20,8 @@ import type { Context } from './open/context.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
+import { leftBy } from './revocation.ts';
+import { findOtherBindings, rightsKept } from './revocation-findings.ts';
 import { makePlan, runPlan, withoutDead } from './run.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
 import { checkUpgrade, errorsIn, withFindings } from './upgrade-findings.ts';
@@ -75,7 +78,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
   };
 }
 
-type PlannedIntent = IntentOf<'apply' | 'back-up' | 'reboot' | 'rotate'>;
+type PlannedIntent = IntentOf<'apply' | 'back-up' | 'reboot' | 'revoke' | 'rotate'>;
 
 /** Returns the intent, in which `--only` and `--except` have become the list of machines that they leave out. */
 async function intentOf(
@@ -101,11 +104,12 @@ async function intentOf(
 
 async function planIntent(
   context: Context,
-  { policy, probedRun, saveBeforeUpgrade }: Means,
+  means: Means,
   intent: PlannedIntent,
   { signal, onWait }: PlanRequest,
 ): Promise<Planned> {
   const { subject, ports } = context;
+  const { policy, probedRun, saveBeforeUpgrade } = means;
   if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
     throw new KeelsonError('usage', 'cluster.yaml has no spec.backup, and so no targets', {
       action: 'Without --to-targets the backup comes to this computer.',
@@ -119,10 +123,17 @@ async function planIntent(
   // A machine that the user has left out is not missed.
   const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
   let away: readonly Finding[] = result.warnings.filter(isAway);
+  let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
+  const revocation = {
+    left: () => kept,
+    plan: (asked: AbortSignal) => planIntent(context, means, { kind: 'revoke' }, { signal: asked }),
+  };
   const before = [
     ...found,
     ...(await findBeforeDrains(made, ports, signal)),
     ...(made.result.ok ? idleChoice(made.result.plan, view) : []),
+    ...(kept.length === 0 ? [] : await findOtherBindings(view, ports.kube, signal)),
+    ...(kept.length === 0 || result.ok ? [] : [rightsKept(kept)]),
   ];
   const movesOn =
     intent.kind === 'rotate' && intent.undo !== true && result.ok && result.plan.steps[0]?.kind === keysMoved.kind;
@@ -157,11 +168,15 @@ async function planIntent(
               question,
             },
             policy,
-          ),
+          ).then((ran) => {
+            if (kept.length > 0) kept = leftBy(ran, view);
+            return ran;
+          }),
         );
       return probedRun(ports, { view, plan, maxGap }, request.signals, run);
     },
     leftOut: () => away,
+    ...(kept.length === 0 ? {} : { revocation }),
     verify: (asked) => mustBeHeldOnce(view, ports, asked),
   };
 }

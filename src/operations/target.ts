@@ -1,5 +1,6 @@
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
+import type { Grant } from '../model/rbac.ts';
 import type { IntentOf, Plan } from '../plan/types.ts';
 import type { EncryptionState } from '../ports/encryption.ts';
 import type { KeyName } from '../ports/history.ts';
@@ -94,6 +95,13 @@ export interface Planned {
   readonly run: (approved: Plan, maxGap?: MaxGap, lastControlPlane?: LastControlPlane) => RunOnce;
   /** Returns a finding for each machine that was unreachable during planning or during the run. */
   readonly leftOut: () => readonly Finding[];
+  /** Set if the cluster has rights that cluster.yaml no longer gives. */
+  readonly revocation?: {
+    /** Returns those that are still in effect: before the run, or after it. */
+    readonly left: () => readonly Grant[];
+    /** Makes a plan that only revokes them. */
+    readonly plan: (signal: AbortSignal) => Promise<Planned>;
+  };
   /** Called after the last run. Rejects for problems that no step can detect. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
 }

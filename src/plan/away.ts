@@ -8,7 +8,7 @@ import { isInReboot } from '../state/reboot.ts';
 import { postponedFinding, postponedWorkers } from './held.ts';
 import type { Intent } from './types.ts';
 
-const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'reboot', 'rotate']);
+const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'revoke', 'reboot', 'rotate']);
 
 /**
  * Returns the workers that are unreachable or refuse the login. `apply`, `reboot` and `rotate` skip these workers and continue with all other machines, because
@@ -68,6 +68,7 @@ export function awayFinding(view: View, host: HostId, { kind }: Intent = { kind:
     code === 'host.unreachable'
       ? ` If ${host} is gone for good, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace ${host}.`
       : '';
-  const action = `${found.action} keelson still works on all other machines. When ${host} can be reached, run keelson ${kind} again.${gone}`;
+  const command = kind === 'revoke' ? 'apply' : kind;
+  const action = `${found.action} keelson still works on all other machines. When ${host} can be reached, run keelson ${command} again.${gone}`;
   return { ...found, severity: 'warning', action };
 }

@@ -1,5 +1,6 @@
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { rightsRevoked } from './access/rights-revoked.ts';
 import { backupKey } from './backup/backup-key.ts';
 import { backupMade } from './backup/backup-made.ts';
 import { backupSchedule } from './backup/backup-schedule.ts';
@@ -165,6 +166,7 @@ export const stepKinds: readonly Step[] = [
   kubeletConfig,
   kubeProxyConfig,
   podNetwork,
+  rightsRevoked,
   rightsGiven,
   addonsApplied,
   metricsPorts,

@@ -21,6 +21,7 @@ import type { Intent, IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
+import { revocationCandidates } from './apply/revocation.ts';
 import { backUpCandidates } from './back-up.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
@@ -68,6 +69,10 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   survivors: {
     refusals: [twins, ownership, oldVault],
     stages: (view, intent) => [{ view, candidates: survivorCandidates(view, intent) }],
+  },
+  revoke: {
+    refusals: [twins, ownership, oldVault],
+    stages: (view) => [{ view, candidates: revocationCandidates(view) }],
   },
   'back-up': { refusals: [twins, ownership], stages: (view) => [{ view, candidates: backUpCandidates(view) }] },
   reboot: {

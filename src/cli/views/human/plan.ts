@@ -24,6 +24,7 @@ const TITLES = {
   rotate: 'Rotation',
   restore: 'Restore',
   survivors: 'A look at what is left of etcd',
+  revoke: 'Revocation of rights',
   'back-up': 'Backup',
   'discard-old': 'Removal of old data',
   'put-back': 'Way back to the data before the restore',

@@ -23,6 +23,7 @@ import { makeEtcd } from './external-etcd.ts';
 import { leaveMachines } from './leaving.ts';
 import { claims, mendCertificates } from './machines.ts';
 import { closeMetrics, openMetrics } from './monitoring.ts';
+import { revokeRights } from './revocation.ts';
 import { upgradeCluster } from './upgrade.ts';
 import { upgradeBehind } from './upgrade-workers.ts';
 import { scheduleUpkeep } from './upkeep-schedule.ts';
@@ -45,6 +46,7 @@ export function applyCandidates(view: View, after: readonly string[] = [], held 
 function converge(view: View, after: readonly string[], add: Add, found: readonly Candidate[]): string {
   const identified = add(clusterIdentity, OPERATOR, after, 'everything else carries it');
   const [identity = identified] = letWrite(view, [identified], add);
+  revokeRights(view, [identity], add);
   if (resealNeeded(view)) add(vaultReseal, OPERATOR, [identity], 'spec.vault.recipients says who can open it');
   const { members, nodes, config } = view.desired;
   const external = members.length > 0 && config.spec.etcd.topology === 'external';

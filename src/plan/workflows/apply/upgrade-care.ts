@@ -16,6 +16,7 @@ import { letWrite } from './etcd-space.ts';
 import { joinNewMembers } from './external-etcd.ts';
 import { claims } from './machines.ts';
 import { repairCluster } from './repairs.ts';
+import { revokeRights } from './revocation.ts';
 import { placing } from './site.ts';
 import { controlPlaneUpkeep } from './upkeep.ts';
 
@@ -37,7 +38,9 @@ export function careFirst(view: View, add: Add): Care | null {
   const { members, nodes } = view.desired;
   const { api } = situationOf(view);
   const claimOf = claims([], add);
-  const repairs = repairCluster(view, members, { after: letWrite(view, [], add), claimOf }, add);
+  const writable = letWrite(view, [], add);
+  revokeRights(view, writable, add);
+  const repairs = repairCluster(view, members, { after: writable, claimOf }, add);
   const { mended, forgotten, able } = repairs;
   const place = placing(view, [], () => [], add);
   const upkeep = controlPlaneUpkeep(view, able, place, add);

@@ -1,0 +1,91 @@
+import type { RunOutcome, RunSignals } from '../engine/types.ts';
+import type { View } from '../facts/types.ts';
+import { asKeelsonError, KeelsonError } from '../model/errors.ts';
+import type { Finding } from '../model/finding.ts';
+import type { Grant } from '../model/rbac.ts';
+import type { Plan } from '../plan/types.ts';
+import { clusterOf } from '../state/cluster-view.ts';
+import { revokedGrants } from '../state/revoked-rights.ts';
+import { rightsRevoked } from '../steps/access/rights-revoked.ts';
+import type { RunReport } from './reports/run-report.ts';
+import { rightsKept } from './revocation-findings.ts';
+import { runAndReport, type Tells } from './run-and-report.ts';
+import type { Planned, Target } from './target.ts';
+
+interface Request extends Tells {
+  confirm: (plan: Plan) => Promise<boolean>;
+  approved?: Plan;
+  signals: RunSignals;
+}
+
+/** Refusals with these codes raise doubt that cluster.yaml is the right one for this cluster. */
+const DOUBTS = /^(?:change|config|vault)\./;
+
+/**
+ * Runs `work`, which is an `apply`. If its plan is refused, the rights that cluster.yaml no longer gives are revoked by a plan of their own. If any such rights
+ * are left at the end, the error names their holders.
+ */
+export async function withRevocation(
+  target: Target,
+  request: Request,
+  work: (target: Target) => Promise<RunReport | null>,
+): Promise<RunReport | null> {
+  const last: Pick<Planned, 'revocation'> = {};
+  const plan: Target['plan'] = async (...asked) => {
+    const planned = await target.plan(...asked);
+    Object.assign(last, { revocation: planned.revocation });
+    return planned;
+  };
+  try {
+    return await work({ ...target, plan });
+  } catch (thrown) {
+    const { revocation } = last;
+    if (revocation === undefined || revocation.left().length === 0) throw thrown;
+    const error = asKeelsonError(thrown);
+    const { findings = [] } = error.details;
+    const isRefused = findings.length > 0 && !findings.some(({ code }) => DOUBTS.test(code));
+    // A saved plan allows only its own steps.
+    const left =
+      isRefused && request.approved === undefined ? await revokeAlone(target, revocation, request) : revocation.left();
+    throw left.length === 0 ? error : withWarning(error, rightsKept(left));
+  }
+}
+
+/** Returns the grants that are left. A failure is only noted, because the command ends with the refusal of the whole plan. */
+async function revokeAlone(
+  target: Target,
+  revocation: NonNullable<Planned['revocation']>,
+  request: Request,
+): Promise<readonly Grant[]> {
+  const { confirm, signals, note, reading = (work) => work } = request;
+  let { left } = revocation;
+  try {
+    const planned = await reading(revocation.plan(signals.cancel));
+    const { result } = planned.report;
+    if (!result.ok || result.plan.steps.length === 0) return left();
+    left = planned.revocation?.left ?? left;
+    note?.('The whole plan is refused, but revoking rights needs only one API server.\n');
+    request.plan?.(planned.report);
+    if (await confirm(result.plan))
+      await runAndReport(target, { command: 'apply', run: planned.run(result.plan) }, signals, request);
+  } catch (error) {
+    note?.(`The rights are not revoked: ${asKeelsonError(error).message}`);
+  }
+  return left();
+}
+
+function withWarning({ code, message, details }: KeelsonError, warning: Finding): KeelsonError {
+  // Several findings are shown in place of the message.
+  const { findings = [] } = details;
+  const more = findings.length > 1 ? { findings: [...findings, warning] } : {};
+  return new KeelsonError(code, `${message}; ${warning.message}`, { ...details, ...more });
+}
+
+/** Returns the grants that were to be revoked at the time of `before`, and that this run has left. */
+export function leftBy(ran: (RunOutcome<View> & { plan: Plan }) | 'nothing-to-do', before: View): readonly Grant[] {
+  if (ran === 'nothing-to-do') return [];
+  const step = ran.plan.steps.find(({ kind }) => kind === rightsRevoked.kind);
+  const end = step === undefined ? undefined : ran.steps.get(step.id);
+  if (end !== undefined && !('error' in end)) return [];
+  return revokedGrants(clusterOf(ran.view) === null ? before : ran.view);
+}

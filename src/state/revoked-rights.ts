@@ -1,0 +1,37 @@
+import type { View } from '../facts/types.ts';
+import { bindingText, type Grant, grantedBy, grantsIn, subjectText } from '../model/rbac.ts';
+import { list, said } from '../model/text.ts';
+import { clusterOf } from './cluster-view.ts';
+
+/** Each of these roles allows all that the earlier ones do. */
+const ROLES = ['view', 'edit', 'admin', 'cluster-admin'];
+
+/**
+ * Returns the grants in keelson's bindings that cluster.yaml no longer gives; none while no API server answers. A grant that a greater one replaces is left
+ * out, so that a promotion leaves no gap.
+ */
+export function revokedGrants(view: View): readonly Grant[] {
+  const { rights } = view.desired;
+  const isWanted = grantedBy(rights);
+  const present = [...(clusterOf(view)?.rights.values() ?? [])].flatMap(({ object }) => grantsIn(object));
+  const surplus = present.filter((grant) => !isWanted(grant));
+  if (surplus.length === 0) return [];
+  const wanted = Map.groupBy(
+    rights.flatMap(({ object }) => grantsIn(object)),
+    subjectText,
+  );
+  return surplus.filter((old) => wanted.get(subjectText(old))?.some((now) => includes(now, old)) !== true);
+}
+
+function includes(now: Grant, old: Grant): boolean {
+  const rank = ROLES.indexOf(old.role.name);
+  return rank >= 0 && ROLES.indexOf(now.role.name) >= rank && (now.namespace ?? old.namespace) === old.namespace;
+}
+
+/** Returns `dora (keelson:admins and shop/keelson:editors), ci (keelson:viewers)`. */
+export function holdersText(grants: readonly Grant[]): string {
+  const names = Map.groupBy(grants, ({ subject: { name, namespace } }) =>
+    said(namespace === undefined ? name : `${namespace}/${name}`),
+  );
+  return [...names].map(([name, own]) => `${name} (${list(own.map(bindingText).map(said))})`).join(', ');
+}
