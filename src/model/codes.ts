@@ -1324,9 +1324,9 @@ export const errorCodes = {
   },
   'status.other-administrators': {
     exit: 0,
-    when: 'A user or a group has all rights in the cluster, although neither access.admins nor a file that cluster.yaml lists gives them.',
+    when: 'A user or a group has all rights in the cluster, or can take them, although neither cluster.yaml nor a file that it lists gives them.',
     action:
-      'Name those that you want in access.admins, or list the file with their binding in spec.addons. Remove the others with kubectl edit clusterrolebinding NAME. keelson apply removes them only from keelson’s own bindings.',
+      'Name those that you want in access.admins, or list the file with their binding in spec.addons. Remove the others from their bindings with kubectl edit. keelson apply removes them only from keelson’s own bindings.',
   },
   'status.policies-ignored': {
     exit: 0,
@@ -1753,7 +1753,7 @@ export const errorCodes = {
     exit: 0,
     when: 'Somebody still has rights that cluster.yaml no longer gives, because the plan was refused, or the run ended before it revoked them.',
     action:
-      'Run keelson apply. While an API server answers, it revokes these rights even if a machine is down. Or remove the names from the bindings with kubectl edit.',
+      'Run keelson apply without a saved plan: it offers to revoke these rights even if a machine is down. If it refuses a change in cluster.yaml, correct that first. Or remove the names from the bindings with kubectl edit.',
   },
   'plan.other-bindings': {
     exit: 0,
