@@ -18,9 +18,12 @@ export interface AuditRequest extends AuditFilter {
   limit?: number;
 }
 
-/** What one control plane has contributed. `damaged` counts lines of its log that could not be read, as a power failure leaves them. */
+/**
+ * What one control plane has contributed. `damaged` counts lines of its log that could not be read, as a power failure leaves them.
+ * `oldest` is the time of the log's first event, in ISO 8601. It is absent if the log is empty.
+ */
 export type AuditSource =
-  | { host: HostId; is: 'read'; damaged: number }
+  | { host: HostId; is: 'read'; damaged: number; oldest?: string }
   | { host: HostId; is: 'no-log' }
   | { host: HostId; is: 'unanswered'; error: ErrorJson };
 
@@ -50,8 +53,11 @@ export async function readAudit(
       if (machine === undefined) throw new Error(`${host} is not connected`);
       const found = lines((await ask(machine.read, command, signal)).stdout);
       if (found[0] === 'absent') return { source: { host, is: 'no-log' }, events: [] };
-      const { events, damaged } = parseAuditEvents(found, host);
-      return { source: { host, is: 'read', damaged }, events, full: found.length > limit };
+      const oldest = /^oldest (\S+)$/.exec(found[0] ?? '')?.[1];
+      const matches = oldest === undefined ? found : found.slice(1);
+      const { events, damaged } = parseAuditEvents(matches, host);
+      const source = { host, is: 'read', damaged, ...(oldest === undefined ? {} : { oldest }) } as const;
+      return { source, events, full: matches.length > limit };
     } catch (error) {
       signal.throwIfAborted();
       return { source: { host, is: 'unanswered', error: asKeelsonError(error).toJSON() }, events: [] };

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { auditNotes } from '../../src/cli/views/human/audit.ts';
 import { AUDIT_VOLUME } from '../../src/config/fields/component-files.ts';
 import { KeelsonError } from '../../src/model/errors.ts';
 import { hostId } from '../../src/model/ids.ts';
@@ -105,7 +106,7 @@ it('filters on the machines by whole values, and never by a request’s body', a
     travelled
       .trim()
       .split('\n')
-      .filter((line) => line !== 'absent'),
+      .filter((line) => line !== 'absent' && line !== `oldest ${at(1)}`),
   ).toHaveLength(2);
   expect(await seconds({ namespace: 'shop' })).toEqual([1, 3]);
   expect(await seconds({ user: 'r&d' })).toEqual([3, 5]);
@@ -121,7 +122,23 @@ it('shows a request once, with its answer, and counts damaged lines', async () =
   log('cp-0', 'audit.log', received, event(1), event(2).slice(0, 120), event(3), event(4));
   const { events, controlPlanes } = await audit();
   expect(events).toMatchObject([{ id: 'id-1', code: 200 }, { id: 'id-4' }]);
-  expect(controlPlanes[0]).toEqual({ host: 'cp-0', is: 'read', damaged: 1 });
+  expect(controlPlanes[0]).toEqual({ host: 'cp-0', is: 'read', damaged: 1, oldest: at(1) });
+});
+
+it('says how far back each log reaches, and when the question goes further back', async () => {
+  log('cp-0', 'audit-2026-03-01T10-00-02.000.log', event(1));
+  log('cp-0', 'audit.log', event(7));
+  // A long request is written when it ends.
+  log('cp-1', 'audit.log', event(5, { requestReceivedTimestamp: at(0) }), event(6));
+  log('cp-2', 'audit.log');
+  const notes = async (request: AuditRequest) => auditNotes(await audit(request), request);
+  const oldest = 'Oldest event: 2026-03-01 10:00:01Z on cp-0, 2026-03-01 10:00:05Z on cp-1, none on cp-2.';
+  expect(await notes({ since: new Date(at(5)) })).toEqual([oldest]);
+  expect(await notes({ since: new Date(at(3)), verb: 'delete' })).toEqual([
+    'No event matches.',
+    oldest,
+    '--since goes further back than the log of cp-1, so events may be missing.',
+  ]);
 });
 
 it('says which control planes did not answer, and which have no log', async () => {

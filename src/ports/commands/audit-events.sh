@@ -62,6 +62,15 @@ take() {
   [ "$left" -gt 0 ]
 }
 
+# The names of the rotated files sort by time. An event's stage time says when it was written, but a long request was received much earlier.
+for file in audit-*.log audit.log; do
+  [ -s "$file" ] || continue
+  first=$(head -n 10 -- "$file" | sed -n 's/.*,"stageTimestamp":"\([0-9T:.Z-]*\)".*/\1/p' | head -n 1)
+  [ -n "$first" ] || continue
+  echo "oldest $first"
+  break
+done
+
 take audit.log || exit 0
 # The rotated files are listed only now, so that a rotation during the command loses no event. Their names sort by time, and the newest is read first.
 set --

@@ -1,4 +1,4 @@
-import { moment } from '../../../model/text.ts';
+import { list, moment } from '../../../model/text.ts';
 import type { AuditEvent, AuditReport, AuditRequest, AuditSource } from '../../../operations/audit.ts';
 import type { Style } from './style.ts';
 import { type Column, table } from './table.ts';
@@ -19,14 +19,27 @@ export function auditLines({ events }: AuditReport, style: Style): string[] {
 }
 
 /** Returns what the reader must know about the list: why it is empty, and what it lacks. */
-export function auditNotes({ events, truncated, controlPlanes }: AuditReport, { resource }: AuditRequest): string[] {
+export function auditNotes({ events, truncated, controlPlanes }: AuditReport, request: AuditRequest): string[] {
   const isEmpty = events.length === 0 && controlPlanes.some(({ is }) => is === 'read');
-  const hint = resource === undefined ? '' : ' --resource takes the full name in the plural, such as deployments.';
+  const hint =
+    request.resource === undefined ? '' : ' --resource takes the full name in the plural, such as deployments.';
   return [
     ...(isEmpty ? [`No event matches.${hint}`] : []),
     ...(truncated ? [`These are the newest ${events.length} events. Use --until or --limit to see older ones.`] : []),
+    ...reachNotes(controlPlanes, request),
     ...controlPlanes.flatMap(sourceNotes),
   ];
+}
+
+/** Says how far back each log reaches, and whether the question goes further back. */
+function reachNotes(sources: readonly AuditSource[], { since, until }: AuditRequest): string[] {
+  const logs = sources.flatMap((source) => (source.is === 'read' ? [source] : []));
+  if (logs.length === 0) return [];
+  const each = logs.map(({ host, oldest }) => `${oldest === undefined ? 'none' : moment(oldest)} on ${host}`);
+  const asked = (since ?? until)?.getTime() ?? Number.POSITIVE_INFINITY;
+  const short = logs.filter(({ oldest }) => oldest !== undefined && Date.parse(oldest) > asked).map(({ host }) => host);
+  const gap = `${since === undefined ? '--until' : '--since'} goes further back than the log of ${list(short)}, so events may be missing.`;
+  return [`Oldest event: ${each.join(', ')}.`, ...(short.length === 0 ? [] : [gap])];
 }
 
 function sourceNotes(source: AuditSource): string[] {
