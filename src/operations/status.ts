@@ -11,6 +11,8 @@ import type { Cause } from '../diagnosis/component-cause.ts';
 import { type PodTrouble, podTroubles } from '../diagnosis/pod-trouble.ts';
 import type { Ports } from '../engine/types.ts';
 import { gatherServedByMembers, type ServedByMember } from '../facts/etcd.ts';
+import { gatherIgnoredPolicies } from '../facts/ignored-policies.ts';
+import { gatherGrants } from '../facts/live-grants.ts';
 import { gatherLoginErrors } from '../facts/login-errors.ts';
 import { gatherNodeCertificates, type NodeCertificatesFact } from '../facts/node-certificates.ts';
 import { gatherRoom } from '../facts/preflight/disk-space.ts';
@@ -21,6 +23,7 @@ import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import type { EtcdPhase } from '../ports/vault.ts';
+import { SYSTEM_NAMESPACE } from '../state/administrators.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 import { notJoined } from '../state/new-member.ts';
 import { isSilentForLoad } from '../state/overload.ts';
@@ -52,18 +55,32 @@ export async function readStatus(
   const isDead = (await operator?.('status'))?.isDead ?? (() => false);
   const answering = new Map([...ports.machines].filter(([id]) => view.facts.hosts.get(id)?.files.is === 'known'));
   const through = clusterOf(view)?.through;
-  const [room, served, causes, nodeCertificates, strangers, staticPods, locks, waiting, loginErrors] =
-    await Promise.all([
-      gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
-      gatherServedByMembers(view, ports.etcd, signal),
-      componentCauses(view, hosts, signal),
-      gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
-      foreignHolders(view, hosts, signal),
-      gatherStaticPods(view, ports.kube, signal),
-      readHolders(answering, isDead, signal),
-      through === undefined ? null : gatherWaiting(ports.kube, { on: through, signal }),
-      gatherLoginErrors(view, ports, signal),
-    ]);
+  const call = through === undefined ? undefined : { on: through, signal };
+  const [
+    room,
+    served,
+    causes,
+    nodeCertificates,
+    strangers,
+    staticPods,
+    locks,
+    waiting,
+    loginErrors,
+    grants,
+    ignoredPolicies,
+  ] = await Promise.all([
+    gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
+    gatherServedByMembers(view, ports.etcd, signal),
+    componentCauses(view, hosts, signal),
+    gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
+    foreignHolders(view, hosts, signal),
+    gatherStaticPods(view, ports.kube, signal),
+    readHolders(answering, isDead, signal),
+    call === undefined ? null : gatherWaiting(ports.kube, call),
+    gatherLoginErrors(view, ports, signal),
+    call && gatherGrants(ports.kube, call, { namespace: SYSTEM_NAMESPACE }),
+    call && gatherIgnoredPolicies(view.desired, ports.kube, call),
+  ]);
   const troubles = await troublesOf(view, staticPods, ports.kube, signal);
   return statusReport(made, room, ports.clock.now(), {
     served,
@@ -75,6 +92,8 @@ export async function readStatus(
     locks,
     waiting,
     loginErrors,
+    grants,
+    ignoredPolicies,
   });
 }
 
@@ -101,7 +120,7 @@ function isAnyUnready({ facts }: View): boolean {
 }
 
 /** The facts that only `status` reads. */
-export interface StatusExtras {
+export interface StatusExtras extends Pick<StatusInput, 'grants' | 'ignoredPolicies'> {
   served?: ReadonlyMap<HostId, ServedByMember>;
   causes?: ReadonlyMap<HostId, Cause>;
   nodeCertificates?: ReadonlyMap<HostId, NodeCertificatesFact>;
@@ -128,6 +147,7 @@ export function statusReport(
     locks = [],
     waiting = null,
     loginErrors = new Map(),
+    ...security
   }: StatusExtras = {},
 ): StatusReport {
   const { machines, cluster } = view.desired;
@@ -149,6 +169,7 @@ export function statusReport(
     locks,
     waiting,
     loginErrors,
+    ...security,
     room,
     now,
   };

@@ -28,6 +28,7 @@ import {
 import { reboots } from './reboots.ts';
 import { room } from './room.ts';
 import { rotations } from './rotations.ts';
+import { administrators, networkPolicies } from './security.ts';
 import { selfUpkeep } from './self-upkeep.ts';
 import { services } from './services.ts';
 import { standbys } from './standbys.ts';
@@ -83,6 +84,8 @@ const checks: readonly StatusCheck[] = [
   reboots,
   rotations,
   login,
+  administrators,
+  networkPolicies,
   waiting,
   unread,
   drift,

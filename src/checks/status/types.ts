@@ -1,5 +1,6 @@
 import type { Cause } from '../../diagnosis/component-cause.ts';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
+import type { LiveGrant } from '../../facts/live-grants.ts';
 import type { PreflightFacts } from '../../facts/preflight/types.ts';
 import type { StaticPods } from '../../facts/static-pods.ts';
 import type { View } from '../../facts/types.ts';
@@ -206,6 +207,10 @@ export interface StatusInput {
   waiting: WaitingObjects | null;
   /** The reasons why API servers cannot reach the issuer of the company's login. */
   loginErrors: ReadonlyMap<HostId, string>;
+  /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when it did not list them. */
+  grants?: readonly LiveGrant[] | null | undefined;
+  /** Some of the NetworkPolicies that nothing enforces. Absent and null mean the same as for `grants`. */
+  ignoredPolicies?: readonly string[] | null | undefined;
   /** Milliseconds since 1970. */
   now: number;
 }

@@ -1,0 +1,34 @@
+import { type Finding, finding } from '../../model/finding.ts';
+import { bindingText, grantedBy, subjectText } from '../../model/rbac.ts';
+import { bindingNames } from '../../render/rights.ts';
+import { otherAdministrators } from '../../state/administrators.ts';
+import { list, said } from '../text.ts';
+import type { StatusCheck } from './types.ts';
+
+function notListed(what: string): Finding {
+  const message = `the API server did not list ${what}, so keelson cannot judge them`;
+  return finding('check.unknown', 'info', message, { action: 'Run keelson status again.' });
+}
+
+/** Finds administrators that cluster.yaml does not know. ServiceAccounts count only in keelson's own bindings, because many operators need such rights. */
+export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) => {
+  if (grants === null) return [notListed('the role bindings')];
+  const isListed = grantedBy(desired.rights);
+  const others = otherAdministrators(desired, grants).filter(
+    (grant) => !isListed(grant) && (grant.subject.kind !== 'ServiceAccount' || bindingNames.includes(grant.binding)),
+  );
+  if (others.length === 0) return [];
+  const names = list(others.map((grant) => said(`${subjectText(grant)} (${bindingText(grant)})`)));
+  return [
+    finding('status.other-administrators', 'warning', `cluster.yaml does not name these administrators: ${names}`),
+  ];
+};
+
+/** Finds NetworkPolicies that protect nothing. */
+export const networkPolicies: StatusCheck = ({ ignoredPolicies = [] }) => {
+  if (ignoredPolicies === null) return [notListed('the NetworkPolicies')];
+  if (ignoredPolicies.length === 0) return [];
+  const names = list(ignoredPolicies.slice(0, 3).map(said));
+  const message = `flannel enforces no NetworkPolicy, so ${ignoredPolicies.length > 3 ? 'policies such as ' : ''}${names} ${ignoredPolicies.length === 1 ? 'has' : 'have'} no effect`;
+  return [finding('status.policies-ignored', 'warning', message)];
+};

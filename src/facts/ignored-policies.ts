@@ -1,0 +1,43 @@
+import type { Desired } from '../desired/types.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { listFacts } from '../ports/kube-list.ts';
+
+/** Matches the images of programs that enforce NetworkPolicies, also beside flannel. */
+const ENFORCES = /network-?polic|kube-router|calico|cilium|antrea/;
+/** Some policies are enough for a warning, and a large cluster has thousands. */
+const MOST = 20;
+
+/**
+ * Returns some of the NetworkPolicies that nothing enforces, as `namespace/name`; null when the API server does not tell. Rejects only when the signal is
+ * aborted.
+ */
+export async function gatherIgnoredPolicies(
+  { config }: Desired,
+  kube: Pick<KubeApi, 'list'>,
+  call: KubeCall,
+): Promise<readonly string[] | null> {
+  try {
+    const policies = await kube.list(
+      call,
+      { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' },
+      { limit: MOST },
+    );
+    if (policies.is !== 'ok') return null;
+    if (policies.objects.length === 0) return [];
+    const images = await listFacts(kube, call, { apiVersion: 'apps/v1', kind: 'DaemonSet' }, {}, imagesOf);
+    if (images.is !== 'ok') return null;
+    const isFlannel =
+      config.spec.network.cni.kind === 'flannel' || images.objects.some((one) => one.includes('flannel'));
+    if (!isFlannel || images.objects.some((one) => ENFORCES.test(one))) return [];
+    return policies.objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+  } catch {
+    call.signal.throwIfAborted();
+    return null;
+  }
+}
+
+function imagesOf(daemonSet: KubeObject): readonly string[] {
+  const { spec } = daemonSet as { spec?: { template?: { spec?: { containers?: readonly { image?: string }[] } } } };
+  return (spec?.template?.spec?.containers ?? []).flatMap(({ image }) => image ?? []);
+}
