@@ -5,6 +5,7 @@ import { preview } from '../../src/operations/apply.ts';
 import type { Subject } from '../../src/operations/run.ts';
 import { sealPlan } from '../../src/plan/make-plan.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import { deploy, lonePod } from './busy/workloads.ts';
 import { runningCluster } from './sim/founded.ts';
 import { applied, binding, byHand, having } from './sim/having.ts';
 import { targetIn } from './sim/target.ts';
@@ -56,6 +57,14 @@ it('rights are revoked before the first step of an upgrade', async () => {
   expect(steps[0]).toMatchObject({ title: 'revoke the rights of leaver (keelson:admins)', needs: [] });
   expect(steps.map(({ kind }) => kind)).toContain('control-plane-upgraded');
   expect([await applied(sim, old, next), admins(sim), sim.check()]).toEqual(['done', ['oncall'], []]);
+});
+
+it('rights are revoked although the checks of an upgrade refuse it', async () => {
+  const old: Shape = { ...shapeOf('stacked-1+1', 'bundle'), version: 'v1.35.3' };
+  const sim = await withLeaver(old);
+  await deploy(sim, lonePod('job', 'worker-0', 'Never'));
+  const end = await applied(sim, old, having({ ...old, version: 'v1.36.3' }, STAY));
+  expect([end, admins(sim)]).toEqual([expect.stringMatching(/^drain\.alone/), ['oncall']]);
 });
 
 it('rights are revoked although a control plane is off, if the user agrees', async () => {
