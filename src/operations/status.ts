@@ -11,6 +11,8 @@ import type { Cause } from '../diagnosis/component-cause.ts';
 import { type PodTrouble, podTroubles } from '../diagnosis/pod-trouble.ts';
 import type { Ports } from '../engine/types.ts';
 import { gatherServedByMembers, type ServedByMember } from '../facts/etcd.ts';
+import { gatherIgnoredPolicies } from '../facts/ignored-policies.ts';
+import { gatherGrants } from '../facts/live-grants.ts';
 import { gatherLoginErrors } from '../facts/login-errors.ts';
 import { gatherNodeCertificates, type NodeCertificatesFact } from '../facts/node-certificates.ts';
 import { gatherPodReach, type PodReach } from '../facts/pod-reach.ts';
@@ -22,6 +24,7 @@ import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import type { EtcdPhase } from '../ports/vault.ts';
+import { SYSTEM_NAMESPACE } from '../state/administrators.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 import { notJoined } from '../state/new-member.ts';
 import { isSilentForLoad } from '../state/overload.ts';
@@ -53,45 +56,30 @@ export async function readStatus(
   const isDead = (await operator?.('status'))?.isDead ?? (() => false);
   const answering = new Map([...ports.machines].filter(([id]) => view.facts.hosts.get(id)?.files.is === 'known'));
   const through = clusterOf(view)?.through;
-  const [
-    room,
-    served,
-    causes,
-    kubeletErrors,
-    reach,
-    nodeCertificates,
-    strangers,
-    staticPods,
-    locks,
-    waiting,
-    loginErrors,
-  ] = await Promise.all([
-    gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
-    gatherServedByMembers(view, ports.etcd, signal),
-    componentCauses(view, hosts, signal),
-    kubeletErrorsOf(view, hosts, signal),
-    gatherPodReach(view, { hosts, kube: ports.kube }, signal),
-    gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
-    foreignHolders(view, hosts, signal),
-    gatherStaticPods(view, ports.kube, signal),
-    readHolders(answering, isDead, signal),
-    through === undefined ? null : gatherWaiting(ports.kube, { on: through, signal }),
-    gatherLoginErrors(view, ports, signal),
-  ]);
-  const troubles = await troublesOf(view, staticPods, ports.kube, signal);
-  return statusReport(made, room, ports.clock.now(), {
-    served,
-    causes,
-    kubeletErrors,
-    reach,
-    nodeCertificates,
-    troubles,
-    strangers,
-    staticPods,
-    locks,
-    waiting,
-    loginErrors,
+  const call = through === undefined ? undefined : { on: through, signal };
+  const { room, ...extras } = await allOf({
+    room: gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
+    served: gatherServedByMembers(view, ports.etcd, signal),
+    causes: componentCauses(view, hosts, signal),
+    kubeletErrors: kubeletErrorsOf(view, hosts, signal),
+    reach: gatherPodReach(view, { hosts, kube: ports.kube }, signal),
+    nodeCertificates: gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
+    strangers: foreignHolders(view, hosts, signal),
+    staticPods: gatherStaticPods(view, ports.kube, signal),
+    locks: readHolders(answering, isDead, signal),
+    waiting: call === undefined ? null : gatherWaiting(ports.kube, call),
+    loginErrors: gatherLoginErrors(view, ports, signal),
+    grants: call && gatherGrants(ports.kube, call, { namespace: SYSTEM_NAMESPACE }),
+    ignoredPolicies: call && gatherIgnoredPolicies(view.desired, ports.kube, call),
   });
+  const troubles = await troublesOf(view, extras.staticPods, ports.kube, signal);
+  return statusReport(made, room, ports.clock.now(), { ...extras, troubles });
+}
+
+/** Waits for all values of an object. */
+async function allOf<T extends object>(pending: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {
+  const entries = await Promise.all(Object.entries(pending).map(async ([name, value]) => [name, await value]));
+  return Object.fromEntries(entries) as { [K in keyof T]: Awaited<T[K]> };
 }
 
 /** Returns the reasons why pods do not run. The API is queried only if a pod or a node is not ready. */
@@ -117,7 +105,7 @@ function isAnyUnready({ facts }: View): boolean {
 }
 
 /** The facts that only `status` reads. */
-export interface StatusExtras {
+export interface StatusExtras extends Pick<StatusInput, 'grants' | 'ignoredPolicies'> {
   served?: ReadonlyMap<HostId, ServedByMember>;
   causes?: ReadonlyMap<HostId, Cause>;
   reach?: ReadonlyMap<HostId, PodReach>;
@@ -148,6 +136,7 @@ export function statusReport(
     locks = [],
     waiting = null,
     loginErrors = new Map(),
+    ...security
   }: StatusExtras = {},
 ): StatusReport {
   const { machines, cluster } = view.desired;
@@ -171,6 +160,7 @@ export function statusReport(
     locks,
     waiting,
     loginErrors,
+    ...security,
     room,
     now,
   };

@@ -65,6 +65,7 @@ it('kubelets that wait for their serving certificates are named', LONG, async ()
   const requests = await kubectl(cluster.machine('cp-0'), 'get', 'csr', '-o', 'name');
   await kubectl(cluster.machine('cp-0'), 'certificate', 'approve', ...requests.trim().split('\n'));
   await isHealthy();
+  await applyWith({ serverTLSBootstrap: undefined });
 });
 
 it('a kubelet that exits with a new setting gets its previous configuration back', LONG, async () => {

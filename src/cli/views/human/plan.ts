@@ -26,6 +26,7 @@ const TITLES = {
   rotate: 'Rotation',
   restore: 'Restore',
   survivors: 'A look at what is left of etcd',
+  revoke: 'Revocation of rights',
   'back-up': 'Backup',
   'discard-old': 'Removal of old data',
   'put-back': 'Way back to the data before the restore',
@@ -184,7 +185,11 @@ function byHost({ steps, leaving = [] }: Plan, hosts: PlanReport['hosts']): Grou
  * Groups machines that have the same steps. The groups are ordered by their first machine. A few machines with disruptive steps or with diffs are shown in full.
  * A reset is the exception: grouping makes the differences between its machines easier to see.
  */
-function alike(groups: readonly Group[], { intent: { kind }, voters }: PlanReport, diff: boolean): (readonly Group[])[] {
+function alike(
+  groups: readonly Group[],
+  { intent: { kind }, voters }: PlanReport,
+  diff: boolean,
+): (readonly Group[])[] {
   const order = new Map(groups.map((group, n) => [group, n]));
   const isPlain = ({ steps }: Group): boolean =>
     !diff && (kind === 'reset' || steps.every(({ risk }) => risk === 'safe'));
