@@ -5,6 +5,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import { METRICS_SERVER_IMAGE, metricsServerObjects } from '../render/addons/metrics-server.ts';
 import { NODE_LOCAL_DNS_IMAGE, nodeLocalDnsObjects } from '../render/addons/node-local-dns.ts';
 import { NODE_PROBLEM_DETECTOR_IMAGE, nodeProblemDetectorObjects } from '../render/addons/node-problem-detector.ts';
+import { withoutHooks } from './hooks.ts';
 import { allStamped } from './network.ts';
 import type { OperatorFiles } from './operator-files.ts';
 import { serviceAddresses } from './service-addresses.ts';
@@ -56,7 +57,7 @@ export function addonManifests(
   files: OperatorFiles['addons'],
 ): readonly KubeManifest[] {
   if (!isAddonName(entry))
-    return (files?.[entry] ?? []).map(({ object, where }) => ({ object: asCopy(object), where }));
+    return withoutHooks(files?.[entry] ?? []).map(({ object, where }) => ({ object: asCopy(object), where }));
   return namedAddons[entry].objects(config).map((object) => {
     const labels = { ...object.metadata.labels, 'k8s-app': entry, [ADDON]: entry };
     return { object: { ...object, metadata: { ...object.metadata, labels } }, where: entry };

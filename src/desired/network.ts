@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../config/schema.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { flannelObjects } from '../render/flannel.ts';
+import { withoutHooks } from './hooks.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint } from './kubeadm-cluster.ts';
 import { nodesOf } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
@@ -53,7 +54,7 @@ function maySay(object: KubeObject): boolean {
 
 function manifestsOf(config: ClusterConfig, software: Software, { manifests }: OperatorFiles): readonly KubeManifest[] {
   const { network } = config.spec;
-  if (network.cni.kind === 'manifest') return manifests;
+  if (network.cni.kind === 'manifest') return withoutHooks(manifests);
   if (network.cni.kind === 'none') return [];
   const endpoint = parseEndpoint(controlPlaneEndpoint(config));
   if (endpoint === null) throw new Error('the configuration has no endpoint that could be read');

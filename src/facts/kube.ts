@@ -10,6 +10,7 @@ import { listAll } from '../ports/kube-list.ts';
 import { readAddons } from './kube-addons.ts';
 import { AT_A_TIME, digestsOf, readApplied } from './kube-applied.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
+import { readHooks } from './kube-hooks.ts';
 import { podsOn } from './kube-pods.ts';
 import { readRights } from './kube-rights.ts';
 import { CLUSTER_INFO, joinAuthorities, KUBEADM_CONFIG, LAST_ROTATION, readTrust } from './kube-trust.ts';
@@ -102,7 +103,7 @@ async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promi
 /** Reads the state of the cluster through one API server. Returns null when that server no longer answers, although it was ready before. */
 async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Promise<KubeClusterFact | null> {
   try {
-    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists, addons] = await Promise.all([
+    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists, addons, hooks] = await Promise.all([
       listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
       listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
       Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
@@ -112,6 +113,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       readRights(desired, kube, call),
       readDnsLists(kube, call),
       readAddons(desired, kube, call),
+      readHooks(desired, kube, call),
     ]);
     if (nodes.is !== 'ok' || tokens.is !== 'ok' || rights === null) return null;
     if (made.some(({ got }) => got.is === 'refused')) return null;
@@ -153,6 +155,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       kubeProxy: proxy.is === 'ok' ? kubeProxyFact(proxy.object, madeBy('DaemonSet', 'kube-proxy')) : null,
       applied: digestsOf(network),
       ...(addons === null ? {} : { addons: addons.fact }),
+      ...(hooks.size === 0 ? {} : { hooks }),
       rights,
       workloads: [...own.flatMap(workloadFact), ...(addons?.workloads ?? [])],
       dns: dnsFact(madeBy('Deployment', 'coredns'), dnsLists),

@@ -432,6 +432,8 @@ export interface KubeClusterFact {
    * object, or when the object was edited since.
    */
   applied: ReadonlyMap<string, string>;
+  /** The Jobs and pods that an earlier keelson has created from hooks that must not run. Absent when there are none. */
+  hooks?: ReadonlyMap<string, KubeObject>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */
   rights: ReadonlyMap<string, KubeRightFact>;
   /** Absent when the cluster has no add-ons, and cluster.yaml lists none. */

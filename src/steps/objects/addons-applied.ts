@@ -13,6 +13,7 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
+import { startedHooks, withHooks } from './hooks.ts';
 import { applyChange, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
 
 /**
@@ -32,7 +33,9 @@ export const addonsApplied = defineStep({
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const deleted = left.map((object) => deletionOf(view, object));
-    const applied = view.desired.addons.flatMap((addon) => changesOf(view, addon));
+    const applied = view.desired.addons.flatMap((addon) =>
+      withHooks(view, fileOf(view, addon), changesOf(view, addon)),
+    );
     const check = needed([...deleted, ...applied]);
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
   },
@@ -40,7 +43,8 @@ export const addonsApplied = defineStep({
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
-    await mustRemove(world, call, cluster.addons?.left ?? []);
+    const hooks = view.desired.addons.flatMap((addon) => startedHooks(view, fileOf(view, addon)));
+    await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
     for (const addon of view.desired.addons) {
       // The other objects come first, because one of them may be the webhook without which an object cannot be read.
       await mustApply(world, call, missing(view, addon));
@@ -49,6 +53,11 @@ export const addonsApplied = defineStep({
     }
   },
 });
+
+/** Returns all manifests in an add-on's file, also those that keelson does not apply. */
+function fileOf({ desired }: View, { entry }: Addon): readonly KubeManifest[] {
+  return desired.files.addons?.[entry] ?? [];
+}
 
 function cacheInUse({ desired }: View): Finding {
   const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS sends pods to it at ${LOCAL_DNS}`;

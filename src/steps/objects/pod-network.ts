@@ -5,7 +5,8 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
-import { applyChange, mustApply, unapplied } from './manifest-changes.ts';
+import { startedHooks, withHooks } from './hooks.ts';
+import { applyChange, mustApply, mustRemove, unapplied } from './manifest-changes.ts';
 
 /** Installs the pod network by server-side apply. This step comes before the joins, because a node is Ready only with a pod network. */
 export const podNetwork = defineStep({
@@ -17,11 +18,13 @@ export const podNetwork = defineStep({
   parse: noParams,
   title: () => 'install the pod network',
   reads: () => ['kube'],
-  judge: (_params, view) => needed(missing(view).map(applyChange)),
+  judge: (_params, view) => needed(withHooks(view, view.desired.files.manifests, missing(view).map(applyChange))),
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    await mustApply(world, { on: cluster.through, signal: world.signal }, missing(view));
+    const call = { on: cluster.through, signal: world.signal };
+    await mustRemove(world, call, startedHooks(view, view.desired.files.manifests));
+    await mustApply(world, call, missing(view));
   },
 });
 

@@ -1,0 +1,29 @@
+import type { KubeManifest } from '../config/fields/kube-manifests.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+
+/**
+ * The annotations that make an object a hook, and the events at which keelson does not apply it. `helm template` prints all hooks of a chart, also the Job that
+ * uninstalls it. https://helm.sh/docs/topics/charts_hooks/
+ */
+const NOT_AT_INSTALL: Readonly<Record<string, RegExp>> = {
+  'helm.sh/hook': /^(?:(?:pre|post)-(?:delete|rollback)|test(?:-success|-failure)?)$/i,
+  'argocd.argoproj.io/hook': /^(?:PreDelete|PostDelete|SyncFail)$/,
+};
+
+/** Returns the events of a hook that runs only at a deletion, a rollback or a test. Returns null for any other object. */
+export function skippedHook({ metadata }: KubeObject): string | null {
+  for (const [annotation, pattern] of Object.entries(NOT_AT_INSTALL)) {
+    const events = metadata.annotations?.[annotation]?.split(',').map((event) => event.trim());
+    if (events?.every((event) => pattern.test(event)) === true) return events.join(', ');
+  }
+  return null;
+}
+
+export function withoutHooks(manifests: readonly KubeManifest[]): readonly KubeManifest[] {
+  return manifests.filter(({ object }) => skippedHook(object) === null);
+}
+
+/** Returns the skipped hooks that run a container. */
+export function hooksThatRun(manifests: readonly KubeManifest[]): readonly KubeManifest[] {
+  return manifests.filter(({ object }) => ['Job', 'Pod'].includes(object.kind) && skippedHook(object) !== null);
+}

@@ -1,0 +1,21 @@
+import { hooksThatRun } from '../desired/hooks.ts';
+import { APPLIED } from '../desired/network.ts';
+import type { Desired } from '../desired/types.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { readApplied } from './kube-applied.ts';
+import { keyOf } from './kube-refs.ts';
+
+/** Reads the Jobs and pods that an earlier keelson has created from hooks that must not run. The keys are those of their manifests. */
+export async function readHooks(
+  { files }: Desired,
+  kube: KubeApi,
+  call: KubeCall,
+): Promise<ReadonlyMap<string, KubeObject>> {
+  const hooks = hooksThatRun([files.manifests, ...Object.values(files.addons ?? {})].flat());
+  const own = (await readApplied(hooks, kube, call)).filter(
+    ({ found: { metadata } }) =>
+      metadata.annotations?.[APPLIED] !== undefined && metadata.deletionTimestamp === undefined,
+  );
+  return new Map(own.map(({ sent, found }) => [keyOf(sent), found]));
+}

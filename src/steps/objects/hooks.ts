@@ -1,0 +1,26 @@
+import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import { skippedHook } from '../../desired/hooks.ts';
+import { keyOf } from '../../facts/kube-refs.ts';
+import type { View } from '../../facts/types.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import type { Change } from '../lib/types.ts';
+import { titleOf } from './manifest-changes.ts';
+
+/** Returns the Jobs and pods that an earlier keelson has created from these hooks. They are deleted first, because one that is still pending could run. */
+export function startedHooks(view: View, listed: readonly KubeManifest[]): readonly KubeObject[] {
+  return listed.flatMap(({ object }) => clusterOf(view)?.hooks?.get(keyOf(object)) ?? []);
+}
+
+/** Adds the plan's lines for the hooks among the `listed` manifests. A skipped hook alone is no change, so it is named only beside other changes. */
+export function withHooks(view: View, listed: readonly KubeManifest[], changes: readonly Change[]): readonly Change[] {
+  const [deleted, skipped]: [Change[], Change[]] = [[], []];
+  for (const { object, where } of listed) {
+    const events = skippedHook(object);
+    if (events === null) continue;
+    const hook = `${titleOf(object)} of ${where}: it is a ${events} hook`;
+    if (clusterOf(view)?.hooks?.has(keyOf(object)) !== true) skipped.push({ summary: `skip ${hook}` });
+    else deleted.push({ summary: `delete ${hook}, which an earlier keelson has started` });
+  }
+  return [...deleted, ...changes, ...(changes.length === 0 ? [] : skipped)];
+}
