@@ -7,7 +7,7 @@ import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { bindingNames, READERS, RIGHTS } from '../render/rights.ts';
-import { AT_A_TIME } from './kube-applied.ts';
+import { AT_A_TIME, askFor, foundIn } from './kube-applied.ts';
 import { keyOf } from './kube-refs.ts';
 import type { KubeRightFact } from './types.ts';
 
@@ -50,6 +50,11 @@ export async function readRights(
       found.set(key, { object, digest: kept ? (object.metadata.annotations?.[APPLIED] ?? '') : '' });
     }
   }
+  // A namespace may exist without keelson's label.
+  const unlisted = rights.filter(({ object }) => object.kind === 'Namespace' && !found.has(keyOf(object)));
+  const answers = await askFor(unlisted, kube, call);
+  if (answers.some(({ got }) => got.is === 'refused')) return null;
+  for (const one of foundIn(answers)) found.set(keyOf(one.sent), { object: one.found, digest: '' });
   return found;
 }
 

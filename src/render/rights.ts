@@ -9,6 +9,9 @@ type Namespace = NonNullable<Spec['namespaces']>[number];
 /** The label on the namespaces, role bindings and quotas that keelson creates. Its value is the object's namespace, or `cluster`. */
 export const RIGHTS = 'keelson.dev/rights';
 
+/** The label with a namespace's Pod Security level. */
+export const POD_SECURITY = 'pod-security.kubernetes.io/enforce';
+
 const RBAC = 'rbac.authorization.k8s.io';
 
 /**
@@ -89,7 +92,7 @@ function bindings(of: Access | Namespace, namespace?: string): readonly KubeObje
 
 function namespaceOf({ name, podSecurity }: Namespace): KubeObject {
   const { labels } = metadata(name);
-  const level = podSecurity === undefined ? {} : { 'pod-security.kubernetes.io/enforce': podSecurity };
+  const level = podSecurity === undefined ? {} : { [POD_SECURITY]: podSecurity };
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: { ...labels, ...level } } };
 }
 

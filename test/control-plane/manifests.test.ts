@@ -3,6 +3,7 @@ import { stamped } from '../../src/desired/network.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
 import { podNetwork } from '../../src/steps/objects/pod-network.ts';
+import { rightsGiven } from '../../src/steps/objects/rights-given.ts';
 import { ok, refOf, useControlPlane } from './control-plane.ts';
 import { objectStep } from './object-steps.ts';
 
@@ -15,6 +16,7 @@ const OWN = { addons: ['./own.yaml'] };
 const addon = (...objects: readonly KubeObject[]) => objectStep(plane, addonsApplied, OWN, objects);
 const network = (...objects: readonly KubeObject[]) =>
   objectStep(plane, podNetwork, { network: { cni: { kind: 'manifest', manifests: ['./own.yaml'] } } }, objects);
+const spaces = (...namespaces: readonly object[]) => objectStep(plane, rightsGiven, { namespaces });
 
 const exists = async (object: KubeObject) => (await api.get(call, refOf(object))).is === 'ok';
 const podWith = (image: string) => ({ containers: [{ name: 'main', image }] });
@@ -51,5 +53,35 @@ describe.each([
     ]);
     await listing(ours, helms).apply();
     expect([await exists(ours), await exists(helms)]).toEqual([false, true]);
+  });
+});
+
+const namespace = (name: string, labels = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, labels },
+});
+
+describe('a namespace for editors', () => {
+  /** Returns the API server's answer to a pod that mounts a control plane's keys. */
+  async function hostPod(namespace: string): Promise<string> {
+    const spec = { ...podWith('tool:1'), volumes: [{ name: 'keys', hostPath: { path: '/etc/kubernetes' } }] };
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'host', namespace }, spec };
+    return (await api.create(call, pod, { dryRun: true })).is;
+  }
+  const editors = ['ci'];
+
+  it('refuses host paths if keelson has created it, until its entry allows them', async () => {
+    await spaces({ name: 'shop', editors }, { name: 'led', admins: ['lead'] }).apply();
+    expect([await hostPod('shop'), await hostPod('led')]).toEqual(['refused', 'refused']);
+    await spaces({ name: 'shop', editors, podSecurity: 'privileged' }).apply();
+    expect(await hostPod('shop')).toBe('ok');
+  });
+
+  it('keeps its level if it exists', async () => {
+    await plane.create(namespace('theirs'));
+    await spaces({ name: 'earlier' }).apply();
+    await spaces({ name: 'earlier', editors }, { name: 'theirs', editors }).apply();
+    expect([await hostPod('earlier'), await hostPod('theirs')]).toEqual(['ok', 'ok']);
   });
 });

@@ -44,8 +44,8 @@ async function changes(sim: SimCluster, shape: Shape): Promise<readonly string[]
 it('people get their rights and namespaces their limits, and lose them when cluster.yaml no longer names them', async () => {
   const sim = await runningCluster(plain, 1);
   expect(await changes(sim, many)).toEqual([
-    'make namespace shop',
-    'make namespace payments',
+    'create namespace shop with Pod Security baseline',
+    'create namespace payments with Pod Security restricted',
     'admins everywhere: oncall comes',
     'viewers everywhere: auditor, ci come',
     'editors in shop: ci comes',

@@ -44,7 +44,10 @@ export const Access = z
   .strictObject({
     login: Login.optional(),
     admins: subjects('Who may do everything: Kubernetes’ role `cluster-admin`.', ['oncall']),
-    editors: subjects('Who may change what runs in every namespace, but no rights: the role `edit`.', ['ci']),
+    editors: subjects(
+      'Who may change what runs in every namespace: the role `edit`. They are administrators in effect, because they can read Secrets and run privileged pods in kube-system.',
+      ['ci'],
+    ),
     viewers: subjects('Who may see everything but Secrets: the role `view`.', ['auditor']),
   })
   .meta({
@@ -83,7 +86,7 @@ export const Namespace = z.strictObject({
     .optional()
     .meta({
       description:
-        'Kubernetes’ Pod Security level: pods that need more are refused. The pod network’s own namespaces keep theirs.',
+        'Kubernetes’ Pod Security level: pods that need more are refused. Without it, a namespace that keelson creates for `editors` or `admins` gets `baseline`, and an existing one keeps its level. The pod network’s own namespaces keep theirs.',
       examples: ['restricted'],
     }),
 });

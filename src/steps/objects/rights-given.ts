@@ -4,13 +4,14 @@ import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { READERS } from '../../render/rights.ts';
+import { POD_SECURITY, READERS } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
+import { createWithBaseline, getsBaseline } from './new-namespaces.ts';
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
@@ -29,10 +30,10 @@ export const rightsGiven = defineStep({
     const known = clusterOf(view)?.rights;
     const kept = new Set(view.desired.rights.map(({ object }) => keyOf(object)));
     return needed([
-      ...missing(view).map(({ object }) => ({ summary: changeOf(known?.get(keyOf(object))?.object, object) })),
+      ...missing(view).map(({ object }) => ({ summary: changeOf(view, known?.get(keyOf(object))?.object, object) })),
       ...surplus(view)
         .filter(({ object }) => !kept.has(keyOf(object)))
-        .map(({ object }) => ({ summary: changeOf(object, undefined) })),
+        .map(({ object }) => ({ summary: changeOf(view, object, undefined) })),
     ]);
   },
   apply: async (_params, world, view) => {
@@ -45,6 +46,8 @@ export const rightsGiven = defineStep({
       call,
       surplus(view).map(({ object }) => object),
     );
+    for (const { object } of missing(view))
+      if (getsBaseline(view, object)) await createWithBaseline(world, call, object.metadata.name);
     await mustApply(world, call, missing(view));
   },
 });
@@ -71,13 +74,16 @@ function surplus(view: View): readonly KubeRightFact[] {
 }
 
 /** Describes the change of an object for the plan, in the terms that cluster.yaml uses. */
-function changeOf(before: KubeObject | undefined, after: KubeObject | undefined): string {
+function changeOf(view: View, before: KubeObject | undefined, after: KubeObject | undefined): string {
   const object = after ?? before;
   if (object === undefined) throw new Error('nothing changes');
   const { kind, metadata } = object;
   const where = metadata.namespace === undefined ? 'everywhere' : `in ${metadata.namespace}`;
-  if (kind === 'Namespace')
-    return before === undefined ? `make namespace ${metadata.name}` : `label namespace ${metadata.name}`;
+  if (kind === 'Namespace') {
+    if (before !== undefined) return `label namespace ${metadata.name}`;
+    const level = getsBaseline(view, object) ? 'baseline' : metadata.labels?.[POD_SECURITY];
+    return `create namespace ${metadata.name}${level === undefined ? '' : ` with Pod Security ${level}`}`;
+  }
   if (kind === 'ClusterRole') return `${after === undefined ? 'remove' : 'write'} the role that reads metrics`;
   if (kind === 'LimitRange') return `default requests of containers ${where}${after === undefined ? ': none' : ''}`;
   if (kind === 'ResourceQuota') return `quota ${where}: ${after === undefined ? 'none' : quotaText(after)}`;

@@ -1,0 +1,30 @@
+import { keyOf } from '../../facts/kube-refs.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { POD_SECURITY } from '../../render/rights.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+
+/** The namespaces that the API server creates itself. */
+const BUILT_IN: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public', 'kube-node-lease']);
+
+/**
+ * Whether the object is a namespace that keelson creates for people who may run pods, without a stated Pod Security level. It gets `baseline`, because a
+ * privileged pod on a control plane can read the CA's key. An existing namespace keeps its level, because its pods may need it.
+ */
+export function getsBaseline(view: View, object: KubeObject): boolean {
+  const { name, labels } = object.metadata;
+  if (object.kind !== 'Namespace' || labels?.[POD_SECURITY] !== undefined || BUILT_IN.has(name)) return false;
+  const { editors = [], admins = [] } = view.desired.config.spec.namespaces?.find((one) => one.name === name) ?? {};
+  return editors.length + admins.length > 0 && clusterOf(view)?.rights.has(keyOf(object)) !== true;
+}
+
+/** Creates a namespace with the level `baseline`. Server-side apply does not own a label that was set in this way, so later applies keep it. */
+export async function createWithBaseline(world: World, call: KubeCall, name: string): Promise<void> {
+  const metadata = { name, labels: { [POD_SECURITY]: 'baseline' } };
+  const created = await world.kube.create(call, { apiVersion: 'v1', kind: 'Namespace', metadata });
+  if (created.is !== 'ok' && created.is !== 'exists')
+    throw new KeelsonError('kube.refused', `namespace ${name} is not created: ${created.message}`, { host: call.on });
+}
