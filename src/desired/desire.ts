@@ -88,7 +88,7 @@ export function desire(
   }
   const applied = vault.is === 'absent' ? undefined : vault.inventory?.dataDir;
   const network = networkOf(config, software, files);
-  const rights = rightsOf(config, network);
+  const rights = rightsOf(config, files, network);
   return {
     config,
     cluster: {

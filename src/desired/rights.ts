@@ -1,15 +1,37 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
+import type { KubeObject } from '../model/kube-object.ts';
 import { rightsObjects } from '../render/rights.ts';
+import { addonManifests } from './addons.ts';
 import { stamped } from './network.ts';
+import type { OperatorFiles } from './operator-files.ts';
 
 /**
- * Returns the namespaces, role bindings and quotas of cluster.yaml. A Namespace object that is also in the pod network's manifests is left out. Otherwise two
- * steps would keep overwriting each other's labels.
+ * Returns the namespaces, role bindings and quotas of cluster.yaml. Only one step may apply a Namespace, because all steps have the same field manager, and
+ * would remove each other's labels. So a Namespace of the pod network is left out, and a Namespace of an add-on's file is merged with its entry.
  */
-export function rightsOf({ spec }: ClusterConfig, network: readonly KubeManifest[]): readonly KubeManifest[] {
-  const made = new Set(network.flatMap(({ object }) => (object.kind === 'Namespace' ? [object.metadata.name] : [])));
-  return rightsObjects(spec)
+export function rightsOf(
+  config: ClusterConfig,
+  files: OperatorFiles,
+  network: readonly KubeManifest[],
+): readonly KubeManifest[] {
+  const made = new Set(namespacesIn(network).map(({ metadata }) => metadata.name));
+  const ofAddons = namespacesIn(
+    (config.spec.addons ?? []).flatMap((entry) => addonManifests(config, entry, files.addons)),
+  );
+  return rightsObjects(config.spec)
     .filter(({ kind, metadata }) => kind !== 'Namespace' || !made.has(metadata.name))
+    .map((object) => (object.kind === 'Namespace' ? merged(object, ofAddons) : object))
     .map((object) => stamped({ object, where: 'cluster.yaml' }));
+}
+
+function namespacesIn(manifests: readonly KubeManifest[]): readonly KubeObject[] {
+  return manifests.map(({ object }) => object).filter(({ kind }) => kind === 'Namespace');
+}
+
+/** Adds the labels and annotations of the first file that has the namespace. The entry's labels take precedence. */
+function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
+  const { labels, annotations } = ofFiles.find(({ metadata }) => metadata.name === entry.metadata.name)?.metadata ?? {};
+  const metadata = { ...entry.metadata, labels: { ...labels, ...entry.metadata.labels } };
+  return { ...entry, metadata: annotations === undefined ? metadata : { ...metadata, annotations } };
 }

@@ -9,7 +9,7 @@ import { dataIn } from './kube-trust.ts';
 /** The limit of concurrent requests. Each request needs a separate connection, and a user's file may have a hundred objects. */
 export const AT_A_TIME = 8;
 
-interface Asked {
+export interface Asked {
   sent: KubeObject;
   got: KubeGot;
 }
@@ -29,15 +29,6 @@ export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: 
 
 export function foundIn(answers: readonly Asked[]): readonly Applied[] {
   return answers.flatMap(({ sent, got }) => (got.is === 'ok' ? [{ sent, found: got.object }] : []));
-}
-
-/** Reads those objects of the manifests that exist, in the order of the manifests. */
-export async function readApplied(
-  manifests: readonly KubeManifest[],
-  kube: KubeApi,
-  call: KubeCall,
-): Promise<readonly Applied[]> {
-  return foundIn(await askFor(manifests, kube, call));
 }
 
 /** Returns, for each object, the digest of the version that keelson applied last. */

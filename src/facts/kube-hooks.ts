@@ -3,7 +3,7 @@ import { APPLIED } from '../desired/network.ts';
 import type { Desired } from '../desired/types.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
-import { readApplied } from './kube-applied.ts';
+import { askFor, foundIn } from './kube-applied.ts';
 import { keyOf } from './kube-refs.ts';
 
 /** Reads the Jobs and pods that an earlier keelson has created from hooks that must not run. The keys are those of their manifests. */
@@ -13,7 +13,7 @@ export async function readHooks(
   call: KubeCall,
 ): Promise<ReadonlyMap<string, KubeObject>> {
   const hooks = hooksThatRun([files.manifests, ...Object.values(files.addons ?? {})].flat());
-  const own = (await readApplied(hooks, kube, call)).filter(
+  const own = foundIn(await askFor(hooks, kube, call)).filter(
     ({ found: { metadata } }) =>
       metadata.annotations?.[APPLIED] !== undefined && metadata.deletionTimestamp === undefined,
   );

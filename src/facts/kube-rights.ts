@@ -6,7 +6,7 @@ import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
-import { bindingNames, READERS, RIGHTS } from '../render/rights.ts';
+import { amountsOf, bindingNames, READERS, RIGHTS } from '../render/rights.ts';
 import { AT_A_TIME, askFor, foundIn } from './kube-applied.ts';
 import { keyOf } from './kube-refs.ts';
 import type { KubeRightFact } from './types.ts';
@@ -64,18 +64,18 @@ function isOwn({ metadata }: KubeObject): boolean {
   return metadata.namespace === undefined || label === undefined || label === metadata.namespace;
 }
 
-/** Whether the object still has the values that keelson sent. The comparison covers only fields that the API server does not modify. */
+/** Whether the object still has the values that keelson sent. The comparison covers only keys that keelson sets, because server-side apply keeps the keys of others. */
 function isAsSent(sent: KubeObject, found: KubeObject): boolean {
   if (sent.kind === 'Namespace')
     return Object.entries(sent.metadata.labels ?? {}).every(([name, value]) => found.metadata.labels?.[name] === value);
-  if (sent.kind === 'ResourceQuota') return canonicalJson(limitsOf(sent)) === canonicalJson(limitsOf(found));
+  if (sent.kind === 'ResourceQuota' || sent.kind === 'LimitRange') {
+    const has = amountsOf(found);
+    // Strings cannot be compared, because the API server rewrites `0.5` as `500m`.
+    return Object.entries(amountsOf(sent)).every(
+      ([name, amount]) => has[name] !== undefined && readQuantity(has[name]) === readQuantity(amount),
+    );
+  }
   return (['roleRef', 'subjects', 'rules'] as const).every(
     (name) => canonicalJson(sent[name]) === canonicalJson(found[name]),
   );
-}
-
-/** Returns the limits of a quota as numbers. Strings cannot be compared, because the API server rewrites `0.5` as `500m`. */
-function limitsOf({ spec }: KubeObject): Readonly<Record<string, number>> {
-  const { hard = {} } = (spec ?? {}) as { hard?: Readonly<Record<string, string>> };
-  return Object.fromEntries(Object.entries(hard).map(([name, value]) => [name, readQuantity(value)]));
 }

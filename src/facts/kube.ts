@@ -8,7 +8,8 @@ import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { readAddons } from './kube-addons.ts';
-import { AT_A_TIME, digestsOf, readApplied } from './kube-applied.ts';
+import { AT_A_TIME, askFor, digestsOf, foundIn } from './kube-applied.ts';
+import { changesIn } from './kube-changes.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
 import { readHooks } from './kube-hooks.ts';
 import { podsOn } from './kube-pods.ts';
@@ -103,13 +104,13 @@ async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promi
 /** Reads the state of the cluster through one API server. Returns null when that server no longer answers, although it was ready before. */
 async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Promise<KubeClusterFact | null> {
   try {
-    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists, addons, hooks] = await Promise.all([
+    const [nodes, tokens, made, proxy, leases, ofNetwork, rights, dnsLists, addons, hooks] = await Promise.all([
       listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
       listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
       Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
       kube.get(call, PROXY_MAP),
       Promise.all(LEADERS.map(async (name) => ({ name, got: await kube.get(call, leaseRef(name)) }))),
-      readApplied(desired.network, kube, call),
+      askFor(desired.network, kube, call),
       readRights(desired, kube, call),
       readDnsLists(kube, call),
       readAddons(desired, kube, call),
@@ -126,6 +127,8 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       madeBy('ConfigMap', 'kubeadm-config'),
       madeBy('ConfigMap', 'kubelet-config'),
     ];
+    const network = foundIn(ofNetwork);
+    const changes = new Map([...changesIn(ofNetwork), ...(addons?.changes ?? [])]);
     const own = [...there, ...network.map(({ found }) => found)];
     const clients = [...own, ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
@@ -155,6 +158,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       kubeProxy: proxy.is === 'ok' ? kubeProxyFact(proxy.object, madeBy('DaemonSet', 'kube-proxy')) : null,
       applied: digestsOf(network),
       ...(addons === null ? {} : { addons: addons.fact }),
+      ...(changes.size === 0 ? {} : { changes }),
       ...(hooks.size === 0 ? {} : { hooks }),
       rights,
       workloads: [...own.flatMap(workloadFact), ...(addons?.workloads ?? [])],

@@ -9,6 +9,7 @@ import type { EtcdHash, EtcdMember, MemberStatus, Reply } from '../ports/etcd-ad
 import type { VaultState } from '../ports/vault.ts';
 import type { EncryptionNote } from './encryption.ts';
 import type { KubeAddonsFact } from './kube-addons.ts';
+import type { KubeChangeFact } from './kube-changes.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
 
@@ -432,6 +433,8 @@ export interface KubeClusterFact {
    * object, or when the object was edited since.
    */
   applied: ReadonlyMap<string, string>;
+  /** The objects of the pod network and of add-ons that are missing or differ. Absent when there are none. */
+  changes?: ReadonlyMap<string, KubeChangeFact>;
   /** The Jobs and pods that an earlier keelson has created from hooks that must not run. Absent when there are none. */
   hooks?: ReadonlyMap<string, KubeObject>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */

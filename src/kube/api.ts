@@ -1,6 +1,7 @@
 import { isMap } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
+import { FIELD_MANAGER } from '../model/managed-fields.ts';
 import type { CallLimits } from '../net/deadline.ts';
 import type {
   KubeApi,
@@ -39,7 +40,6 @@ export interface OpenKubeApi extends KubeApi {
   readonly renewCredentials: () => void;
 }
 
-const FIELD_MANAGER = 'keelson';
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 const LOG_BYTES = 1024 * 1024;
 /** The number of bytes by which a log may exceed `limitBytes`, because the server stops only at the end of the block that it is reading. */

@@ -1,47 +1,13 @@
 import { isMap } from '../model/fields.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import { type FieldOwner, type Fields, isApplier, isItem, ownersOf } from '../model/managed-fields.ts';
 
 // Server-side apply removes a field only when no other field manager owns it. So if somebody applied the manifests before keelson did, for example with
 // `kubectl apply -k`, removed settings would stay in the object. These functions transfer such fields to keelson. client-go's package csaupgrade solves the
 // same problem for the change from client-side to server-side apply.
 
-/** The fields of an object in the API's format: `f:NAME`, `k:KEYS` for an item of a list, and `.` for the object or item itself. */
-export interface Fields {
-  readonly [name: string]: Fields;
-}
-
-export interface FieldOwner {
-  manager: string;
-  operation: string;
-  apiVersion?: string;
-  fieldsType?: string;
-  fieldsV1?: Fields;
-  subresource?: string;
-  time?: string;
-}
-
-/** The field managers of the tools with which users apply the manifests of `keelson render`. Fields of other managers, such as `kubectl edit`, are kept. */
-const APPLIERS: ReadonlySet<string> = new Set([
-  'kubectl-client-side-apply',
-  'kubectl-create',
-  'kubectl-replace',
-  'kubectl',
-  'before-first-apply',
-  'argocd-controller',
-  'argocd-application-controller',
-  'kustomize-controller',
-]);
-
 /** Metadata is not taken over. kubectl and GitOps tools keep their labels and annotations, because they use them to find their objects. */
 const METADATA = 'f:metadata';
-
-function ownersOf({ metadata }: KubeObject): readonly FieldOwner[] {
-  return (metadata.managedFields ?? []) as readonly FieldOwner[];
-}
-
-function isApplier({ manager, subresource = '' }: FieldOwner): boolean {
-  return APPLIERS.has(manager) && subresource === '';
-}
 
 /** Returns new `managedFields` in which `manager` owns the fields that kubectl or a GitOps tool has applied. Returns null when there are no such fields. */
 export function takenOver(object: KubeObject, manager: string): readonly FieldOwner[] | null {
@@ -116,13 +82,6 @@ function without(value: unknown, fields: Fields): unknown {
     return rest === undefined ? [] : [[name, rest] as const];
   });
   return left.length === 0 && '.' in fields ? undefined : Object.fromEntries(left);
-}
-
-/** Whether the managedFields key `name` refers to this list item. `k:` is followed by the item's key fields, and `v:` by its value. */
-function isItem(item: unknown, name: string): boolean {
-  const wanted: unknown = /^[kv]:/.test(name) ? JSON.parse(name.slice(2)) : undefined;
-  if (name.startsWith('v:')) return item === wanted;
-  return isMap(wanted) && isMap(item) && Object.entries(wanted).every(([key, value]) => item[key] === value);
 }
 
 /** Returns the merge patch that changes `from` into `to`. */

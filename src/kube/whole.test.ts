@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { KUBERNETES } from '../model/ids.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { FieldOwner } from '../model/managed-fields.ts';
 import type { KubeApplied, KubePatched } from '../ports/kube-api.ts';
 import { mergePatched } from '../testing/sim/merge-patch.ts';
-import type { FieldOwner } from './field-owners.ts';
 import { applyWhole, previewWhole } from './whole.ts';
 
 /**

@@ -637,6 +637,17 @@ export const errorCodes = {
     when: 'An API server has refused a request from keelson.',
     action: 'Read the reason in the message, which also names the object.',
   },
+  'kube.foreign': {
+    exit: 1,
+    when: 'An object of an add-on or of the pod network exists already, and keelson has not created it.',
+    action:
+      'Remove the add-on or the manifest, delete the object, or hand it over with the annotation keelson.dev/applied.',
+  },
+  'kube.skipped': {
+    exit: 1,
+    when: 'keelson does not apply or delete objects of an add-on, because a GitOps program or a person has also applied them.',
+    action: 'Make the change in the GitOps program. If it manages the whole add-on, remove the entry from spec.addons.',
+  },
   // --- an etcd on Kubernetes
   'set.refused': {
     exit: 1,

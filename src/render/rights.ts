@@ -129,6 +129,17 @@ function limits({ name, quota }: Namespace): readonly KubeObject[] {
   ];
 }
 
+type Amounts = Readonly<Record<string, string>>;
+
+/** Returns the limits of a ResourceQuota, or the default requests that a LimitRange gives to containers. */
+export function amountsOf({ spec }: KubeObject): Amounts {
+  const { hard, limits } = (spec ?? {}) as {
+    hard?: Amounts;
+    limits?: readonly { type: string; defaultRequest?: Amounts }[];
+  };
+  return hard ?? limits?.find(({ type }) => type === 'Container')?.defaultRequest ?? {};
+}
+
 function metadata(name: string, namespace?: string) {
   return { name, ...(namespace === undefined ? {} : { namespace }), labels: { [RIGHTS]: namespace ?? 'cluster' } };
 }

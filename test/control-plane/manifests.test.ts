@@ -2,10 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { stamped } from '../../src/desired/network.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
+import { leftToOthers } from '../../src/steps/objects/foreign-objects.ts';
 import { podNetwork } from '../../src/steps/objects/pod-network.ts';
 import { rightsGiven } from '../../src/steps/objects/rights-given.ts';
 import { ok, refOf, useControlPlane } from './control-plane.ts';
+import type { ObjectStep } from './object-steps.ts';
 import { objectStep } from './object-steps.ts';
+import { applyAs, patchAs } from './requests.ts';
 
 // The steps for add-ons, the pod network and namespaces. The cases run in turn, because each is a cluster.yaml for the whole cluster.
 
@@ -19,6 +22,8 @@ const network = (...objects: readonly KubeObject[]) =>
 const spaces = (...namespaces: readonly object[]) => objectStep(plane, rightsGiven, { namespaces });
 
 const exists = async (object: KubeObject) => (await api.get(call, refOf(object))).is === 'ok';
+const live = async (object: KubeObject) => ok(await api.get(call, refOf(object))).object;
+const warnings = async (step: ObjectStep) => leftToOthers(await step.view()).map(({ message }) => message);
 const podWith = (image: string) => ({ containers: [{ name: 'main', image }] });
 
 function job(name: string, hook: string, image = 'tool:1'): KubeObject {
@@ -84,4 +89,118 @@ describe('a namespace for editors', () => {
     await spaces({ name: 'earlier', editors }, { name: 'theirs', editors }).apply();
     expect([await hostPod('earlier'), await hostPod('theirs')]).toEqual(['ok', 'ok']);
   });
+});
+
+const map = (name: string, data: object): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace: 'default' },
+  data,
+});
+
+describe('an object that keelson has not made', () => {
+  it.each([
+    ['addon', addon],
+    ['network', network],
+  ])('is not overwritten by the file of %s until somebody hands it over', async (name, listing) => {
+    await applyAs(plane, 'terraform', map(name, { a: '1' }));
+    const step = listing(map(name, { a: '2' }));
+    expect(await step.plan()).toEqual([
+      `kube.foreign: keelson does not overwrite objects that it has not created: ConfigMap default/${name} (./own.yaml:1, managed by terraform)`,
+    ]);
+    expect(await step.check()).toMatchObject({
+      finding: {
+        action: expect.stringContaining(`kubectl annotate -n default configmap ${name} keelson.dev/applied=`),
+      },
+    });
+    await patchAs(plane, 'kubectl-annotate', map(name, {}), {
+      metadata: { annotations: { 'keelson.dev/applied': '' } },
+    });
+    await step.apply();
+    expect((await live(map(name, {}))).data).toEqual({ a: '2' });
+  });
+
+  it('is neither taken by a named add-on, nor deleted if an earlier keelson has taken it', async () => {
+    const [listed, unlisted] = [
+      objectStep(plane, addonsApplied, { addons: ['node-problem-detector'] }),
+      objectStep(plane, addonsApplied, {}),
+    ];
+    const manifests = (await listed.view()).desired.addons.flatMap((one) => one.manifests);
+    const binding = manifests.find(({ object }) => object.kind === 'ClusterRoleBinding')?.object as KubeObject;
+    const { name } = binding.metadata;
+    await applyAs(plane, 'kubectl', { ...binding, metadata: { name }, subjects: [] });
+    expect(await listed.plan()).toEqual([
+      expect.stringMatching(/^kube.foreign: .*ClusterRoleBinding .* managed by kubectl/),
+    ]);
+
+    for (const { object } of manifests) ok(await api.apply(call, object, { force: true }));
+    expect([await listed.plan(), await unlisted.plan()]).toEqual([[], []]);
+    expect(await warnings(unlisted)).toEqual([
+      `keelson does not delete node-problem-detector, because somebody has also applied its ClusterRoleBinding ${name} (kubectl)`,
+    ]);
+
+    ok(await api.remove(call, refOf(binding)));
+    await listed.apply();
+    await patchAs(plane, 'kubectl-edit', binding, { subjects: [{ kind: 'User', name: 'somebody' }] });
+    await unlisted.apply();
+    expect(await exists(binding)).toBe(false);
+  });
+});
+
+describe('a GitOps program', () => {
+  it('has not taken an object over by adding a finalizer', async () => {
+    await addon(map('release', { version: '1' })).apply();
+    await patchAs(plane, 'helm-controller', map('release', {}), { metadata: { finalizers: ['fluxcd.io/finalizer'] } });
+    await addon(map('release', { version: '2' })).apply();
+    expect((await live(map('release', {}))).data).toEqual({ version: '2' });
+  });
+
+  it.each([
+    ['kustomize-controller', (object: KubeObject) => applyAs(plane, 'kustomize-controller', object)],
+    [
+      'argocd-controller',
+      (object: KubeObject) =>
+        patchAs(plane, 'argocd-controller', object, {
+          metadata: { annotations: { 'argocd.argoproj.io/tracking-id': 'x' } },
+        }),
+    ],
+  ])('keeps what %s has applied, and the plan names the changed manifest', async (name, takeOver) => {
+    const [first, next] = [addon(map(name, { version: '1' })), addon(map(name, { version: '2' }))];
+    await first.apply();
+    await takeOver(map(name, { version: '1' }));
+    expect([await warnings(first), await next.plan(), await warnings(next)]).toEqual([
+      [],
+      [],
+      [
+        `./own.yaml: keelson skips the manifests of objects that a GitOps program manages: ConfigMap default/${name} (${name})`,
+      ],
+    ]);
+  });
+});
+
+it('a namespace keeps the labels of its file when it gets an entry', async () => {
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted', 'istio-injection': 'enabled' };
+  const bank = namespace('bank', labels);
+  await addon(bank).apply();
+  const spec = { ...OWN, namespaces: [{ name: 'bank', viewers: ['auditor'] }] };
+  await objectStep(plane, rightsGiven, spec, [bank]).apply();
+  expect((await live(bank)).metadata.labels).toMatchObject(labels);
+  expect(await objectStep(plane, addonsApplied, spec, [bank]).plan()).toEqual([]);
+});
+
+it('a quota keeps a key that somebody has added, and edited default requests are set again', async () => {
+  const step = spaces({ name: 'limited', quota: { cpu: 4 } });
+  await step.apply();
+  const own = (kind: string): KubeObject => ({
+    apiVersion: 'v1',
+    kind,
+    metadata: { name: 'keelson', namespace: 'limited' },
+  });
+  await patchAs(plane, 'kubectl-edit', own('ResourceQuota'), { spec: { hard: { 'services.loadbalancers': '1' } } });
+  expect(await step.plan()).toEqual([]);
+  await patchAs(plane, 'kubectl-edit', own('LimitRange'), {
+    spec: { limits: [{ type: 'Container', defaultRequest: { cpu: '2' } }] },
+  });
+  expect(await step.plan()).toEqual(['default requests of containers in limited']);
+  await step.apply();
 });

@@ -9,13 +9,26 @@ import { reveal } from '../../src/model/reveal.ts';
 import { ok } from './control-plane.ts';
 import type { Servers } from './servers.ts';
 
-// Tests need two requests that keelson's own client never sends.
+// Tests need some requests that keelson's own client never sends.
 
-/** Applies an object under another field manager than keelson's. */
+/** Applies an object under another field manager than keelson's, and takes its fields over. */
 export async function applyAs(servers: Servers, fieldManager: string, object: KubeObject): Promise<void> {
-  const path = objectPath(object.apiVersion, resourceOf(object), object.metadata) + queryOf({ fieldManager });
+  const path =
+    objectPath(object.apiVersion, resourceOf(object), object.metadata) + queryOf({ fieldManager, force: true });
   const headers = { 'content-type': 'application/apply-patch+yaml' };
   await text(await send(servers, { method: 'PATCH', path, headers }, JSON.stringify(object)));
+}
+
+/** Sends a merge patch under another field manager than keelson's, as a controller or `kubectl edit` does. */
+export async function patchAs(
+  servers: Servers,
+  fieldManager: string,
+  object: KubeObject,
+  patch: object,
+): Promise<void> {
+  const path = objectPath(object.apiVersion, resourceOf(object), object.metadata) + queryOf({ fieldManager });
+  const headers = { 'content-type': 'application/merge-patch+json' };
+  await text(await send(servers, { method: 'PATCH', path, headers }, JSON.stringify(patch)));
 }
 
 export interface Watch {

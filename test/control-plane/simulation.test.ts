@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { foreignManagers, otherApplier } from '../../src/facts/kube-owners.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import type { KubeApplied, KubePatched, KubeRef } from '../../src/ports/kube-api.ts';
 import { KUBECTL, KubeStore } from '../../src/testing/sim/kube-store.ts';
@@ -94,12 +95,14 @@ it.concurrent.for(Object.entries(evictions).map(([name, one], n) => ({ name, n, 
 
 type Maybe<T> = T | Promise<T>;
 interface Store {
+  withManagedFields: (object: KubeObject) => Maybe<KubeObject>;
   apply: (object: KubeObject, options?: { force?: boolean; whole?: boolean }) => Maybe<KubeApplied>;
   mergePatch: (ref: KubeRef, patch: Readonly<Record<string, unknown>>) => Maybe<KubePatched>;
 }
 
 const simulated = new KubeStore();
 const real: Store = {
+  withManagedFields: async (object) => ok(await api.get(call, refOf(object))).object,
   apply: (object, options) => api.apply(call, object, options),
   mergePatch: (ref, patch) => api.mergePatch(call, ref, patch),
 };
@@ -130,6 +133,16 @@ describe.each<[string, Store, (object: KubeObject) => unknown]>([
     });
     expect((await applied(map('forced', { a: '2' }), { force: true })).data).toEqual({ a: '2', b: '1' });
     expect((await applied(map('forced', { c: '1' }))).data).toEqual({ b: '1', c: '1' });
+  });
+
+  it('says in managedFields who owns which field', async () => {
+    const sent = map('owned', { a: '1' });
+    await kubectl(sent);
+    const theirs = await store.withManagedFields(sent);
+    expect(foreignManagers({ sent, found: theirs })).toEqual(['kubectl']);
+    expect(foreignManagers({ sent: map('owned', { b: '1' }), found: theirs })).toBeNull();
+    const found = await store.withManagedFields(await applied(sent));
+    expect([foreignManagers({ sent, found }), otherApplier({ sent, found })]).toEqual([null, 'kubectl']);
   });
 
   it("removes kubectl's fields when the whole object is applied", async () => {

@@ -42,8 +42,7 @@ const settings = (namespace: string) =>
 function takeOver(sim: SimCluster, ref: KubeRef): void {
   const found = find(sim, ref);
   if (found === undefined) throw new Error(`there is no ${ref.name}`);
-  const metadata = { ...found.metadata, managedFields: [{ manager: 'kustomize-controller', operation: 'Apply' }] };
-  sim.kube.stores()[0]?.put({ ...found, metadata, data: { from: 'git' } }, 'kustomize-controller');
+  sim.kube.stores()[0]?.put({ ...found, data: { from: 'git' } }, 'kustomize-controller');
 }
 
 it('a rendered copy of a named add-on is the user’s own, and stays when its line goes', async () => {

@@ -108,8 +108,8 @@ it('an add-on that GitOps has taken over is neither changed nor deleted', async 
   const ref = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'kube-system', name: 'metrics-server' };
   const found = store?.find(ref);
   if (found === undefined) throw new Error('there is no metrics-server');
-  const managedFields = [{ manager: 'kustomize-controller', operation: 'Apply' }];
-  store?.put({ ...found, metadata: { ...found.metadata, annotations: {}, managedFields } }, 'kustomize-controller');
+  const labels = { ...found.metadata.labels, 'kustomize.toolkit.fluxcd.io/name': 'addons' };
+  store?.put({ ...found, metadata: { ...found.metadata, annotations: {}, labels } }, 'kustomize-controller');
   expect([await applyOnce(sim, watched(small)), await applyOnce(sim, small)]).toEqual(['nothing-to-do', 'done']);
   expect(names(sim, 'APIService')).toEqual(['v1beta1.metrics.k8s.io']);
   expect(names(sim, 'DaemonSet')).not.toContain('node-local-dns');

@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
+import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { awaitedOnWorkers } from '../refusals/awaited-programs.ts';
@@ -51,6 +52,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
     warnings: (view, intent) => [
       ...heldWarnings(view, intent),
+      ...leftToOthers(view),
       ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
     ],
     awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),

@@ -13,6 +13,7 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
+import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { applyChange, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
 
@@ -32,6 +33,11 @@ export const addonsApplied = defineStep({
   judge: (_params, view) => {
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
+    const foreign = foreignObjects(
+      view,
+      view.desired.addons.flatMap((addon) => missing(view, addon)),
+    );
+    if (foreign !== null) return { is: 'blocked', finding: foreign };
     const deleted = left.map((object) => deletionOf(view, object));
     const applied = view.desired.addons.flatMap((addon) =>
       withHooks(view, fileOf(view, addon), changesOf(view, addon)),

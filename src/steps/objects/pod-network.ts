@@ -5,6 +5,7 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
+import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { applyChange, mustApply, mustRemove, unapplied } from './manifest-changes.ts';
 
@@ -18,7 +19,11 @@ export const podNetwork = defineStep({
   parse: noParams,
   title: () => 'install the pod network',
   reads: () => ['kube'],
-  judge: (_params, view) => needed(withHooks(view, view.desired.files.manifests, missing(view).map(applyChange))),
+  judge: (_params, view) => {
+    const foreign = foreignObjects(view, missing(view));
+    if (foreign !== null) return { is: 'blocked', finding: foreign };
+    return needed(withHooks(view, view.desired.files.manifests, missing(view).map(applyChange)));
+  },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);

@@ -4,7 +4,7 @@ import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { POD_SECURITY, READERS } from '../../render/rights.ts';
+import { amountsOf, POD_SECURITY, READERS } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
@@ -105,8 +105,7 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
 }
 
 function quotaText(object: KubeObject): string {
-  const { hard = {} } = (object.spec ?? {}) as { hard?: Readonly<Record<string, string>> };
-  return Object.entries(hard)
+  return Object.entries(amountsOf(object))
     .map(([name, value]) => `${name.replace('requests.', '')} ${value}`)
     .join(', ');
 }

@@ -77,7 +77,9 @@ export function simKubeApi(own: InProcess): KubeApi {
     get: (call, ref) =>
       verb(`get ${ref.kind} ${ref.name}`, call, (store) => {
         const lease = ref.kind === 'Lease' ? kube.leaseOf(ref.name) : null;
-        return lease === null ? store.get(ref) : { is: 'ok' as const, object: lease };
+        if (lease !== null) return { is: 'ok' as const, object: lease };
+        const got = store.get(ref);
+        return got.is === 'ok' ? { ...got, object: store.withManagedFields(got.object) } : got;
       }),
     list: (call, kind, query) => verb(`list ${kind.kind}`, call, (store) => store.list(kind, query)),
     apply: (call, object, options) =>

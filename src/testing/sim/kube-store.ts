@@ -1,5 +1,6 @@
 import { isMap } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { FIELD_MANAGER } from '../../model/managed-fields.ts';
 import { Secret } from '../../model/secret.ts';
 import type {
   KubeApplied,
@@ -98,6 +99,21 @@ export class KubeStore {
 
   find(ref: KubeRef): KubeObject | undefined {
     return this.#objects.get(keyOf(ref))?.object;
+  }
+
+  /** Returns the object with `metadata.managedFields`, as the API server answers a GET. */
+  withManagedFields(object: KubeObject): KubeObject {
+    const fields = new Map<string, Json>();
+    for (const [path, names] of this.#objects.get(keyOf(refOf(object)))?.owners ?? []) {
+      const parts = path.split(SEPARATOR).map((part) => `f:${part}`);
+      for (const name of names) fields.set(name, set(fields.get(name) ?? {}, parts, {}));
+    }
+    const managedFields = [...fields].map(([name, fieldsV1]) => ({
+      manager: name === APPLY || name === UPDATE ? FIELD_MANAGER : name,
+      operation: name === APPLY ? 'Apply' : 'Update',
+      fieldsV1,
+    }));
+    return { ...object, metadata: { ...object.metadata, managedFields } };
   }
 
   all(kind: string): KubeObject[] {

@@ -1,0 +1,58 @@
+import { ADDON } from '../desired/addons.ts';
+import { APPLIED } from '../desired/network.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import { FIELD_MANAGER, type FieldOwner, isApplier, ownersOf, setsAny } from '../model/managed-fields.ts';
+import type { Applied } from './kube-applied.ts';
+
+// These functions say whose an existing object is, according to its `managedFields`.
+
+/** The field managers of GitOps programs and of Helm. Their controllers match too, which add finalizers and write results to their own kinds. */
+const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsync\.)/;
+
+/** The labels and annotations with which tools mark the objects that they apply. After a client-side apply of equal values, a tool owns nothing else. */
+const MARKS =
+  /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;
+
+/** The field managers of the cluster that keelson has made. A user's file may change their objects, such as CoreDNS' ConfigMap. */
+const OF_THE_CLUSTER: ReadonlySet<string> = new Set(['kubeadm', 'kube-apiserver', 'kube-controller-manager']);
+
+/** Whether keelson has applied the object, or somebody has handed it over with the annotation. */
+function isKeelsons(found: KubeObject): boolean {
+  const isOwn = ({ manager, operation }: FieldOwner) => manager === FIELD_MANAGER && operation === 'Apply';
+  return found.metadata.annotations?.[APPLIED] !== undefined || ownersOf(found).some(isOwn);
+}
+
+function othersOf(found: KubeObject): readonly FieldOwner[] {
+  return ownersOf(found).filter(({ manager, subresource = '' }) => manager !== FIELD_MANAGER && subresource === '');
+}
+
+/** Returns the other managers that own a field of the manifest, or have marked the object as theirs. */
+function claimants({ sent: { status: _status, ...sent }, found }: Applied): readonly FieldOwner[] {
+  return othersOf(found).filter(({ fieldsV1 = {} }) => {
+    const marks = ['f:labels', 'f:annotations'].flatMap((name) => Object.keys(fieldsV1['f:metadata']?.[name] ?? {}));
+    return setsAny(sent, fieldsV1) || marks.some((name) => MARKS.test(name));
+  });
+}
+
+/** Returns the GitOps program that applies the object in keelson's place. */
+export function gitOpsManager(one: Applied): string | undefined {
+  const owners = isKeelsons(one.found) ? claimants(one) : othersOf(one.found);
+  return owners.find(({ manager }) => GITOPS.test(manager))?.manager;
+}
+
+/** Returns a tool with which somebody has applied the object too, before or after keelson. */
+export function otherApplier(one: Applied): string | undefined {
+  return claimants(one).find(isApplier)?.manager;
+}
+
+/**
+ * Returns the managers of an object that keelson has not made, and must not take; null if keelson may apply it. Namespaces are shared. An object of a named
+ * add-on is never taken, because keelson would later delete it.
+ */
+export function foreignManagers(one: Applied): readonly string[] | null {
+  const { sent, found } = one;
+  if (isKeelsons(found) || sent.kind === 'Namespace') return null;
+  const isNamed = sent.metadata.labels?.[ADDON] !== undefined;
+  const owners = isNamed ? othersOf(found) : claimants(one).filter(({ manager }) => !OF_THE_CLUSTER.has(manager));
+  return isNamed || owners.length > 0 ? [...new Set(owners.map(({ manager }) => manager))] : null;
+}

@@ -1,0 +1,53 @@
+import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import { APPLIED } from '../../desired/network.ts';
+import { foreignManagers } from '../../facts/kube-owners.ts';
+import { keyOf } from '../../facts/kube-refs.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { list } from '../../model/text.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { titleOf } from './manifest-changes.ts';
+
+/** Returns the refusal if some of the manifests would overwrite objects that keelson has not made; otherwise null. */
+export function foreignObjects(view: View, manifests: readonly KubeManifest[]): Finding | null {
+  const foreign = manifests.flatMap(({ object, where }) => {
+    const found = clusterOf(view)?.changes?.get(keyOf(object))?.live ?? null;
+    const managers = found === null ? null : foreignManagers({ sent: object, found });
+    if (found === null || managers === null) return [];
+    const by = managers.length === 0 ? '' : `, managed by ${list(managers)}`;
+    return [{ found, text: `${titleOf(object)} (${where}${by})` }];
+  });
+  const [first] = foreign;
+  if (first === undefined) return null;
+  const { kind, metadata } = first.found;
+  const target = `${metadata.namespace === undefined ? '' : `-n ${metadata.namespace} `}${kind.toLowerCase()} ${metadata.name}`;
+  const message = `keelson does not overwrite objects that it has not created: ${list(foreign.map(({ text }) => text))}`;
+  const action = `Remove the add-on or the manifest, or delete the object. To let keelson overwrite it, hand it over: kubectl annotate ${target} ${APPLIED}=`;
+  return finding('kube.foreign', 'error', message, { action });
+}
+
+/** Returns warnings about what keelson leaves to other managers: changed manifests, and named add-ons that cluster.yaml no longer lists. */
+export function leftToOthers(view: View): readonly Finding[] {
+  const fact = clusterOf(view)?.addons;
+  if (fact === undefined) return [];
+  const skipped = view.desired.addons.flatMap(({ entry, manifests }) => {
+    const texts = manifests.flatMap(({ object }) => {
+      const manager = fact.takenOver.get(keyOf(object));
+      const isApplied = fact.applied.get(keyOf(object)) === object.metadata.annotations?.[APPLIED];
+      return manager === undefined || isApplied ? [] : [`${titleOf(object)} (${manager})`];
+    });
+    const message = `${entry}: keelson skips the manifests of objects that a GitOps program manages: ${list(texts, 20)}`;
+    return texts.length === 0 ? [] : [finding('kube.skipped', 'warning', message)];
+  });
+  const kept = fact.kept.map(({ name, object, manager }) =>
+    finding(
+      'kube.skipped',
+      'warning',
+      `keelson does not delete ${name}, because somebody has also applied its ${titleOf(object)} (${manager})`,
+      {
+        action: `Apply that object's own manifest again. Then delete the other objects of ${name} with kubectl, its ServiceAccount last.`,
+      },
+    ),
+  );
+  return [...skipped, ...kept];
+}
