@@ -125,7 +125,7 @@ function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
   if (check.is === 'satisfied') return { is: 'satisfied' };
   if (check.is === 'blocked') return { is: 'refused', by: 'judge', error: fromFindings([check.finding]) };
   const risk = check.risk ?? bound.risk;
-  if (isRiskier(risk, planned.risk) && !foundingRun(ctx, view)) {
+  if (isRiskier(risk, planned.risk) && !foundingRun(ctx, view) && !precedesCluster(step, ctx)) {
     return { is: 'refused', by: 'judge', error: riskier(planned, risk, remaining(check)) };
   }
   if (planned.risk !== 'safe') {
@@ -142,6 +142,11 @@ function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
 function isBlind<V>({ planned, bound }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>, view: V): boolean {
   const needsApi = traitsOf(planned).seenByApi === true && bound.reads.includes('kube');
   return needsApi && views.seesCluster(first) && !views.seesCluster(view);
+}
+
+/** Whether the step applies objects to a cluster that had no API server yet when the plan was made. The plan could not know the objects of a restored backup. */
+function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>): boolean {
+  return traitsOf(planned).appliesManifests === true && !views.seesCluster(first);
 }
 
 /** Whether this run bootstraps the cluster and has not handed it over yet. If so, the run may restart the members, because nobody uses the cluster yet. */

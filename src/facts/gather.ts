@@ -10,6 +10,7 @@ import type { Vault, VaultState } from '../ports/vault.ts';
 import { readEtcd } from './etcd.ts';
 import { type HostSources, type Memory, readHosts } from './hosts.ts';
 import { readKube } from './kube.ts';
+import { withDryRuns } from './kube-dry-runs.ts';
 import type { ClusterFacts, Fact, FactRef, View } from './types.ts';
 
 export interface FactSources extends HostSources {
@@ -42,7 +43,7 @@ export function viewReader(sources: FactSources): ReadView {
     const [hosts, etcd, kube] = await Promise.all([
       readHosts(sources, memory, desired, refs, last, signal),
       wants(refs, 'etcd') ? readEtcdFact(sources, desired, vault, refs, signal) : (last?.facts.etcd ?? NOT_READ),
-      wants(refs, 'kube') ? readKubeFact(sources, desired, vault, signal) : (last?.facts.kube ?? NOT_READ),
+      wants(refs, 'kube') ? readKubeFact(sources, desired, vault, last, signal) : (last?.facts.kube ?? NOT_READ),
     ]);
     return { desired, facts: { hosts, etcd, kube, vault } };
   };
@@ -94,13 +95,16 @@ async function readKubeFact(
   sources: FactSources,
   desired: Desired,
   vault: Fact<VaultState>,
+  last: View | null,
   signal: AbortSignal,
 ): Promise<ClusterFacts['kube']> {
   if (vault.is === 'unknown') return { is: 'unknown', because: vault.because };
   if (vault.value.is === 'sealed') return { is: 'unknown', because: `the vault is sealed: ${vault.value.because}` };
   // No API server can exist before the cluster has a CA.
   if (!desired.clusterKeys.has('kubernetes-ca')) return known({ servers: new Map(), cluster: null }, sources.clock);
-  return known(await readKube(desired, sources.kube, signal, sources.hosts), sources.clock);
+  const facts = await readKube(desired, sources.kube, signal, sources.hosts);
+  const before = last?.facts.kube.is === 'known' ? last.facts.kube.value : null;
+  return known(await withDryRuns(facts, before, sources.kube, signal), sources.clock);
 }
 
 function known<T>(value: T, clock: Clock): Fact<T> {

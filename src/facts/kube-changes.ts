@@ -1,13 +1,21 @@
+import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import { APPLIED } from '../desired/network.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import type { KubeApplied } from '../ports/kube-api.ts';
 import { type Asked, digestsOf, foundIn } from './kube-applied.ts';
+import type { QuotaUse } from './kube-quota-use.ts';
 import { keyOf } from './kube-refs.ts';
+import type { KubeRightFact } from './types.ts';
 
 /** An object that the cluster does not have as its manifest says. */
 export interface KubeChangeFact {
   sent: KubeObject;
   /** Null when the object does not exist. */
   live: KubeObject | null;
+  /** The API server's answer to a dry run of the manifest. */
+  dryRun?: KubeApplied;
+  /** For a ResourceQuota, what its namespace uses. */
+  used?: QuotaUse;
 }
 
 /** Returns the objects that are missing or differ, by key. Objects that could not be read are left out. */
@@ -18,4 +26,17 @@ export function changesIn(answers: readonly Asked[]): readonly (readonly [string
       ({ sent, got }) => got.is !== 'refused' && digests.get(keyOf(sent)) !== sent.metadata.annotations?.[APPLIED],
     )
     .map(({ sent, got }) => [keyOf(sent), { sent, live: got.is === 'ok' ? got.object : null }]);
+}
+
+/** Returns the namespaces and quotas of cluster.yaml that are missing or differ. Only these can conflict with the pods that run. */
+export function changedLimits(
+  wanted: readonly KubeManifest[],
+  rights: ReadonlyMap<string, KubeRightFact>,
+): readonly (readonly [string, KubeChangeFact])[] {
+  return wanted.flatMap(({ object: sent }) => {
+    const found = rights.get(keyOf(sent));
+    const isLimit = sent.kind === 'ResourceQuota' || (sent.kind === 'Namespace' && found !== undefined);
+    if (!isLimit || found?.digest === sent.metadata.annotations?.[APPLIED]) return [];
+    return [[keyOf(sent), { sent, live: found?.object ?? null }]];
+  });
 }

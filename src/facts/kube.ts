@@ -9,7 +9,7 @@ import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { readAddons } from './kube-addons.ts';
 import { AT_A_TIME, askFor, digestsOf, foundIn } from './kube-applied.ts';
-import { changesIn } from './kube-changes.ts';
+import { changedLimits, changesIn } from './kube-changes.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
 import { readHooks } from './kube-hooks.ts';
 import { podsOn } from './kube-pods.ts';
@@ -128,7 +128,11 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       madeBy('ConfigMap', 'kubelet-config'),
     ];
     const network = foundIn(ofNetwork);
-    const changes = new Map([...changesIn(ofNetwork), ...(addons?.changes ?? [])]);
+    const changes = new Map([
+      ...changesIn(ofNetwork),
+      ...changedLimits(desired.rights, rights),
+      ...(addons?.changes ?? []),
+    ]);
     const own = [...there, ...network.map(({ found }) => found)];
     const clients = [...own, ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');

@@ -433,7 +433,7 @@ export interface KubeClusterFact {
    * object, or when the object was edited since.
    */
   applied: ReadonlyMap<string, string>;
-  /** The objects of the pod network and of add-ons that are missing or differ. Absent when there are none. */
+  /** The objects of the pod network and of add-ons, and the namespaces and quotas, that are missing or differ. Absent when there are none. */
   changes?: ReadonlyMap<string, KubeChangeFact>;
   /** The Jobs and pods that an earlier keelson has created from hooks that must not run. Absent when there are none. */
   hooks?: ReadonlyMap<string, KubeObject>;

@@ -57,6 +57,14 @@ export function retryAfter({ headers }: Answer): { retryAfterSeconds?: number } 
   return given !== undefined && /^\d{1,6}$/.test(given) ? { retryAfterSeconds: Number(given) } : {};
 }
 
+/** Reads the `Warning` headers, which Node joins with commas. Each has the form `299 - "TEXT"`. */
+export function warningsIn({ headers }: Answer, secrets: readonly string[]): { warnings?: readonly string[] } {
+  const warnings = [...(headers.warning ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
+    plainText(withoutSecrets(text.replaceAll(/\\(.)/g, '$1'), secrets), MAX_MESSAGE),
+  );
+  return warnings.length === 0 ? {} : { warnings };
+}
+
 /** Whether a disruption budget forbids the eviction. The status 429 alone does not prove this, because an overloaded server also sends it. */
 export function isBudget(said: Said): boolean {
   return said.causes.some(({ reason }) => reason === 'DisruptionBudget');

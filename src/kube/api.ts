@@ -16,7 +16,7 @@ import type {
   KubeRefused,
   KubeUnknownKind,
 } from '../ports/kube-api.ts';
-import { budgetMessage, isBudget, jsonOf, objectOf, refused, retryAfter, saidBy } from './answers.ts';
+import { budgetMessage, isBudget, jsonOf, objectOf, refused, retryAfter, saidBy, warningsIn } from './answers.ts';
 import { createAsking } from './asking.ts';
 import { type Body, bodyOf } from './body.ts';
 import { deprecatedIn, writtenIn } from './deprecated.ts';
@@ -104,7 +104,8 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     if (answer.status === 404) return homeless(object, answer);
     if (answer.status === 409) return conflict(answer, body);
     if (answer.status !== 200 && answer.status !== 201) return refused(answer, body.secrets);
-    return { is: 'ok', object: objectIn(call.on, answer, object), made: answer.status === 201 };
+    const made = answer.status === 201;
+    return { is: 'ok', object: objectIn(call.on, answer, object), made, ...warningsIn(answer, body.secrets) };
   }
 
   async function get(call: KubeCall, ref: KubeRef): Promise<KubeGot> {

@@ -39,3 +39,20 @@ export interface KubeObject extends KubeKind {
   metadata: KubeMetadata;
   [field: string]: unknown;
 }
+
+const BY_SERVER = ['managedFields', 'resourceVersion', 'generation', 'uid', 'creationTimestamp', 'selfLink'];
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+
+/** Returns the object without the fields that the server writes, without kubectl's copy of it, and without the `ignored` annotations. */
+export function withoutServerFields(
+  { status: _status, ...object }: KubeObject,
+  ignored: readonly string[],
+): Readonly<Record<string, unknown>> {
+  const { annotations: all = {}, ...metadata } = object.metadata;
+  const rest = Object.fromEntries(Object.entries(metadata).filter(([name]) => !BY_SERVER.includes(name)));
+  const annotations = Object.entries(all).filter(([name]) => name !== LAST_APPLIED && !ignored.includes(name));
+  return {
+    ...object,
+    metadata: annotations.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(annotations) },
+  };
+}

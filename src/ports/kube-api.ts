@@ -71,9 +71,9 @@ export type KubePage =
   | KubeUnknownKind
   | KubeRefused;
 
-/** The result of an apply. `made` is true if the object was newly created. */
+/** The result of an apply. `made` is true if the object was newly created. `warnings` has the server's `Warning` headers, if there are any. */
 export type KubeApplied =
-  | { is: 'ok'; object: KubeObject; made: boolean }
+  | { is: 'ok'; object: KubeObject; made: boolean; warnings?: readonly string[] }
   | KubeConflict
   | KubeUnknownKind
   | KubeRefused;

@@ -12,6 +12,9 @@ export const RIGHTS = 'keelson.dev/rights';
 /** The label with a namespace's Pod Security level. */
 export const POD_SECURITY = 'pod-security.kubernetes.io/enforce';
 
+/** The requests that a container without its own gets in a namespace with a quota. */
+export const DEFAULT_REQUESTS = { cpu: '100m', memory: '128Mi' } as const;
+
 const RBAC = 'rbac.authorization.k8s.io';
 
 /**
@@ -110,8 +113,8 @@ function limits({ name, quota }: Namespace): readonly KubeObject[] {
     ...(pods === undefined ? {} : { pods: String(pods) }),
   };
   const defaultRequest = {
-    ...(cpu === undefined ? {} : { cpu: '100m' }),
-    ...(memory === undefined ? {} : { memory: '128Mi' }),
+    ...(cpu === undefined ? {} : { cpu: DEFAULT_REQUESTS.cpu }),
+    ...(memory === undefined ? {} : { memory: DEFAULT_REQUESTS.memory }),
   };
   const asks = Object.keys(defaultRequest).length > 0;
   return [

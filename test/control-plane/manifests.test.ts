@@ -41,7 +41,7 @@ describe.each([
       job(`${name}-${n}`, hook),
     );
     expect(await listing(...hooks).plan()).toEqual([
-      `apply Job default/${name}-2 of ./own.yaml:5`,
+      `create Job default/${name}-2 of ./own.yaml:5`,
       `skip Job default/${name}-0 of ./own.yaml:1: it is a pre-delete hook`,
       `skip Job default/${name}-1 of ./own.yaml:3: it is a test, post-rollback hook`,
     ]);
@@ -201,6 +201,113 @@ it('a quota keeps a key that somebody has added, and edited default requests are
   await patchAs(plane, 'kubectl-edit', own('LimitRange'), {
     spec: { limits: [{ type: 'Container', defaultRequest: { cpu: '2' } }] },
   });
-  expect(await step.plan()).toEqual(['default requests of containers in limited']);
+  expect(await step.plan()).toEqual(['default requests of containers in limited: cpu 2 -> 100m']);
   await step.apply();
+});
+
+describe('the plan', () => {
+  function web(image: string, labels = {}, replicas = 2): KubeObject {
+    const template = { metadata: { labels: { app: 'web' } }, spec: podWith(image) };
+    const spec = { replicas, selector: { matchLabels: { app: 'web' } }, template };
+    return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web', namespace: 'default', labels }, spec };
+  }
+  /** Returns the risk, the plan's lines, and the changed lines of their diffs. */
+  async function shown(step: ObjectStep): Promise<string[]> {
+    const check = await step.check();
+    if (check.is !== 'needed') return [check.is];
+    const lines = check.changes.flatMap(({ summary, diff = [] }) => [
+      summary,
+      ...diff.filter((line) => /^[+-]/.test(line)),
+    ]);
+    return [check.risk ?? 'safe', ...lines.map((line) => line.replace(/^([+-])[ -]+/, '$1 '))];
+  }
+
+  it('shows old and new values, and is disruptive only if pods restart or go', async () => {
+    const title = 'Deployment default/web of ./own.yaml:1';
+    expect(await shown(addon(web('web:1')))).toEqual(['safe', `create ${title}`]);
+    await addon(web('web:1')).apply();
+    for (const listing of [addon, network])
+      expect(await shown(listing(web('web:2')))).toEqual([
+        'disruptive',
+        `change ${title}: its pods restart`,
+        '- image: web:1',
+        '+ image: web:2',
+      ]);
+    expect(await shown(addon(web('web:1', { team: 'a' })))).toEqual([
+      'safe',
+      `change ${title}`,
+      '+ labels:',
+      '+ team: a',
+    ]);
+    expect(await shown(addon(web('web:1', {}, 1)))).toEqual([
+      'disruptive',
+      `change ${title}: some of its pods are deleted`,
+      '- replicas: 2',
+      '+ replicas: 1',
+    ]);
+  });
+
+  it('names the keys of a Secret, and never its data', async () => {
+    const secret = (password: string) => ({
+      ...map('login', {}),
+      kind: 'Secret',
+      metadata: { name: 'login', namespace: 'default', annotations: { copy: password } },
+      stringData: { user: 'the-user', password },
+    });
+    await addon(secret('first-word')).apply();
+    expect(await shown(addon(secret('next-word')))).toEqual([
+      'safe',
+      'change Secret default/login of ./own.yaml:1',
+      '- password: (hidden)',
+      '+ password: (hidden, new value)',
+    ]);
+    const all = JSON.stringify(await addon(secret('next-word')).check());
+    for (const text of ['the-user', 'first-word', 'next-word'])
+      expect(all).not.toMatch(new RegExp(`${text}|${btoa(text)}`));
+  });
+
+  it('names who gets a role by a file, and what the API server refuses', async () => {
+    const binding = {
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'ClusterRoleBinding',
+      metadata: { name: 'support' },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: [{ kind: 'User', name: 'vendor' }],
+    };
+    expect(await addon(binding, map('wrong', { 'a b': '1' })).plan()).toEqual([
+      'create ClusterRoleBinding support of ./own.yaml:1: the role cluster-admin for vendor',
+      'create ConfigMap default/wrong of ./own.yaml:3',
+      expect.stringMatching(/^warning for ConfigMap default\/wrong: its dry run fails: .*Invalid value: "a b"/),
+    ]);
+  });
+
+  it('runs a Job again when its pod has changed', async () => {
+    await addon(job('migrate', 'post-upgrade')).apply();
+    const next = addon(job('migrate', 'post-upgrade', 'tool:2'));
+    expect(await shown(next)).toEqual([
+      'disruptive',
+      'replace Job default/migrate of ./own.yaml:1: it runs again, and its running pods are deleted',
+    ]);
+    await next.apply();
+    expect(JSON.stringify(await live(job('migrate', '')))).toContain('tool:2');
+  });
+
+  it('warns when running pods violate a new Pod Security level or quota', async () => {
+    await plane.create(namespace('used'));
+    const containers = [{ name: 'main', image: 'tool:1', resources: { requests: { cpu: '20' } } }];
+    await plane.create({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'large', namespace: 'used' },
+      spec: { containers },
+    });
+    await spaces({ name: 'used', podSecurity: 'baseline', quota: { cpu: 40, pods: 9 } }).apply();
+    expect(await spaces({ name: 'used', podSecurity: 'restricted', quota: { cpu: 16 } }).plan()).toEqual([
+      'change the existing namespace used: Pod Security baseline -> restricted',
+      'warning for Namespace used: existing pods in namespace "used" violate the new PodSecurity enforce level "restricted:latest"',
+      expect.stringMatching(/^warning for Namespace used: large: allowPrivilegeEscalation/),
+      'quota in used: cpu 40 -> 16, pods 9 -> none',
+      'warning for ResourceQuota used/keelson: requests.cpu is at 20 already, above 16, so new pods are refused, also after a drain',
+    ]);
+  });
 });

@@ -1,6 +1,7 @@
 import { readKubeManifests } from '../../src/config/fields/kube-manifests.ts';
 import { desire } from '../../src/desired/desire.ts';
 import { readKube } from '../../src/facts/kube.ts';
+import { withDryRuns } from '../../src/facts/kube-dry-runs.ts';
 import type { View } from '../../src/facts/types.ts';
 import { OPERATOR } from '../../src/model/ids.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
@@ -43,7 +44,7 @@ export function objectStep(
   const desired = desire(config, vault, software, null, files);
   const step = kind.bind({}, OPERATOR);
   const view = async (): Promise<View> => {
-    const kube = await readKube(desired, api, call.signal);
+    const kube = await withDryRuns(await readKube(desired, api, call.signal), null, api, call.signal);
     if (kube.cluster === null) throw new Error('keelson sees no cluster');
     return { desired, facts: { ...blind.facts, kube: known(kube) } };
   };

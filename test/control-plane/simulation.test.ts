@@ -156,6 +156,17 @@ describe.each<[string, Store, (object: KubeObject) => unknown]>([
     expect(await store.apply(map('same', { a: '1' }))).toEqual({ ...first, made: false });
   });
 
+  it('refuses another pod template for a Job', async () => {
+    const job = (image: string): KubeObject => ({
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'once', namespace: 'default' },
+      spec: { template: { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image }] } } },
+    });
+    await applied(job('tool:1'));
+    expect(await store.apply(job('tool:2'))).toMatchObject({ is: 'refused', status: 422 });
+  });
+
   it('refuses a missing namespace and an unknown kind', async () => {
     expect(await store.apply(map('lost', {}, 'nowhere'))).toMatchObject({ is: 'refused', status: 404 });
     const route = { apiVersion: 'example.com/v1', kind: 'Route', metadata: { name: 'x' } };

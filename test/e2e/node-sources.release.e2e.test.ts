@@ -81,7 +81,7 @@ describe('packages, and files of the user’s', () => {
     // keelson puts a missing object back, and changes nothing else.
     await kubectl(controlPlane(), 'delete', 'clusterrolebinding', 'flannel');
     const plan = await cluster.keelsonEnds(2, ['plan', '--detailed-exitcode']);
-    expect(plan.stdout).toMatch(/apply ClusterRoleBinding flannel of \.\/cni\/flannel\.yaml:\d+/);
+    expect(plan.stdout).toMatch(/create ClusterRoleBinding flannel of \.\/cni\/flannel\.yaml:\d+/);
     expect(plan.stdout).toMatch(/\b1 step\b/);
     await cluster.keelsonEnds(0, ['apply', '--yes']);
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);

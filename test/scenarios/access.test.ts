@@ -49,7 +49,7 @@ it('people get their rights and namespaces their limits, and lose them when clus
     'admins everywhere: oncall comes',
     'viewers everywhere: auditor, ci come',
     'editors in shop: ci comes',
-    'default requests of containers in shop',
+    'default requests of containers in shop: cpu 100m, memory 128Mi',
     'quota in shop: cpu 4, memory 8Gi',
     'admins in payments: payments-lead comes',
   ]);

@@ -126,3 +126,29 @@ it('the plan of a rotation says that add-ons restart', async () => {
   const { result } = await sim.clock.drive(makePlan(subject, sim.process().ports, intent, signal, policy));
   expect(JSON.stringify(result)).toContain('restart the pods of kube-proxy, CoreDNS, the pod network and add-ons');
 });
+
+it('an unchanged cluster costs no dry run, and a changed object one for each plan', async () => {
+  const job =
+    'apiVersion: batch/v1\nkind: Job\nmetadata: {name: once, namespace: default}\nspec: {ttlSecondsAfterFinished: 0}\n';
+  const withText = (text: string) =>
+    having(
+      { addons: ['metrics-server', './own.yaml'], namespaces: [{ name: 'shop', quota: { pods: 5 } }] },
+      `${job}---\n${text}`,
+    );
+  const sim = await runningCluster(shape, 1);
+  await applied(sim, withText(settings('default')));
+  sim.kube.stores()[0]?.remove({ apiVersion: 'batch/v1', kind: 'Job', name: 'once' });
+  async function dryRuns(subject: Subject): Promise<readonly string[]> {
+    const { ports } = sim.process();
+    const names: string[] = [];
+    const preview: typeof ports.kube.preview = (call, object) => {
+      names.push(object.metadata.name);
+      return ports.kube.preview(call, object);
+    };
+    const counted = { ...ports, kube: { ...ports.kube, preview } };
+    await sim.clock.drive(makePlan(subject, counted, { kind: 'apply' }, new AbortController().signal, policy));
+    return names;
+  }
+  expect(await dryRuns(withText(settings('default')))).toEqual([]);
+  expect(await dryRuns(withText(settings('default').replace('file', 'edit')))).toEqual(['settings']);
+});

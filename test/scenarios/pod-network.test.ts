@@ -70,8 +70,10 @@ it('is applied before the joins, kinds before what is of them, and again only wh
   expect(server.store.all('DaemonSet').map(({ metadata }) => metadata.name)).not.toContain('kube-flannel-ds');
   expect(await summaries(sim, subject)).toEqual([]);
   expect(await summaries(sim, subjectWith(manifests('agent:2')))).toEqual([
-    'apply DaemonSet own-net/agent of ./cni.yaml:7',
+    'change DaemonSet own-net/agent of ./cni.yaml:7: its pods restart',
   ]);
+  const next = subjectWith(manifests('agent:2'));
+  expect(await sim.clock.drive(apply(sim.process(), shape, { subject: next }))).toMatchObject({ is: 'done' });
   expect(sim.check()).toEqual([]);
   sim.stopClients();
 });
@@ -104,7 +106,7 @@ it('is put right when somebody has edited its settings in the cluster', async ()
     { ...found, data: { ...(found.data as object), 'net-conf.json': '{"Network":"10.99.0.0/16"}' } },
     'kubectl-edit',
   );
-  expect(await summaries(sim, subjectOf(shape))).toEqual(['apply ConfigMap kube-flannel/kube-flannel-cfg']);
+  expect(await summaries(sim, subjectOf(shape))).toEqual(['change ConfigMap kube-flannel/kube-flannel-cfg']);
   expect(await sim.clock.drive(apply(sim.process(), shape))).toMatchObject({ is: 'done' });
   expect(subnet()).toBe(was);
   expect(await summaries(sim, subjectOf(shape))).toEqual([]);

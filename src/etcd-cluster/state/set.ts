@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../model/kube-object.ts';
+import { type KubeObject, withoutServerFields } from '../../model/kube-object.ts';
 import { plainText } from '../../model/text.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
 import { keyOf, type ObjectFact } from '../facts/objects.ts';
@@ -256,18 +256,10 @@ export function isMissed(view: SetView, pod: string): boolean {
 }
 
 const FENCE = 'keelson.dev/fence';
-const BY_SERVER = ['managedFields', 'resourceVersion', 'generation', 'uid', 'creationTimestamp', 'selfLink'];
-const BY_OTHERS = ['kubectl.kubernetes.io/last-applied-configuration', FENCE];
 
 /** Returns the object without the fields that the server and other programs write. */
-export function cleaned({ status: _status, ...object }: KubeObject): Readonly<Record<string, unknown>> {
-  const metadata = Object.fromEntries(Object.entries(object.metadata).filter(([name]) => !BY_SERVER.includes(name)));
-  const annotations = Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !BY_OTHERS.includes(name));
-  const { annotations: _annotations, ...rest } = metadata;
-  return {
-    ...object,
-    metadata: annotations.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(annotations) },
-  };
+export function cleaned(object: KubeObject): Readonly<Record<string, unknown>> {
+  return withoutServerFields(object, [FENCE]);
 }
 
 export { isReady, isTrue, keyOf };

@@ -61,6 +61,8 @@ export interface StepTraits {
   sparesEtcd?: true | ((view: View, on: HostId) => boolean);
   /** The step writes through the Kubernetes API, and not to a machine or the vault. */
   changesCluster?: true;
+  /** The step applies manifests, and its risk follows from the objects that exist. */
+  appliesManifests?: true;
   /** Only an API server can tell whether the step is done. */
   seenByApi?: true;
   /** The step is an improvement that no other step needs. If a saved plan lacks it, that plan still runs, and the step is left for the next plan. */

@@ -15,7 +15,8 @@ import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
-import { applyChange, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
+import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
+import { disturbsPods, manifestChanges, replacedJobs } from './manifest-plan.ts';
 
 /**
  * Applies `spec.addons` by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone that a GitOps program has taken
@@ -23,7 +24,7 @@ import { applyChange, mustApply, mustRemove, titleOf, unapplied } from './manife
  */
 export const addonsApplied = defineStep({
   kind: 'addons-applied',
-  traits: { changesCluster: true, seenByApi: true, mayWait: true },
+  traits: { changesCluster: true, seenByApi: true, mayWait: true, besideEtcd: true, appliesManifests: true },
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
@@ -33,16 +34,15 @@ export const addonsApplied = defineStep({
   judge: (_params, view) => {
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
-    const foreign = foreignObjects(
-      view,
-      view.desired.addons.flatMap((addon) => missing(view, addon)),
-    );
+    const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
+    const foreign = foreignObjects(view, manifests);
     if (foreign !== null) return { is: 'blocked', finding: foreign };
     const deleted = left.map((object) => deletionOf(view, object));
     const applied = view.desired.addons.flatMap((addon) =>
       withHooks(view, fileOf(view, addon), changesOf(view, addon)),
     );
-    const check = needed([...deleted, ...applied]);
+    const disturbs = left.some(isWorkload) || disturbsPods(view, manifests);
+    const check = needed([...deleted, ...applied], disturbs ? 'disruptive' : undefined);
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
   },
   apply: async (_params, world, view) => {
@@ -52,6 +52,7 @@ export const addonsApplied = defineStep({
     const hooks = view.desired.addons.flatMap((addon) => startedHooks(view, fileOf(view, addon)));
     await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
     for (const addon of view.desired.addons) {
+      await mustRemove(world, call, replacedJobs(view, missing(view, addon)));
       // The other objects come first, because one of them may be the webhook without which an object cannot be read.
       await mustApply(world, call, missing(view, addon));
       const [problem] = unreadOf(view, addon);
@@ -105,7 +106,10 @@ function missing(view: View, { manifests }: Addon): readonly KubeManifest[] {
 function changesOf(view: View, addon: Addon): readonly Change[] {
   const { entry } = addon;
   const { config, software } = view.desired;
-  const changes = [...missing(view, addon).map(applyChange), ...unreadOf(view, addon).map((summary) => ({ summary }))];
+  const changes = [
+    ...missing(view, addon).flatMap((manifest) => manifestChanges(view, manifest)),
+    ...unreadOf(view, addon).map((summary) => ({ summary })),
+  ];
   if (changes.length === 0 || !isAddonName(entry)) return changes;
   const { image } = namedAddons[entry];
   const lacks = software.source === 'bundle' && !software.bundle.manifest.images.some(({ name }) => name === image);

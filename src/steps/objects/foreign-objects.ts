@@ -7,11 +7,12 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { list } from '../../model/text.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { titleOf } from './manifest-changes.ts';
+import { changeFactOf } from './manifest-plan.ts';
 
 /** Returns the refusal if some of the manifests would overwrite objects that keelson has not made; otherwise null. */
 export function foreignObjects(view: View, manifests: readonly KubeManifest[]): Finding | null {
   const foreign = manifests.flatMap(({ object, where }) => {
-    const found = clusterOf(view)?.changes?.get(keyOf(object))?.live ?? null;
+    const found = changeFactOf(view, object)?.live ?? null;
     const managers = found === null ? null : foreignManagers({ sent: object, found });
     if (found === null || managers === null) return [];
     const by = managers.length === 0 ? '' : `, managed by ${list(managers)}`;

@@ -5,7 +5,6 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import type { Change } from '../lib/types.ts';
 import { applyManifests } from './apply-manifests.ts';
 
 /** How long to wait until the API server serves the kinds that manifests define. */
@@ -26,9 +25,9 @@ export function titleOf({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
 }
 
-/** Returns the plan's line for a manifest, with file and line if it comes from the user's own file. */
-export function applyChange({ object, where }: KubeManifest): Change {
-  return { summary: `apply ${titleOf(object)}${where.includes(':') ? ` of ${where}` : ''}` };
+/** Whether the object keeps pods running. */
+export function isWorkload({ apiVersion, kind }: KubeObject): boolean {
+  return apiVersion === 'apps/v1' && ['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'].includes(kind);
 }
 
 /** Applies manifests, and takes their fields over from other managers. Rejects with `kube.refused`. */

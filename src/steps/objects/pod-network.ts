@@ -7,12 +7,13 @@ import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
-import { applyChange, mustApply, mustRemove, unapplied } from './manifest-changes.ts';
+import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
+import { disturbsPods, manifestChanges, replacedJobs } from './manifest-plan.ts';
 
 /** Installs the pod network by server-side apply. This step comes before the joins, because a node is Ready only with a pod network. */
 export const podNetwork = defineStep({
   kind: 'pod-network',
-  traits: { changesCluster: true, seenByApi: true },
+  traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
@@ -20,15 +21,19 @@ export const podNetwork = defineStep({
   title: () => 'install the pod network',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    const foreign = foreignObjects(view, missing(view));
+    const manifests = missing(view);
+    const foreign = foreignObjects(view, manifests);
     if (foreign !== null) return { is: 'blocked', finding: foreign };
-    return needed(withHooks(view, view.desired.files.manifests, missing(view).map(applyChange)));
+    const changes = manifests.flatMap((manifest) => manifestChanges(view, manifest));
+    const risk = disturbsPods(view, manifests) ? 'disruptive' : undefined;
+    return needed(withHooks(view, view.desired.files.manifests, changes), risk);
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
     await mustRemove(world, call, startedHooks(view, view.desired.files.manifests));
+    await mustRemove(world, call, replacedJobs(view, missing(view)));
     await mustApply(world, call, missing(view));
   },
 });

@@ -4,6 +4,8 @@ import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { readQuantity } from '../../model/quantity.ts';
+import type { KubeApplied } from '../../ports/kube-api.ts';
 import { amountsOf, POD_SECURITY, READERS } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
@@ -11,6 +13,7 @@ import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
+import { changeFactOf, warningsOf } from './manifest-plan.ts';
 import { createWithBaseline, getsBaseline } from './new-namespaces.ts';
 
 /**
@@ -30,7 +33,10 @@ export const rightsGiven = defineStep({
     const known = clusterOf(view)?.rights;
     const kept = new Set(view.desired.rights.map(({ object }) => keyOf(object)));
     return needed([
-      ...missing(view).map(({ object }) => ({ summary: changeOf(view, known?.get(keyOf(object))?.object, object) })),
+      ...missing(view).flatMap(({ object }) => [
+        { summary: changeOf(view, known?.get(keyOf(object))?.object, object) },
+        ...warningsOf(changeFactOf(view, object)),
+      ]),
       ...surplus(view)
         .filter(({ object }) => !kept.has(keyOf(object)))
         .map(({ object }) => ({ summary: changeOf(view, object, undefined) })),
@@ -80,13 +86,16 @@ function changeOf(view: View, before: KubeObject | undefined, after: KubeObject 
   const { kind, metadata } = object;
   const where = metadata.namespace === undefined ? 'everywhere' : `in ${metadata.namespace}`;
   if (kind === 'Namespace') {
-    if (before !== undefined) return `label namespace ${metadata.name}`;
+    if (before !== undefined)
+      return `change the existing namespace ${metadata.name}: ${labelsText(view, before, object) || 'only annotations'}`;
     const level = getsBaseline(view, object) ? 'baseline' : metadata.labels?.[POD_SECURITY];
     return `create namespace ${metadata.name}${level === undefined ? '' : ` with Pod Security ${level}`}`;
   }
   if (kind === 'ClusterRole') return `${after === undefined ? 'remove' : 'write'} the role that reads metrics`;
-  if (kind === 'LimitRange') return `default requests of containers ${where}${after === undefined ? ': none' : ''}`;
-  if (kind === 'ResourceQuota') return `quota ${where}: ${after === undefined ? 'none' : quotaText(after)}`;
+  if (kind === 'LimitRange' || kind === 'ResourceQuota') {
+    const amounts = after === undefined ? 'none' : amountsText(before, after, changeFactOf(view, after)?.dryRun);
+    return `${kind === 'LimitRange' ? 'default requests of containers' : 'quota'} ${where}: ${amounts}`;
+  }
   const [old, now] = [peopleOf(before), peopleOf(after)];
   const [come, go] = [now.filter((name) => !old.includes(name)), old.filter((name) => !now.includes(name))];
   const changes = [
@@ -104,8 +113,27 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
   );
 }
 
-function quotaText(object: KubeObject): string {
-  return Object.entries(amountsOf(object))
-    .map(([name, value]) => `${name.replace('requests.', '')} ${value}`)
+/** Returns the amounts that keelson sets or removes, each with the present value if that differs. */
+function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
+  const old = before === undefined ? undefined : amountsOf(before);
+  const would = dryRun?.is === 'ok' ? amountsOf(dryRun.object) : old;
+  const gone = Object.keys(old ?? {}).flatMap((name) => (would?.[name] === undefined ? [[name, 'none'] as const] : []));
+  return [...Object.entries(amountsOf(after)), ...gone]
+    .map(([name, amount]) => {
+      const was = old === undefined ? amount : old[name];
+      const isSame = was !== undefined && amount !== 'none' && readQuantity(was) === readQuantity(amount);
+      return `${name.replace('requests.', '')} ${isSame ? '' : `${was ?? 'none'} -> `}${amount}`;
+    })
+    .join(', ');
+}
+
+/** Returns each label that changes. Only the dry run knows which labels go, because others may own them too. */
+function labelsText(view: View, before: KubeObject, after: KubeObject): string {
+  const dryRun = changeFactOf(view, after)?.dryRun;
+  const old = before.metadata.labels ?? {};
+  const now = dryRun?.is === 'ok' ? (dryRun.object.metadata.labels ?? {}) : { ...old, ...after.metadata.labels };
+  return Object.keys({ ...old, ...now })
+    .filter((name) => old[name] !== now[name])
+    .map((name) => `${name === POD_SECURITY ? 'Pod Security' : name} ${old[name] ?? 'none'} -> ${now[name] ?? 'none'}`)
     .join(', ');
 }

@@ -208,6 +208,8 @@ export class KubeStore {
       owners.set(path, new Set([APPLY, ...(changes ? [] : others)]));
       object = set(object, path.split(SEPARATOR), value);
     }
+    if (wanted.kind === 'Job' && old !== undefined && !same(at(object, TEMPLATE), at(old.object, TEMPLATE)))
+      return { is: 'refused', status: 422, reason: 'Invalid', message: 'spec.template: field is immutable' };
     if (old !== undefined && same(object, old.object)) {
       this.#objects.set(keyOf(refOf(wanted)), { object: old.object, owners });
       return { is: 'ok', object: old.object, made: false };
@@ -324,6 +326,7 @@ function plain(value: unknown): unknown {
 
 /** Separates the field names in a path. No field name contains this character. */
 const SEPARATOR = '\u0000';
+const TEMPLATE = `spec${SEPARATOR}template`;
 const NOT_OWNED = /^(?:apiVersion|kind|metadata\u0000(?:name|namespace|uid|resourceVersion))$/;
 
 function* leaves(value: Json, path = ''): Generator<string> {

@@ -1,0 +1,52 @@
+import pLimit from 'p-limit';
+import { APPLIED, vanishes } from '../desired/network.ts';
+import { asKeelsonError } from '../model/errors.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { AT_A_TIME } from './kube-applied.ts';
+import type { KubeChangeFact } from './kube-changes.ts';
+import { readQuotaUse } from './kube-quota-use.ts';
+import type { KubeFacts } from './types.ts';
+
+/**
+ * Adds the result of a dry run to each object that is missing or differs. A run reads the cluster many times, so it passes the facts that it read `before`:
+ * their results are kept while object and manifest stay the same. Only a plan needs the dry run of a missing object. Rejects only when the signal is aborted.
+ */
+export async function withDryRuns(
+  facts: KubeFacts,
+  before: KubeFacts | null,
+  kube: KubeApi,
+  signal: AbortSignal,
+): Promise<KubeFacts> {
+  const { cluster } = facts;
+  if (cluster?.changes === undefined) return facts;
+  const call = { on: cluster.through, signal };
+  let failure: KubeChangeFact['dryRun'];
+  const changes = await pLimit(AT_A_TIME).map(cluster.changes, async ([key, change]) => {
+    const earlier = before?.cluster?.changes?.get(key);
+    if (earlier !== undefined && versionOf(earlier) === versionOf(change)) return [key, earlier] as const;
+    // A Job that has deleted itself is missing in an unchanged cluster, too.
+    if (change.live === null && (before !== null || vanishes(change.sent))) return [key, change] as const;
+    try {
+      // After one request without an answer the others are not sent, because each could take the whole timeout.
+      if (failure === undefined) return [key, await tried(change, kube, call)] as const;
+    } catch (error) {
+      signal.throwIfAborted();
+      failure = { is: 'refused', status: 504, reason: 'Timeout', message: asKeelsonError(error).message };
+    }
+    return [key, { ...change, dryRun: failure }] as const;
+  });
+  return { ...facts, cluster: { ...cluster, changes: new Map(changes) } };
+}
+
+function versionOf({ sent, live }: KubeChangeFact): string {
+  return `${sent.metadata.annotations?.[APPLIED]} ${live?.metadata.resourceVersion}`;
+}
+
+async function tried(change: KubeChangeFact, kube: KubeApi, call: KubeCall): Promise<KubeChangeFact> {
+  const { kind, metadata } = change.sent;
+  const dryRun = await kube.preview(call, change.sent);
+  // The API server accepts a quota that is below the present use, and does not warn.
+  const used =
+    kind === 'ResourceQuota' && dryRun.is === 'ok' ? await readQuotaUse(kube, call, metadata.namespace) : null;
+  return { ...change, dryRun, ...(used === null ? {} : { used }) };
+}

@@ -1,0 +1,114 @@
+import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import type { KubeChangeFact } from '../../facts/kube-changes.ts';
+import { keyOf } from '../../facts/kube-refs.ts';
+import type { View } from '../../facts/types.ts';
+import { canonicalJson } from '../../model/canonical-json.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { readQuantity } from '../../model/quantity.ts';
+import { list, size } from '../../model/text.ts';
+import { amountsOf } from '../../render/rights.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import type { Change } from '../lib/types.ts';
+import { isWorkload, titleOf } from './manifest-changes.ts';
+import { objectDiff } from './object-diff.ts';
+
+// These functions say what applying a manifest does, according to its dry run.
+
+interface Shape {
+  spec?: { template?: unknown; replicas?: number };
+  status?: { conditions?: readonly { type: string; status: string }[] };
+  roleRef?: { name?: string };
+  subjects?: readonly { name?: string; namespace?: string }[];
+}
+
+export function changeFactOf(view: View, object: KubeObject): KubeChangeFact | undefined {
+  return clusterOf(view)?.changes?.get(keyOf(object));
+}
+
+/** Returns the plan's lines for a manifest, with file and line if it comes from the user's own file. */
+export function manifestChanges(view: View, { object, where }: KubeManifest): readonly Change[] {
+  const title = `${titleOf(object)}${where.includes(':') ? ` of ${where}` : ''}`;
+  const fact = changeFactOf(view, object);
+  if (fact === undefined) return [{ summary: `apply ${title}${grantOf(object)}` }];
+  const { live, dryRun } = fact;
+  if (live === null) return [{ summary: `create ${title}${grantOf(object)}` }, ...warningsOf(fact)];
+  const effect = effectOnPods(fact);
+  if (isReplaced(fact))
+    return [{ summary: `replace ${title}: it runs again${effect === null ? '' : `, and ${effect}`}` }];
+  const summary = `change ${title}${effect === null ? '' : `: ${effect}`}`;
+  const diff = dryRun?.is === 'ok' ? objectDiff(live, dryRun.object) : [];
+  return [{ summary, ...(diff.length === 0 ? {} : { diff }) }, ...warningsOf(fact)];
+}
+
+/** Whether applying these manifests restarts or deletes pods. */
+export function disturbsPods(view: View, manifests: readonly KubeManifest[]): boolean {
+  return manifests.some(({ object }) => {
+    const fact = changeFactOf(view, object);
+    return fact !== undefined && effectOnPods(fact) !== null;
+  });
+}
+
+/** Returns the Jobs that have to be deleted before their manifests are applied. */
+export function replacedJobs(view: View, manifests: readonly KubeManifest[]): readonly KubeObject[] {
+  return manifests.flatMap(({ object }) => {
+    const fact = changeFactOf(view, object);
+    return fact !== undefined && fact.live !== null && isReplaced(fact) ? [fact.live] : [];
+  });
+}
+
+/** Returns the plan's lines for the API server's warnings, for its refusal, and for a quota that is too small. */
+export function warningsOf(fact: KubeChangeFact | undefined): readonly Change[] {
+  if (fact?.dryRun === undefined) return [];
+  const { sent, dryRun } = fact;
+  // A refusal does not block the plan: an earlier object may remove its cause, as with a missing namespace or a new version of a CRD.
+  const refusal = dryRun.is === 'refused' && dryRun.status !== 404 ? [`its dry run fails: ${dryRun.message}`] : [];
+  const texts = dryRun.is === 'ok' ? [...(dryRun.warnings ?? []), ...aboveQuota(fact)] : refusal;
+  return texts.map((text) => ({ summary: `warning for ${titleOf(sent)}: ${text}` }));
+}
+
+function aboveQuota({ sent, used = {} }: KubeChangeFact): readonly string[] {
+  return Object.entries(amountsOf(sent)).flatMap(([name, limit]) => {
+    // Sums of millicores are not exact.
+    const amount = Math.round((used[name] ?? 0) * 1000) / 1000;
+    if (amount <= readQuantity(limit)) return [];
+    const text = /memory|storage/.test(name) ? size(amount) : amount;
+    const refused = name === 'requests.storage' ? 'new claims are refused' : 'new pods are refused, also after a drain';
+    return [`${name} is at ${text} already, above ${limit}, so ${refused}`];
+  });
+}
+
+/** A Job's pod template is immutable, so the API server answers a changed one with 422. */
+function isReplaced({ sent, dryRun }: KubeChangeFact): boolean {
+  return sent.apiVersion === 'batch/v1' && sent.kind === 'Job' && dryRun?.is === 'refused' && dryRun.status === 422;
+}
+
+function effectOnPods(fact: KubeChangeFact): string | null {
+  const { live, dryRun } = fact;
+  if (live === null) return null;
+  const { spec: before, status } = live as Shape;
+  if (isReplaced(fact)) {
+    const isOver = status?.conditions?.some(
+      (one) => ['Complete', 'Failed'].includes(one.type) && one.status === 'True',
+    );
+    return isOver === true ? null : 'its running pods are deleted';
+  }
+  const isPod = live.apiVersion === 'v1' && live.kind === 'Pod';
+  if (!isPod && !isWorkload(live)) return null;
+  if (dryRun?.is !== 'ok') return 'its pods may restart';
+  const { spec: after } = dryRun.object as Shape;
+  if (isPod) return canonicalJson(before) === canonicalJson(after) ? null : 'its containers may restart';
+  if (canonicalJson(before?.template) !== canonicalJson(after?.template)) return 'its pods restart';
+  return (after?.replicas ?? 0) < (before?.replicas ?? 0) ? 'some of its pods are deleted' : null;
+}
+
+/** Says to whom a new binding gives which role. Every add-on binds its own service accounts, so these are named only with `cluster-admin`. */
+function grantOf(object: KubeObject): string {
+  const { roleRef, subjects } = object as Shape;
+  if (!object.kind.endsWith('RoleBinding') || !Array.isArray(subjects)) return '';
+  const names = (subjects as NonNullable<Shape['subjects']>).flatMap((subject) => {
+    const { name = '', namespace } = subject ?? {};
+    if (namespace === undefined) return [name];
+    return roleRef?.name === 'cluster-admin' ? [`${namespace}/${name}`] : [];
+  });
+  return names.length === 0 ? '' : `: the role ${roleRef?.name} for ${list(names, 20)}`;
+}

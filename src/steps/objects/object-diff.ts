@@ -1,0 +1,30 @@
+import { APPLIED } from '../../desired/network.ts';
+import { canonicalJson } from '../../model/canonical-json.ts';
+import { isMap } from '../../model/fields.ts';
+import { type KubeObject, withoutServerFields } from '../../model/kube-object.ts';
+import { yamlText } from '../../render/yaml.ts';
+import { diffLines } from '../lib/diff.ts';
+
+/** The annotations that change with every apply. */
+const BOOKKEEPING = [APPLIED, 'deployment.kubernetes.io/revision', 'deprecated.daemonset.template.generation'];
+
+/** Returns the diff between an object and the result of a dry run. It is empty if they are equal. Of a Secret it shows only type, labels and the keys' names. */
+export function objectDiff(live: KubeObject, would: KubeObject): readonly string[] {
+  const [before, after] = [textOf(live, live), textOf(would, live)];
+  return before === after ? [] : diffLines(before, after);
+}
+
+function textOf(object: KubeObject, live: KubeObject): string {
+  const shown = object.kind === 'Secret' ? hidden(object, live) : withoutServerFields(object, BOOKKEEPING);
+  return yamlText(JSON.parse(canonicalJson(shown)));
+}
+
+/** Annotations are left out too, because tools keep copies of the data in them. */
+function hidden({ metadata: { labels }, type, data }: KubeObject, live: KubeObject): object {
+  const old = isMap(live.data) ? live.data : {};
+  const keys = Object.entries(isMap(data) ? data : {}).map(([key, value]) => [
+    key,
+    old[key] === value ? '(hidden)' : '(hidden, new value)',
+  ]);
+  return { metadata: { labels }, type, data: Object.fromEntries(keys) };
+}
