@@ -1,7 +1,7 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
-import { rightsObjects } from '../render/rights.ts';
+import { amountsOf, limitRange, rightsObjects } from '../render/rights.ts';
 import { addonManifests } from './addons.ts';
 import { stamped } from './network.ts';
 import type { OperatorFiles } from './operator-files.ts';
@@ -34,4 +34,22 @@ function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
   const { labels, annotations } = ofFiles.find(({ metadata }) => metadata.name === entry.metadata.name)?.metadata ?? {};
   const metadata = { ...entry.metadata, labels: { ...labels, ...entry.metadata.labels } };
   return { ...entry, metadata: annotations === undefined ? metadata : { ...metadata, annotations } };
+}
+
+/**
+ * Returns `rights` without the default requests that other LimitRanges give; `given` has their resources for each namespace. The API server takes LimitRanges
+ * in any order, so keelson's request could end up above another one's default limit.
+ */
+export function besideDefaults(
+  rights: readonly KubeManifest[],
+  given: ReadonlyMap<string, readonly string[]> | undefined,
+): readonly KubeManifest[] {
+  return rights.flatMap((manifest) => {
+    const { object, where } = manifest;
+    const { namespace = '' } = object.metadata;
+    const taken = object.kind === 'LimitRange' ? given?.get(namespace) : undefined;
+    if (taken === undefined) return [manifest];
+    const rest = Object.entries(amountsOf(object)).filter(([resource]) => !taken.includes(resource));
+    return limitRange(namespace, Object.fromEntries(rest)).map((one) => stamped({ object: one, where }));
+  });
 }

@@ -1,8 +1,9 @@
 import pLimit from 'p-limit';
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import { APPLIED } from '../desired/network.ts';
+import { KeelsonError } from '../model/errors.ts';
 import type { KubeObject } from '../model/kube-object.ts';
-import type { KubeApi, KubeCall, KubeGot } from '../ports/kube-api.ts';
+import type { KubeApi, KubeCall, KubeGot, KubeRefused } from '../ports/kube-api.ts';
 import { keyOf, refOf } from './kube-refs.ts';
 import { dataIn } from './kube-trust.ts';
 
@@ -19,12 +20,30 @@ export interface Applied {
   found: KubeObject;
 }
 
-/** Asks for the object of each manifest. The answers have the order of the manifests. */
+/**
+ * Asks for the object of each manifest. The answers have the order of the manifests. A timeout for a custom resource counts as a refusal of that kind only,
+ * because a silent conversion webhook causes it while the API server is well.
+ */
 export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: KubeCall): Promise<readonly Asked[]> {
-  return pLimit(AT_A_TIME).map(manifests, async ({ object: sent }) => ({
-    sent,
-    got: await kube.get(call, refOf(sent)),
-  }));
+  const silent = new Map<string, KubeGot>();
+  return pLimit(AT_A_TIME).map(manifests, async ({ object: sent }) => {
+    const kind = `${sent.apiVersion} ${sent.kind}`;
+    try {
+      return { sent, got: silent.get(kind) ?? (await kube.get(call, refOf(sent))) };
+    } catch (error) {
+      // The group of a custom resource always has a dot.
+      if (!(error instanceof KeelsonError) || error.code !== 'kube.timeout' || !sent.apiVersion.includes('.'))
+        throw error;
+      const got = unanswered(error);
+      silent.set(kind, got);
+      return { sent, got };
+    }
+  });
+}
+
+/** Returns a request that has failed without an answer as the API server's own timeout. */
+export function unanswered({ message }: KeelsonError): KubeRefused {
+  return { is: 'refused', status: 504, reason: 'Timeout', message };
 }
 
 export function foundIn(answers: readonly Asked[]): readonly Applied[] {

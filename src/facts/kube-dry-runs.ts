@@ -2,7 +2,7 @@ import pLimit from 'p-limit';
 import { APPLIED, vanishes } from '../desired/network.ts';
 import { asKeelsonError } from '../model/errors.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
-import { AT_A_TIME } from './kube-applied.ts';
+import { AT_A_TIME, unanswered } from './kube-applied.ts';
 import type { KubeChangeFact } from './kube-changes.ts';
 import { readQuotaUse } from './kube-quota-use.ts';
 import type { KubeFacts } from './types.ts';
@@ -31,7 +31,7 @@ export async function withDryRuns(
       if (failure === undefined) return [key, await tried(change, kube, call)] as const;
     } catch (error) {
       signal.throwIfAborted();
-      failure = { is: 'refused', status: 504, reason: 'Timeout', message: asKeelsonError(error).message };
+      failure = unanswered(asKeelsonError(error));
     }
     return [key, { ...change, dryRun: failure }] as const;
   });

@@ -17,7 +17,7 @@ const MARKS =
 const OF_THE_CLUSTER: ReadonlySet<string> = new Set(['kubeadm', 'kube-apiserver', 'kube-controller-manager']);
 
 /** Whether keelson has applied the object, or somebody has handed it over with the annotation. */
-function isKeelsons(found: KubeObject): boolean {
+export function isKeelsons(found: KubeObject): boolean {
   const isOwn = ({ manager, operation }: FieldOwner) => manager === FIELD_MANAGER && operation === 'Apply';
   return found.metadata.annotations?.[APPLIED] !== undefined || ownersOf(found).some(isOwn);
 }

@@ -1,21 +1,24 @@
 import pLimit from 'p-limit';
 import { APPLIED } from '../desired/network.ts';
+import { besideDefaults } from '../desired/rights.ts';
 import type { Desired } from '../desired/types.ts';
 import { canonicalJson } from '../model/canonical-json.ts';
+import { isMap } from '../model/fields.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { amountsOf, bindingNames, READERS, RIGHTS } from '../render/rights.ts';
 import { AT_A_TIME, askFor, foundIn } from './kube-applied.ts';
+import { isKeelsons } from './kube-owners.ts';
 import { keyOf } from './kube-refs.ts';
-import type { KubeRightFact } from './types.ts';
+import type { KubeClusterFact, KubeRightFact } from './types.ts';
 
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
 /** Bindings are queried by name, not by label. Otherwise a user could keep their rights by removing the label from a binding. */
 const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
-  ...['Namespace', 'LimitRange', 'ResourceQuota'].map((kind) => ({
+  ...['Namespace', 'ResourceQuota'].map((kind) => ({
     kind: { apiVersion: 'v1', kind },
     select: { labels: RIGHTS },
   })),
@@ -28,21 +31,29 @@ const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
   })),
 ];
 
+const LIMIT_RANGE = { apiVersion: 'v1', kind: 'LimitRange' };
+
+type Rights = Pick<KubeClusterFact, 'rights' | 'otherDefaults'>;
+
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
-export async function readRights(
-  { rights }: Desired,
-  kube: KubeApi,
-  call: KubeCall,
-): Promise<ReadonlyMap<string, KubeRightFact> | null> {
-  const lists = await pLimit(AT_A_TIME).map(queries, async ({ kind, select }) => ({
+export async function readRights({ rights, addons }: Desired, kube: KubeApi, call: KubeCall): Promise<Rights | null> {
+  // The LimitRanges of others matter only if keelson has default requests to give.
+  const hasDefaults = rights.some(({ object }) => object.kind === LIMIT_RANGE.kind);
+  const ranges = { kind: LIMIT_RANGE, select: hasDefaults ? {} : { labels: RIGHTS } };
+  const lists = await pLimit(AT_A_TIME).map([ranges, ...queries], async ({ kind, select }) => ({
     kind,
     listed: await listAll(kube, call, kind, select),
   }));
-  const sent = new Map(rights.map(({ object }) => [keyOf(object), object]));
+  const others = lists.flatMap(({ kind, listed }) =>
+    kind === LIMIT_RANGE && listed.is === 'ok' ? listed.objects.filter((one) => !isOwnRange(one)) : [],
+  );
+  const coming = addons.flatMap(({ manifests }) => manifests).filter(({ object }) => object.kind === LIMIT_RANGE.kind);
+  const otherDefaults = defaultsIn([...others, ...coming.map(({ object }) => object)]);
+  const sent = new Map(besideDefaults(rights, otherDefaults).map(({ object }) => [keyOf(object), object]));
   const found = new Map<string, KubeRightFact>();
   for (const { kind, listed } of lists) {
     if (listed.is !== 'ok') return null;
-    for (const one of listed.objects.filter(isOwn)) {
+    for (const one of listed.objects.filter(kind === LIMIT_RANGE ? isOwnRange : isOwn)) {
       const object = { ...one, ...kind };
       const key = keyOf(object);
       const wanted = sent.get(key);
@@ -55,7 +66,30 @@ export async function readRights(
   const answers = await askFor(unlisted, kube, call);
   if (answers.some(({ got }) => got.is === 'refused')) return null;
   for (const one of foundIn(answers)) found.set(keyOf(one.sent), { object: one.found, digest: '' });
-  return found;
+  return { rights: found, ...(otherDefaults.size === 0 ? {} : { otherDefaults }) };
+}
+
+/** Returns, for each namespace, the resources for which these LimitRanges give containers a request. The API server derives one from any bound. */
+function defaultsIn(ranges: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
+  const given = new Map<string, readonly string[]>();
+  for (const {
+    metadata: { namespace = 'default' },
+    spec,
+  } of ranges) {
+    const limits = isMap(spec) && Array.isArray(spec.limits) ? spec.limits.filter(isMap) : [];
+    const resources = limits
+      .filter(({ type }) => type === 'Container')
+      .flatMap((limit) => [limit.defaultRequest, limit.default, limit.max, limit.min].filter(isMap))
+      .flatMap((amounts) => Object.keys(amounts));
+    given.set(namespace, [...(given.get(namespace) ?? []), ...resources]);
+  }
+  return given;
+}
+
+/** Whether keelson has made the LimitRange, even if somebody has removed its label. */
+function isOwnRange(range: KubeObject): boolean {
+  const { name, labels } = range.metadata;
+  return labels?.[RIGHTS] === undefined ? name === 'keelson' && isKeelsons(range) : isOwn(range);
 }
 
 /** Whether the object is keelson's original, and not a copy that somebody made in another namespace. The label names the original's namespace. */

@@ -130,7 +130,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     const network = foundIn(ofNetwork);
     const changes = new Map([
       ...changesIn(ofNetwork),
-      ...changedLimits(desired.rights, rights),
+      ...changedLimits(desired.rights, rights.rights),
       ...(addons?.changes ?? []),
     ]);
     const own = [...there, ...network.map(({ found }) => found)];
@@ -164,7 +164,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...(addons === null ? {} : { addons: addons.fact }),
       ...(changes.size === 0 ? {} : { changes }),
       ...(hooks.size === 0 ? {} : { hooks }),
-      rights,
+      ...rights,
       workloads: [...own.flatMap(workloadFact), ...(addons?.workloads ?? [])],
       dns: dnsFact(madeBy('Deployment', 'coredns'), dnsLists),
     };

@@ -439,6 +439,8 @@ export interface KubeClusterFact {
   hooks?: ReadonlyMap<string, KubeObject>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */
   rights: ReadonlyMap<string, KubeRightFact>;
+  /** For each namespace, the resources for which LimitRanges of others give default requests. */
+  otherDefaults?: ReadonlyMap<string, readonly string[]>;
   /** Absent when the cluster has no add-ons, and cluster.yaml lists none. */
   addons?: KubeAddonsFact;
   /** The DaemonSets and Deployments of kubeadm, the pod network and the add-ons. A workload is left out until its controller has seen it. */

@@ -116,20 +116,17 @@ function limits({ name, quota }: Namespace): readonly KubeObject[] {
     ...(cpu === undefined ? {} : { cpu: DEFAULT_REQUESTS.cpu }),
     ...(memory === undefined ? {} : { memory: DEFAULT_REQUESTS.memory }),
   };
-  const asks = Object.keys(defaultRequest).length > 0;
   return [
-    ...(asks
-      ? [
-          {
-            apiVersion: 'v1',
-            kind: 'LimitRange',
-            metadata: metadata('keelson', name),
-            spec: { limits: [{ type: 'Container', defaultRequest }] },
-          },
-        ]
-      : []),
+    ...limitRange(name, defaultRequest),
     { apiVersion: 'v1', kind: 'ResourceQuota', metadata: metadata('keelson', name), spec: { hard } },
   ];
+}
+
+/** Returns the LimitRange with these default requests for containers, or nothing if there are none. */
+export function limitRange(namespace: string, defaultRequest: Amounts): readonly KubeObject[] {
+  if (Object.keys(defaultRequest).length === 0) return [];
+  const spec = { limits: [{ type: 'Container', defaultRequest }] };
+  return [{ apiVersion: 'v1', kind: 'LimitRange', metadata: metadata('keelson', namespace), spec }];
 }
 
 type Amounts = Readonly<Record<string, string>>;

@@ -311,3 +311,60 @@ describe('the plan', () => {
     ]);
   });
 });
+
+it('a quota adds no default request that the namespace’s own LimitRange gives', async () => {
+  const step = spaces({ name: 'ranged', quota: { cpu: 4, memory: '8Gi' } });
+  await step.apply();
+  const range = (name: string, limits: readonly object[] = []): KubeObject => ({
+    apiVersion: 'v1',
+    kind: 'LimitRange',
+    metadata: { name, namespace: 'ranged' },
+    spec: { limits },
+  });
+  await plane.create(range('memory', [{ type: 'Container', default: { memory: '64Mi' } }]));
+  await step.apply();
+  expect((await live(range('keelson'))).spec).toEqual({
+    limits: [{ type: 'Container', defaultRequest: { cpu: '100m' } }],
+  });
+  await plane.create(range('cpu', [{ type: 'Container', max: { cpu: '50m' } }]));
+  await step.apply();
+  expect(await Promise.all(['keelson', 'memory', 'cpu'].map((name) => exists(range(name))))).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});
+
+it('an object waits for a webhook that was applied just before it', async () => {
+  const template = { metadata: { labels: { app: 'hook' } }, spec: podWith('hook:1') };
+  const server = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'hook', namespace: 'default' },
+    spec: { selector: { matchLabels: { app: 'hook' } }, template },
+  };
+  const hook = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'starting' },
+    webhooks: [
+      {
+        name: 'starting.example.com',
+        clientConfig: { service: { namespace: 'default', name: 'hook' } },
+        rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'], operations: ['CREATE'] }],
+        objectSelector: { matchLabels: { checked: 'yes' } },
+        admissionReviewVersions: ['v1'],
+        sideEffects: 'None',
+      },
+    ],
+  };
+  const pool = { ...map('pool', {}), metadata: { name: 'pool', namespace: 'default', labels: { checked: 'yes' } } };
+  await plane.create(hook);
+  await plane.until('the webhook is called', async () => (await api.preview(call, pool)).is === 'refused');
+  const notes: string[] = [];
+  const applied = addon(server, pool).apply((note) => notes.push(note));
+  await expect.poll(() => notes[0]).toMatch(/^waiting for the new pods: .*failed calling webhook/);
+  ok(await api.remove(call, refOf(hook)));
+  await applied;
+  expect(await exists(pool)).toBe(true);
+});

@@ -19,7 +19,7 @@ export interface ObjectStep {
   /** Returns the step's lines in the plan, or its refusal. */
   readonly plan: () => Promise<string[]>;
   /** Runs the step, and throws if it is still needed afterwards. */
-  readonly apply: () => Promise<void>;
+  readonly apply: (note?: (text: string) => void) => Promise<void>;
 }
 
 /** `spec` has further fields of cluster.yaml. `own` has the objects of ./own.yaml: the first is in line 1, the second in line 3, and so on. */
@@ -54,8 +54,8 @@ export function objectStep(
     if (found.is === 'blocked') return [`${found.finding.code}: ${found.finding.message}`];
     return found.is === 'needed' ? found.changes.map(({ summary }) => summary) : [];
   };
-  const apply = async (): Promise<void> => {
-    await step.apply(worldWith({ kube: api, clock }), await view());
+  const apply: ObjectStep['apply'] = async (note = () => {}) => {
+    await step.apply(worldWith({ kube: api, clock, note }), await view());
     const left = await plan();
     if (left.length > 0) throw new Error(`the step is still needed: ${left.join('; ')}`);
   };

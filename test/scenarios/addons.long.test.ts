@@ -1,12 +1,13 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { configDigest } from '../../src/config/digest.ts';
 import { readKubeManifests } from '../../src/config/fields/kube-manifests.ts';
 import { ClusterConfig } from '../../src/config/schema.ts';
 import { desire } from '../../src/desired/desire.ts';
 import { noFiles } from '../../src/desired/operator-files.ts';
+import { KeelsonError } from '../../src/model/errors.ts';
 import { renderFiles } from '../../src/operations/render.ts';
 import type { Subject } from '../../src/operations/run.ts';
 import { makePlan } from '../../src/operations/run.ts';
@@ -151,4 +152,60 @@ it('an unchanged cluster costs no dry run, and a changed object one for each pla
   }
   expect(await dryRuns(withText(settings('default')))).toEqual([]);
   expect(await dryRuns(withText(settings('default').replace('file', 'edit')))).toEqual(['settings']);
+});
+
+it('a silent conversion webhook hides only its own objects, so the pod network is still repaired', async () => {
+  const peers = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: peers.example.com}
+spec: {group: example.com, names: {kind: Peer, plural: peers}}
+---
+apiVersion: example.com/v1
+kind: Peer
+metadata: {name: router, namespace: default}
+`;
+  const subject = having({ addons: ['./own.yaml'] }, peers);
+  const sim = await runningCluster(shape, 1);
+  await applied(sim, subject);
+  const flannel = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-flannel', name: 'kube-flannel-cfg' };
+  sim.kube.stores()[0]?.remove(flannel);
+  const process = sim.process();
+  const { kube } = process.ports;
+  const get: typeof kube.get = async (call, ref) => {
+    if (ref.kind === 'Peer' && find(sim, flannel) === undefined) throw new KeelsonError('kube.timeout', 'no answer');
+    return kube.get(call, ref);
+  };
+  expect(await applied(sim, subject, { ...process, ports: { ...process.ports, kube: { ...kube, get } } })).toBe('done');
+  expect(find(sim, flannel)).toBeDefined();
+});
+
+describe('an object whose kind an operator of the same file defines', () => {
+  const file = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: operator, namespace: default}
+---
+apiVersion: example.com/v1
+kind: Installation
+metadata: {name: default, namespace: default}
+`;
+  const subject = having({ addons: ['./own.yaml'] }, file);
+
+  it('is applied when the operator has started', async () => {
+    const sim = await runningCluster(shape, 1);
+    const definition = {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'installations.example.com' },
+      spec: { group: 'example.com', names: { kind: 'Installation' } },
+    };
+    const started = sim.clock.sleep(90_000).then(() => sim.kube.stores()[0]?.put(definition, 'operator'));
+    expect(await applied(sim, subject)).toBe('done');
+    await started;
+  });
+
+  it('fails in the end if the kind never comes', async () => {
+    expect(await applied(await runningCluster(shape, 1), subject)).toMatch(
+      /^kube\.refused: .*own\.yaml:5: Installation/,
+    );
+  });
 });

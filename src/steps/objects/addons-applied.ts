@@ -51,10 +51,12 @@ export const addonsApplied = defineStep({
     const call = { on: cluster.through, signal: world.signal };
     const hooks = view.desired.addons.flatMap((addon) => startedHooks(view, fileOf(view, addon)));
     await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
+    const earlier: KubeManifest[] = [];
     for (const addon of view.desired.addons) {
       await mustRemove(world, call, replacedJobs(view, missing(view, addon)));
       // The other objects come first, because one of them may be the webhook without which an object cannot be read.
-      await mustApply(world, call, missing(view, addon));
+      await mustApply(world, call, missing(view, addon), earlier);
+      earlier.push(...missing(view, addon));
       const [problem] = unreadOf(view, addon);
       if (problem !== undefined) throw new KeelsonError('kube.refused', problem, { host: call.on });
     }

@@ -16,6 +16,12 @@ export interface ApplyOptions {
   establishMs: number;
   /** Whether to take over fields that other managers own. */
   force?: boolean;
+  /** Called when the server does not take a manifest. `again` sends it once more. The result counts in place of `answer`. */
+  retry?: (
+    answer: KubeApplied,
+    again: () => Promise<KubeApplied>,
+    applied: readonly KubeObject[],
+  ) => Promise<KubeApplied>;
 }
 
 const POLL_MS = 250;
@@ -28,7 +34,7 @@ export async function applyManifests(
   api: Pick<KubeApi, 'apply' | 'get'>,
   call: KubeCall,
   manifests: readonly KubeManifest[],
-  { clock, establishMs, force = false }: ApplyOptions,
+  { clock, establishMs, force = false, retry }: ApplyOptions,
 ): Promise<ManifestsApplied> {
   const end = clock.monotonicMs() + establishMs;
   const definitions = manifests.filter(({ object }) => rankOf(object) === DEFINITION);
@@ -52,6 +58,8 @@ export async function applyManifests(
       await clock.sleep(POLL_MS, call.signal);
       answer = await api.apply(call, object, { force });
     }
+    if (answer.is !== 'ok' && retry !== undefined)
+      answer = await retry(answer, () => api.apply(call, object, { force }), objects);
     if (answer.is !== 'ok') return { is: 'not-applied', manifest, answer };
     objects.push(answer.object);
     if (answer.made) made += 1;

@@ -3,12 +3,15 @@ import { APPLIED, vanishes } from '../../desired/network.ts';
 import { keyOf, refOf } from '../../facts/kube-refs.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { KubeCall } from '../../ports/kube-api.ts';
+import type { KubeApplied, KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { applyManifests } from './apply-manifests.ts';
+import { waitUntil } from '../lib/wait.ts';
+import { type ApplyOptions, applyManifests } from './apply-manifests.ts';
 
 /** How long to wait until the API server serves the kinds that manifests define. */
 const ESTABLISH_MS = 30_000;
+/** How long to wait for a webhook or an operator that was just applied. Its image has to be pulled first. */
+const START_MS = 300_000;
 
 /** Returns the manifests that the cluster does not have in this version. A Job that has deleted itself counts as applied if the last manifest is. */
 export function unapplied(
@@ -30,17 +33,53 @@ export function isWorkload({ apiVersion, kind }: KubeObject): boolean {
   return apiVersion === 'apps/v1' && ['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'].includes(kind);
 }
 
-/** Applies manifests, and takes their fields over from other managers. Rejects with `kube.refused`. */
-export async function mustApply(world: World, call: KubeCall, manifests: readonly KubeManifest[]): Promise<void> {
-  const options = { clock: world.clock, establishMs: ESTABLISH_MS, force: true };
-  const applied = await applyManifests(world.kube, call, manifests, options);
+/**
+ * Applies manifests, and takes their fields over from other managers. `earlier` has the manifests that the step has applied just before. Rejects with
+ * `kube.refused`.
+ */
+export async function mustApply(
+  world: World,
+  call: KubeCall,
+  manifests: readonly KubeManifest[],
+  earlier: readonly KubeManifest[] = [],
+): Promise<void> {
+  const retry: ApplyOptions['retry'] = async (first, again, objects) => {
+    const isStarting = objects.some(isWorkload) || earlier.some(({ object }) => isWorkload(object));
+    return isStarting && awaitsProgram(first) ? whenStarted(world, first, again) : first;
+  };
+  const applied = await applyManifests(world.kube, call, manifests, {
+    clock: world.clock,
+    establishMs: ESTABLISH_MS,
+    force: true,
+    retry,
+  });
   if (applied.is === 'ok') return;
   const { where, object } = applied.manifest;
   const why = applied.is === 'late' ? `serve it: ${applied.state}` : `take it: ${applied.answer.message}`;
   const message = `${where}: ${titleOf(object)}: the API server of ${call.on} does not ${why}`;
-  const isWrong = applied.is === 'not-applied' && (applied.answer.is !== 'refused' || applied.answer.status < 429);
-  const advice = isWrong && where.includes(':') ? { action: `Correct ${where}, and run keelson apply again.` } : {};
-  throw new KeelsonError('kube.refused', message, { host: call.on, ...advice });
+  const action = applied.is === 'not-applied' && where.includes(':') ? adviceFor(applied.answer, where) : undefined;
+  throw new KeelsonError('kube.refused', message, { host: call.on, ...(action === undefined ? {} : { action }) });
+}
+
+/** Whether the answer may change when a workload has started: an operator may define the kind, and the API server answers 500 while a webhook is down. */
+function awaitsProgram(answer: KubeApplied): boolean {
+  return answer.is === 'unknown-kind' || (answer.is === 'refused' && answer.status >= 500);
+}
+
+/** Sends a manifest again until the answer no longer depends on a starting workload. Returns the last answer. */
+async function whenStarted(world: World, first: KubeApplied, again: () => Promise<KubeApplied>): Promise<KubeApplied> {
+  let answer = first;
+  await waitUntil(world, { withinMs: START_MS, everyMs: 2000, mayStop: true, tells: true }, async () => {
+    answer = await again();
+    return answer.is !== 'ok' && awaitsProgram(answer) ? `waiting for the new pods: ${answer.message}` : null;
+  });
+  return answer;
+}
+
+function adviceFor(answer: Exclude<KubeApplied, { is: 'ok' }>, where: string): string | undefined {
+  if (answer.is === 'unknown-kind')
+    return `If an operator defines this kind, check that its pods run. Otherwise correct ${where}. Then run keelson apply again.`;
+  return answer.is === 'refused' && answer.status >= 429 ? undefined : `Correct ${where}, and run keelson apply again.`;
 }
 
 /** Deletes objects in their order, unless they were created again meanwhile. Rejects with `kube.refused`. */

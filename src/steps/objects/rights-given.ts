@@ -1,5 +1,6 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { APPLIED } from '../../desired/network.ts';
+import { besideDefaults } from '../../desired/rights.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
@@ -31,7 +32,7 @@ export const rightsGiven = defineStep({
   reads: () => ['kube'],
   judge: (_params, view) => {
     const known = clusterOf(view)?.rights;
-    const kept = new Set(view.desired.rights.map(({ object }) => keyOf(object)));
+    const kept = new Set(wantedRights(view).map(({ object }) => keyOf(object)));
     return needed([
       ...missing(view).flatMap(({ object }) => [
         { summary: changeOf(view, known?.get(keyOf(object))?.object, object) },
@@ -58,9 +59,13 @@ export const rightsGiven = defineStep({
   },
 });
 
+function wantedRights(view: View): readonly KubeManifest[] {
+  return besideDefaults(view.desired.rights, clusterOf(view)?.otherDefaults);
+}
+
 function missing(view: View): readonly KubeManifest[] {
   const known = clusterOf(view)?.rights;
-  return view.desired.rights.filter(
+  return wantedRights(view).filter(
     ({ object }) => known?.get(keyOf(object))?.digest !== object.metadata.annotations?.[APPLIED],
   );
 }
@@ -70,7 +75,7 @@ function missing(view: View): readonly KubeManifest[] {
  * the API server does not allow changes to `roleRef`.
  */
 function surplus(view: View): readonly KubeRightFact[] {
-  const wanted = new Map(view.desired.rights.map(({ object }) => [keyOf(object), object]));
+  const wanted = new Map(wantedRights(view).map(({ object }) => [keyOf(object), object]));
   const known = [...(clusterOf(view)?.rights ?? [])];
   return known.flatMap(([key, right]) => {
     const now = wanted.get(key);
@@ -116,7 +121,9 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
 /** Returns the amounts that keelson sets or removes, each with the present value if that differs. */
 function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
   const old = before === undefined ? undefined : amountsOf(before);
-  const would = dryRun?.is === 'ok' ? amountsOf(dryRun.object) : old;
+  // A LimitRange's list is replaced as a whole, but a quota keeps the keys of others.
+  const kept = dryRun?.is === 'ok' ? amountsOf(dryRun.object) : old;
+  const would = after.kind === 'LimitRange' ? amountsOf(after) : kept;
   const gone = Object.keys(old ?? {}).flatMap((name) => (would?.[name] === undefined ? [[name, 'none'] as const] : []));
   return [...Object.entries(amountsOf(after)), ...gone]
     .map(([name, amount]) => {
