@@ -54,9 +54,15 @@ function complete({
 /** Returns the part of the schema for a path; undefined when the path does not exist. */
 export function schemaAt(root: JsonSchema, path: Path): JsonSchema | undefined {
   return path.reduce<JsonSchema | undefined>(
-    (schema, part) => (typeof part === 'number' ? schema?.items : own(schema?.properties, part)),
+    (schema, part) => (typeof part === 'number' ? itemsOf(schema) : own(schema?.properties, part)),
     root,
   );
+}
+
+/** Returns the schema of a list's items. If an item may be text or a mapping, the result has the mapping's fields. */
+function itemsOf(list: JsonSchema | undefined): JsonSchema | undefined {
+  const properties = list?.items?.anyOf?.find((one) => one.properties !== undefined)?.properties;
+  return properties === undefined ? list?.items : { ...list?.items, properties };
 }
 
 function own(properties: Readonly<Record<string, JsonSchema>> | undefined, key: string): JsonSchema | undefined {

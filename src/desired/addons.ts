@@ -1,10 +1,11 @@
-import { type AddonName, isAddonName, LOCAL_DNS } from '../config/fields/addons.ts';
+import { type AddonName, addonEntries, isAddonName, LOCAL_DNS } from '../config/fields/addons.ts';
 import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { METRICS_SERVER_IMAGE, metricsServerObjects } from '../render/addons/metrics-server.ts';
 import { NODE_LOCAL_DNS_IMAGE, nodeLocalDnsObjects } from '../render/addons/node-local-dns.ts';
 import { NODE_PROBLEM_DETECTOR_IMAGE, nodeProblemDetectorObjects } from '../render/addons/node-problem-detector.ts';
+import { inNamespace } from './default-namespace.ts';
 import { withoutHooks } from './hooks.ts';
 import { allStamped } from './network.ts';
 import type { OperatorFiles } from './operator-files.ts';
@@ -50,6 +51,16 @@ export function asCopy(object: KubeObject): KubeObject {
   return mark === undefined ? object : { ...object, metadata: { ...object.metadata, labels } };
 }
 
+/** Returns all manifests in the file of an entry of `spec.addons`, also those that keelson does not apply. */
+export function addonFile(
+  { spec }: ClusterConfig,
+  entry: string,
+  files: OperatorFiles['addons'],
+): readonly KubeManifest[] {
+  const listed = spec.addons?.filter((one) => typeof one !== 'string').find(({ file }) => file === entry);
+  return inNamespace(files?.[entry] ?? [], listed?.namespace);
+}
+
 /** Returns the manifests of an entry of `spec.addons`. */
 export function addonManifests(
   config: ClusterConfig,
@@ -57,7 +68,10 @@ export function addonManifests(
   files: OperatorFiles['addons'],
 ): readonly KubeManifest[] {
   if (!isAddonName(entry))
-    return withoutHooks(files?.[entry] ?? []).map(({ object, where }) => ({ object: asCopy(object), where }));
+    return withoutHooks(addonFile(config, entry, files)).map(({ object, where }) => ({
+      object: asCopy(object),
+      where,
+    }));
   return namedAddons[entry].objects(config).map((object) => {
     const labels = { ...object.metadata.labels, 'k8s-app': entry, [ADDON]: entry };
     return { object: { ...object, metadata: { ...object.metadata, labels } }, where: entry };
@@ -73,7 +87,7 @@ export function addonsOf(
   files: OperatorFiles,
   others: readonly KubeManifest[],
 ): readonly Addon[] {
-  const { addons = [] } = config.spec;
+  const addons = addonEntries(config.spec.addons);
   if (addons.length === 0) return [];
   const made = new Set(others.map(({ object }) => identityOf(object)));
   return addons.map((entry) => {

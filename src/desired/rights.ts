@@ -1,3 +1,4 @@
+import { addonEntries } from '../config/fields/addons.ts';
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
@@ -17,7 +18,7 @@ export function rightsOf(
 ): readonly KubeManifest[] {
   const made = new Set(namespacesIn(network).map(({ metadata }) => metadata.name));
   const ofAddons = namespacesIn(
-    (config.spec.addons ?? []).flatMap((entry) => addonManifests(config, entry, files.addons)),
+    addonEntries(config.spec.addons).flatMap((entry) => addonManifests(config, entry, files.addons)),
   );
   return rightsObjects(config.spec)
     .filter(({ kind, metadata }) => kind !== 'Namespace' || !made.has(metadata.name))

@@ -1,3 +1,4 @@
+import { addonFile } from '../desired/addons.ts';
 import { hooksThatRun } from '../desired/hooks.ts';
 import { APPLIED } from '../desired/network.ts';
 import type { Desired } from '../desired/types.ts';
@@ -8,11 +9,14 @@ import { keyOf } from './kube-refs.ts';
 
 /** Reads the Jobs and pods that an earlier keelson has created from hooks that must not run. The keys are those of their manifests. */
 export async function readHooks(
-  { files }: Desired,
+  { config, files, addons }: Desired,
   kube: KubeApi,
   call: KubeCall,
 ): Promise<ReadonlyMap<string, KubeObject>> {
-  const hooks = hooksThatRun([files.manifests, ...Object.values(files.addons ?? {})].flat());
+  const hooks = hooksThatRun([
+    ...files.manifests,
+    ...addons.flatMap(({ entry }) => addonFile(config, entry, files.addons)),
+  ]);
   const own = foundIn(await askFor(hooks, kube, call)).filter(
     ({ found: { metadata } }) =>
       metadata.annotations?.[APPLIED] !== undefined && metadata.deletionTimestamp === undefined,

@@ -77,7 +77,7 @@ export const errorCodes = {
   },
   'config.addon': {
     exit: 1,
-    when: 'An entry of spec.addons is listed twice, or cannot work with the other settings.',
+    when: 'An entry of spec.addons is listed twice, needs a namespace, or cannot work with the other settings.',
     action: 'Correct cluster.yaml as the message says.',
   },
   'config.monitoring': {

@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isAddonName } from '../config/fields/addons.ts';
+import { addonEntries, isAddonName } from '../config/fields/addons.ts';
 import { addonManifests, asCopy } from '../desired/addons.ts';
 import { CERTIFICATE_MODE, etcdCa } from '../desired/certificates.ts';
 import { desire } from '../desired/desire.ts';
@@ -182,7 +182,7 @@ function vaultFiles({ cluster, caCertificate }: Desired): Rendered[] {
 
 /** Renders the Kubernetes objects of the pod network and of each named add-on. The user's own add-ons are left out, because they may hold secrets. */
 function objectFiles({ config, network }: Desired): Rendered[] {
-  const named = (config.spec.addons ?? []).filter(isAddonName);
+  const named = addonEntries(config.spec.addons).filter(isAddonName);
   const all = [
     { entry: 'pod-network', manifests: network },
     ...named.map((entry) => ({ entry, manifests: addonManifests(config, entry, {}) })),

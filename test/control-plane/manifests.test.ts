@@ -368,3 +368,29 @@ it('an object waits for a webhook that was applied just before it', async () => 
   await applied;
   expect(await exists(pool)).toBe(true);
 });
+
+describe('a file whose objects state no namespace', () => {
+  const account = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } });
+  const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'tool' } };
+
+  it('is refused until its entry has one', async () => {
+    const file = [namespace('tool'), account('tool'), role];
+    expect(await addon(...file).plan()).toEqual([
+      'config.addon: ./own.yaml has objects that state no namespace: ServiceAccount tool (./own.yaml:3)',
+    ]);
+    const step = objectStep(plane, addonsApplied, { addons: [{ file: './own.yaml', namespace: 'tool' }] }, file);
+    expect(await step.plan()).toEqual([
+      'create Namespace tool of ./own.yaml:1',
+      'create ServiceAccount tool/tool of ./own.yaml:3',
+      'create ClusterRole tool of ./own.yaml:5',
+    ]);
+    await step.apply();
+    expect(await exists({ ...account('tool'), metadata: { name: 'tool', namespace: 'tool' } })).toBe(true);
+  });
+
+  it('stays in default if an earlier keelson has put it there', async () => {
+    ok(await api.apply(call, stamped({ object: account('earlier'), where: '' }).object));
+    expect(await addon(account('earlier')).plan()).toEqual([]);
+    await addon(account('earlier'), account('later')).apply();
+  });
+});

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { said } from '../yaml/problem-text.ts';
-import { operatorPath } from './grammar.ts';
+import { dnsLabel, operatorPath } from './grammar.ts';
 
 /** The add-ons whose manifests keelson has. */
 export const addonNames = ['metrics-server', 'node-local-dns', 'node-problem-detector'] as const;
@@ -13,15 +13,39 @@ export function isAddonName(entry: string): entry is AddonName {
   return addonNames.some((name) => name === entry);
 }
 
+const FileInNamespace = z.strictObject({
+  file: operatorPath
+    .refine((path) => !isAddonName(path), { error: said('is no file', 'write the name of the add-on alone') })
+    .meta({ description: 'A file of manifests, relative to this file.', examples: ['./argocd/install.yaml'] }),
+  namespace: dnsLabel.meta({
+    description: 'Namespace of the objects that state none, as with `kubectl apply -n`.',
+    examples: ['argocd'],
+  }),
+});
+
 export const Addons = z
   .array(
-    // A path has a slash or a dot, so that a misspelt name is not taken for a file.
-    operatorPath.refine((entry) => isAddonName(entry) || /[./]/.test(entry), {
-      error: said('is no add-on that keelson knows', `write ${addonNames.join(', ')}, or a path such as ./flux.yaml`),
-    }),
+    z.union(
+      [
+        // A path has a slash or a dot, so that a misspelt name is not taken for a file.
+        operatorPath.refine((entry) => isAddonName(entry) || /[./]/.test(entry), {
+          error: said(
+            'is no add-on that keelson knows',
+            `write ${addonNames.join(', ')}, or a path such as ./flux.yaml`,
+          ),
+        }),
+        FileInNamespace,
+      ],
+      { error: said('is not a valid add-on', 'write a name, a path, or { file: ./install.yaml, namespace: argocd }') },
+    ),
   )
   .meta({
     description:
-      'What is applied when the cluster works: `metrics-server`, `node-local-dns`, `node-problem-detector`, and files of manifests, relative to this file. Objects that a GitOps program has taken over are left alone.',
+      'What is applied when the cluster works: `metrics-server`, `node-local-dns`, `node-problem-detector`, and files of manifests, relative to this file. `{ file, namespace }` gives a namespace to the objects that state none. Objects that a GitOps program has taken over are left alone.',
     examples: [['metrics-server', './gitops/flux.yaml']],
   });
+
+/** Returns the name or the path of each entry. */
+export function addonEntries(addons: Readonly<z.output<typeof Addons>> = []): readonly string[] {
+  return addons.map((entry) => (typeof entry === 'string' ? entry : entry.file));
+}

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
-import { isAddonName } from '../../config/fields/addons.ts';
+import { addonEntries, isAddonName } from '../../config/fields/addons.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
@@ -94,7 +94,8 @@ async function readAddons(
   folder: string,
   network: readonly KubeManifest[],
 ): Promise<Record<string, KubeManifest[]>> {
-  const { addons = [], kubernetesVersion } = config.spec;
+  const { kubernetesVersion } = config.spec;
+  const addons = addonEntries(config.spec.addons);
   const files: Record<string, KubeManifest[]> = {};
   for (const [n, entry] of addons.entries())
     if (!isAddonName(entry)) files[entry] = await readManifestFile(entry, folder, `spec.addons[${n}]`);

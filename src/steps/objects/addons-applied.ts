@@ -1,6 +1,7 @@
 import { isAddonName, LOCAL_DNS } from '../../config/fields/addons.ts';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
-import { type Addon, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
+import { type Addon, addonFile, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
+import { withoutNamespace } from '../../desired/default-namespace.ts';
 import { APPLIED } from '../../desired/network.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
@@ -8,6 +9,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { list } from '../../model/text.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
@@ -35,8 +37,10 @@ export const addonsApplied = defineStep({
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
-    const foreign = foreignObjects(view, manifests);
-    if (foreign !== null) return { is: 'blocked', finding: foreign };
+    const [refusal = foreignObjects(view, manifests)] = view.desired.addons.flatMap((addon) =>
+      needsNamespace(view, addon),
+    );
+    if (refusal !== null) return { is: 'blocked', finding: refusal };
     const deleted = left.map((object) => deletionOf(view, object));
     const applied = view.desired.addons.flatMap((addon) =>
       withHooks(view, fileOf(view, addon), changesOf(view, addon)),
@@ -63,15 +67,36 @@ export const addonsApplied = defineStep({
   },
 });
 
-/** Returns all manifests in an add-on's file, also those that keelson does not apply. */
 function fileOf({ desired }: View, { entry }: Addon): readonly KubeManifest[] {
-  return desired.files.addons?.[entry] ?? [];
+  return addonFile(desired.config, entry, desired.files.addons);
 }
 
 function cacheInUse({ desired }: View): Finding {
   const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS sends pods to it at ${LOCAL_DNS}`;
   const action = `List the add-on again, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Restart the pods, and then remove the add-on.`;
   return finding('config.addon', 'error', message, { action });
+}
+
+/**
+ * Refuses a file that expects `kubectl apply -n`, because its objects would land in `default`. A file stays as it is if such objects are there already, or may
+ * come with a restored backup.
+ */
+function needsNamespace(view: View, addon: Addon): readonly Finding[] {
+  const fact = clusterOf(view)?.addons;
+  const all = withoutNamespace(addon.manifests);
+  const isThere = ({ object }: KubeManifest) =>
+    fact?.applied.has(keyOf(object)) === true || fact?.unread.has(keyOf(object)) === true;
+  if (all.length === 0 || all.some(isThere) || (fact === undefined && view.desired.cluster.seed !== null)) return [];
+  const names = missing(view, addon).flatMap((one) =>
+    all.includes(one) ? [`${titleOf(one.object)} (${one.where})`] : [],
+  );
+  if (names.length === 0) return [];
+  const action = `Write the entry of spec.addons as { file: ${addon.entry}, namespace: NAME }, with the namespace that the file expects.`;
+  return [
+    finding('config.addon', 'error', `${addon.entry} has objects that state no namespace: ${list(names, 3)}`, {
+      action,
+    }),
+  ];
 }
 
 function isCache({ kind, metadata }: KubeObject): boolean {
