@@ -9,7 +9,7 @@ export interface ServingConfig {
     pki: { signKubelets?: boolean | undefined };
     kubelet?: Readonly<Record<string, unknown>>;
     monitoring?: unknown;
-    addons?: readonly string[] | undefined;
+    addons?: readonly unknown[] | undefined;
   };
 }
 

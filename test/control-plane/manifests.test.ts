@@ -86,7 +86,15 @@ describe('a namespace for editors', () => {
   it('keeps its level if it exists', async () => {
     await plane.create(namespace('theirs'));
     await spaces({ name: 'earlier' }).apply();
-    await spaces({ name: 'earlier', editors }, { name: 'theirs', editors }).apply();
+    const step = spaces({ name: 'earlier', editors }, { name: 'theirs', editors });
+    expect(await step.plan()).toEqual([
+      'change the existing namespace theirs: keelson.dev/rights none -> cluster',
+      ...['earlier', 'theirs'].flatMap((name) => [
+        `editors in ${name}: ci comes`,
+        `warning for Namespace ${name}: no Pod Security label restricts its pods, so its editors can become root on a node`,
+      ]),
+    ]);
+    await step.apply();
     expect([await hostPod('earlier'), await hostPod('theirs')]).toEqual(['ok', 'ok']);
   });
 });

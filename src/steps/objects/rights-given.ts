@@ -15,7 +15,7 @@ import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
 import { changeFactOf, warningsOf } from './manifest-plan.ts';
-import { createWithBaseline, getsBaseline } from './new-namespaces.ts';
+import { createWithBaseline, getsBaseline, reachesMachines } from './pod-security.ts';
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
@@ -37,6 +37,7 @@ export const rightsGiven = defineStep({
       ...missing(view).flatMap(({ object }) => [
         { summary: changeOf(view, known?.get(keyOf(object))?.object, object) },
         ...warningsOf(changeFactOf(view, object)),
+        ...reachesMachines(view, object),
       ]),
       ...surplus(view)
         .filter(({ object }) => !kept.has(keyOf(object)))

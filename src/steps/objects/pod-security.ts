@@ -6,6 +6,7 @@ import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
 import { POD_SECURITY } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import type { Change } from '../lib/types.ts';
 
 /** The namespaces that the API server creates itself. */
 const BUILT_IN: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public', 'kube-node-lease']);
@@ -19,6 +20,24 @@ export function getsBaseline(view: View, object: KubeObject): boolean {
   if (object.kind !== 'Namespace' || labels?.[POD_SECURITY] !== undefined || BUILT_IN.has(name)) return false;
   const { editors = [], admins = [] } = view.desired.config.spec.namespaces?.find((one) => one.name === name) ?? {};
   return editors.length + admins.length > 0 && clusterOf(view)?.rights.has(keyOf(object)) !== true;
+}
+
+/** Returns a warning if the object is a binding that lets people run pods in a namespace whose level admits privileged ones. */
+export function reachesMachines(view: View, { kind, metadata, roleRef }: KubeObject): readonly Change[] {
+  if (kind !== 'RoleBinding' || (roleRef as { name: string }).name === 'view') return [];
+  const { rights, network } = view.desired;
+  const space = [...rights, ...network].find(
+    ({ object }) => object.kind === 'Namespace' && object.metadata.name === metadata.namespace,
+  )?.object;
+  if (space === undefined || getsBaseline(view, space)) return [];
+  const present = clusterOf(view)?.rights.get(keyOf(space))?.object.metadata.labels?.[POD_SECURITY];
+  if ((space.metadata.labels?.[POD_SECURITY] ?? present ?? 'privileged') !== 'privileged') return [];
+  const who = metadata.name.replace('keelson:', '');
+  return [
+    {
+      summary: `warning for Namespace ${metadata.namespace}: no Pod Security label restricts its pods, so its ${who} can become root on a node`,
+    },
+  ];
 }
 
 /** Creates a namespace with the level `baseline`. Server-side apply does not own a label that was set in this way, so later applies keep it. */
