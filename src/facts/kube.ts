@@ -8,8 +8,10 @@ import { readQuantity } from '../model/quantity.ts';
 import type { KubeApi, KubeCall, KubeRef } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
 import { readAddons } from './kube-addons.ts';
-import { AT_A_TIME, digestsOf, readApplied } from './kube-applied.ts';
+import { AT_A_TIME, askFor, digestsOf, foundIn } from './kube-applied.ts';
+import { changedLimits, changesIn } from './kube-changes.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
+import { readHooks } from './kube-hooks.ts';
 import { podsOn } from './kube-pods.ts';
 import { readRights } from './kube-rights.ts';
 import { CLUSTER_INFO, joinAuthorities, KUBEADM_CONFIG, LAST_ROTATION, readTrust } from './kube-trust.ts';
@@ -102,16 +104,17 @@ async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promi
 /** Reads the state of the cluster through one API server. Returns null when that server no longer answers, although it was ready before. */
 async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Promise<KubeClusterFact | null> {
   try {
-    const [nodes, tokens, made, proxy, leases, network, rights, dnsLists, addons] = await Promise.all([
+    const [nodes, tokens, made, proxy, leases, ofNetwork, rights, dnsLists, addons, hooks] = await Promise.all([
       listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
       listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
       Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
       kube.get(call, PROXY_MAP),
       Promise.all(LEADERS.map(async (name) => ({ name, got: await kube.get(call, leaseRef(name)) }))),
-      readApplied(desired.network, kube, call),
+      askFor(desired.network, kube, call),
       readRights(desired, kube, call),
       readDnsLists(kube, call),
       readAddons(desired, kube, call),
+      readHooks(desired, kube, call),
     ]);
     if (nodes.is !== 'ok' || tokens.is !== 'ok' || rights === null) return null;
     if (made.some(({ got }) => got.is === 'refused')) return null;
@@ -124,6 +127,12 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       madeBy('ConfigMap', 'kubeadm-config'),
       madeBy('ConfigMap', 'kubelet-config'),
     ];
+    const network = foundIn(ofNetwork);
+    const changes = new Map([
+      ...changesIn(ofNetwork),
+      ...changedLimits(desired.rights, rights.rights),
+      ...(addons?.changes ?? []),
+    ]);
     const own = [...there, ...network.map(({ found }) => found)];
     const clients = [...own, ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
@@ -153,7 +162,9 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       kubeProxy: proxy.is === 'ok' ? kubeProxyFact(proxy.object, madeBy('DaemonSet', 'kube-proxy')) : null,
       applied: digestsOf(network),
       ...(addons === null ? {} : { addons: addons.fact }),
-      rights,
+      ...(changes.size === 0 ? {} : { changes }),
+      ...(hooks.size === 0 ? {} : { hooks }),
+      ...rights,
       workloads: [...own.flatMap(workloadFact), ...(addons?.workloads ?? [])],
       dns: dnsFact(madeBy('Deployment', 'coredns'), dnsLists),
     };

@@ -9,6 +9,7 @@ import type { EtcdHash, EtcdMember, MemberStatus, Reply } from '../ports/etcd-ad
 import type { VaultState } from '../ports/vault.ts';
 import type { EncryptionNote } from './encryption.ts';
 import type { KubeAddonsFact } from './kube-addons.ts';
+import type { KubeChangeFact } from './kube-changes.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
 
@@ -434,8 +435,14 @@ export interface KubeClusterFact {
    * object, or when the object was edited since.
    */
   applied: ReadonlyMap<string, string>;
+  /** The objects of the pod network and of add-ons, and the namespaces and quotas, that are missing or differ. Absent when there are none. */
+  changes?: ReadonlyMap<string, KubeChangeFact>;
+  /** The Jobs and pods that an earlier keelson has created from hooks that must not run. Absent when there are none. */
+  hooks?: ReadonlyMap<string, KubeObject>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */
   rights: ReadonlyMap<string, KubeRightFact>;
+  /** For each namespace, the resources for which LimitRanges of others give default requests. */
+  otherDefaults?: ReadonlyMap<string, readonly string[]>;
   /** Absent when the cluster has no add-ons, and cluster.yaml lists none. */
   addons?: KubeAddonsFact;
   /** The DaemonSets and Deployments of kubeadm, the pod network and the add-ons. A workload is left out until its controller has seen it. */

@@ -77,7 +77,7 @@ export const errorCodes = {
   },
   'config.addon': {
     exit: 1,
-    when: 'An entry of spec.addons is listed twice, or cannot work with the other settings.',
+    when: 'An entry of spec.addons is listed twice, needs a namespace, or cannot work with the other settings.',
     action: 'Correct cluster.yaml as the message says.',
   },
   'config.monitoring': {
@@ -636,6 +636,17 @@ export const errorCodes = {
     exit: 1,
     when: 'An API server has refused a request from keelson.',
     action: 'Read the reason in the message, which also names the object.',
+  },
+  'kube.foreign': {
+    exit: 1,
+    when: 'An object of an add-on or of the pod network exists already, and keelson has not created it.',
+    action:
+      'Remove the add-on or the manifest, delete the object, or hand it over with the annotation keelson.dev/applied.',
+  },
+  'kube.skipped': {
+    exit: 1,
+    when: 'keelson does not apply or delete objects of an add-on, because a GitOps program or a person has also applied them.',
+    action: 'Make the change in the GitOps program. If it manages the whole add-on, remove the entry from spec.addons.',
   },
   // --- an etcd on Kubernetes
   'set.refused': {

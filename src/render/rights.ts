@@ -9,6 +9,12 @@ type Namespace = NonNullable<Spec['namespaces']>[number];
 /** The label on the namespaces, role bindings and quotas that keelson creates. Its value is the object's namespace, or `cluster`. */
 export const RIGHTS = 'keelson.dev/rights';
 
+/** The label with a namespace's Pod Security level. */
+export const POD_SECURITY = 'pod-security.kubernetes.io/enforce';
+
+/** The requests that a container without its own gets in a namespace with a quota. */
+export const DEFAULT_REQUESTS = { cpu: '100m', memory: '128Mi' } as const;
+
 const RBAC = 'rbac.authorization.k8s.io';
 
 /**
@@ -89,7 +95,7 @@ function bindings(of: Access | Namespace, namespace?: string): readonly KubeObje
 
 function namespaceOf({ name, podSecurity }: Namespace): KubeObject {
   const { labels } = metadata(name);
-  const level = podSecurity === undefined ? {} : { 'pod-security.kubernetes.io/enforce': podSecurity };
+  const level = podSecurity === undefined ? {} : { [POD_SECURITY]: podSecurity };
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: { ...labels, ...level } } };
 }
 
@@ -107,23 +113,31 @@ function limits({ name, quota }: Namespace): readonly KubeObject[] {
     ...(pods === undefined ? {} : { pods: String(pods) }),
   };
   const defaultRequest = {
-    ...(cpu === undefined ? {} : { cpu: '100m' }),
-    ...(memory === undefined ? {} : { memory: '128Mi' }),
+    ...(cpu === undefined ? {} : { cpu: DEFAULT_REQUESTS.cpu }),
+    ...(memory === undefined ? {} : { memory: DEFAULT_REQUESTS.memory }),
   };
-  const asks = Object.keys(defaultRequest).length > 0;
   return [
-    ...(asks
-      ? [
-          {
-            apiVersion: 'v1',
-            kind: 'LimitRange',
-            metadata: metadata('keelson', name),
-            spec: { limits: [{ type: 'Container', defaultRequest }] },
-          },
-        ]
-      : []),
+    ...limitRange(name, defaultRequest),
     { apiVersion: 'v1', kind: 'ResourceQuota', metadata: metadata('keelson', name), spec: { hard } },
   ];
+}
+
+/** Returns the LimitRange with these default requests for containers, or nothing if there are none. */
+export function limitRange(namespace: string, defaultRequest: Amounts): readonly KubeObject[] {
+  if (Object.keys(defaultRequest).length === 0) return [];
+  const spec = { limits: [{ type: 'Container', defaultRequest }] };
+  return [{ apiVersion: 'v1', kind: 'LimitRange', metadata: metadata('keelson', namespace), spec }];
+}
+
+type Amounts = Readonly<Record<string, string>>;
+
+/** Returns the limits of a ResourceQuota, or the default requests that a LimitRange gives to containers. */
+export function amountsOf({ spec }: KubeObject): Amounts {
+  const { hard, limits } = (spec ?? {}) as {
+    hard?: Amounts;
+    limits?: readonly { type: string; defaultRequest?: Amounts }[];
+  };
+  return hard ?? limits?.find(({ type }) => type === 'Container')?.defaultRequest ?? {};
 }
 
 function metadata(name: string, namespace?: string) {

@@ -1,6 +1,7 @@
 import { isAddonName, LOCAL_DNS } from '../../config/fields/addons.ts';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
-import { type Addon, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
+import { type Addon, addonFile, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
+import { withoutNamespace } from '../../desired/default-namespace.ts';
 import { APPLIED } from '../../desired/network.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
@@ -8,12 +9,16 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { list } from '../../model/text.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
-import { applyChange, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
+import { foreignObjects } from './foreign-objects.ts';
+import { startedHooks, withHooks } from './hooks.ts';
+import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
+import { disturbsPods, manifestChanges, replacedJobs } from './manifest-plan.ts';
 
 /**
  * Applies `spec.addons` by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone that a GitOps program has taken
@@ -21,7 +26,7 @@ import { applyChange, mustApply, mustRemove, titleOf, unapplied } from './manife
  */
 export const addonsApplied = defineStep({
   kind: 'addons-applied',
-  traits: { changesCluster: true, seenByApi: true, mayWait: true },
+  traits: { changesCluster: true, seenByApi: true, mayWait: true, besideEtcd: true, appliesManifests: true },
   risk: 'safe',
   attempts: 3,
   settleMs: 10_000,
@@ -31,29 +36,67 @@ export const addonsApplied = defineStep({
   judge: (_params, view) => {
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
+    const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
+    const [refusal = foreignObjects(view, manifests)] = view.desired.addons.flatMap((addon) =>
+      needsNamespace(view, addon),
+    );
+    if (refusal !== null) return { is: 'blocked', finding: refusal };
     const deleted = left.map((object) => deletionOf(view, object));
-    const applied = view.desired.addons.flatMap((addon) => changesOf(view, addon));
-    const check = needed([...deleted, ...applied]);
+    const applied = view.desired.addons.flatMap((addon) =>
+      withHooks(view, fileOf(view, addon), changesOf(view, addon)),
+    );
+    const disturbs = left.some(isWorkload) || disturbsPods(view, manifests);
+    const check = needed([...deleted, ...applied], disturbs ? 'disruptive' : undefined);
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
-    await mustRemove(world, call, cluster.addons?.left ?? []);
+    const hooks = view.desired.addons.flatMap((addon) => startedHooks(view, fileOf(view, addon)));
+    await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
+    const earlier: KubeManifest[] = [];
     for (const addon of view.desired.addons) {
+      await mustRemove(world, call, replacedJobs(view, missing(view, addon)));
       // The other objects come first, because one of them may be the webhook without which an object cannot be read.
-      await mustApply(world, call, missing(view, addon));
+      await mustApply(world, call, missing(view, addon), earlier);
+      earlier.push(...missing(view, addon));
       const [problem] = unreadOf(view, addon);
       if (problem !== undefined) throw new KeelsonError('kube.refused', problem, { host: call.on });
     }
   },
 });
 
+function fileOf({ desired }: View, { entry }: Addon): readonly KubeManifest[] {
+  return addonFile(desired.config, entry, desired.files.addons);
+}
+
 function cacheInUse({ desired }: View): Finding {
   const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS sends pods to it at ${LOCAL_DNS}`;
   const action = `List the add-on again, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Restart the pods, and then remove the add-on.`;
   return finding('config.addon', 'error', message, { action });
+}
+
+/**
+ * Refuses a file that expects `kubectl apply -n`, because its objects would land in `default`. A file stays as it is if such objects are there already, or may
+ * come with a restored backup.
+ */
+function needsNamespace(view: View, addon: Addon): readonly Finding[] {
+  const fact = clusterOf(view)?.addons;
+  const all = withoutNamespace(addon.manifests);
+  const isThere = ({ object }: KubeManifest) =>
+    fact?.applied.has(keyOf(object)) === true || fact?.unread.has(keyOf(object)) === true;
+  if (all.length === 0 || all.some(isThere) || (fact === undefined && view.desired.cluster.seed !== null)) return [];
+  const names = missing(view, addon).flatMap((one) =>
+    all.includes(one) ? [`${titleOf(one.object)} (${one.where})`] : [],
+  );
+  if (names.length === 0) return [];
+  const action = `Write the entry of spec.addons as { file: ${addon.entry}, namespace: NAME }, with the namespace that the file expects.`;
+  return [
+    finding('config.addon', 'error', `${addon.entry} has objects that state no namespace: ${list(names, 3)}`, {
+      action,
+    }),
+  ];
 }
 
 function isCache({ kind, metadata }: KubeObject): boolean {
@@ -90,7 +133,10 @@ function missing(view: View, { manifests }: Addon): readonly KubeManifest[] {
 function changesOf(view: View, addon: Addon): readonly Change[] {
   const { entry } = addon;
   const { config, software } = view.desired;
-  const changes = [...missing(view, addon).map(applyChange), ...unreadOf(view, addon).map((summary) => ({ summary }))];
+  const changes = [
+    ...missing(view, addon).flatMap((manifest) => manifestChanges(view, manifest)),
+    ...unreadOf(view, addon).map((summary) => ({ summary })),
+  ];
   if (changes.length === 0 || !isAddonName(entry)) return changes;
   const { image } = namedAddons[entry];
   const lacks = software.source === 'bundle' && !software.bundle.manifest.images.some(({ name }) => name === image);

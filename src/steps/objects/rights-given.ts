@@ -1,16 +1,21 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { APPLIED } from '../../desired/network.ts';
+import { besideDefaults } from '../../desired/rights.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { KubeRightFact, View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import { READERS } from '../../render/rights.ts';
+import { readQuantity } from '../../model/quantity.ts';
+import type { KubeApplied } from '../../ports/kube-api.ts';
+import { amountsOf, POD_SECURITY, READERS } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
+import { changeFactOf, warningsOf } from './manifest-plan.ts';
+import { createWithBaseline, getsBaseline, reachesMachines } from './pod-security.ts';
 
 /**
  * Grants permissions to the people that cluster.yaml lists, and revokes the permissions of people that it no longer lists. The step deletes only objects that
@@ -27,12 +32,16 @@ export const rightsGiven = defineStep({
   reads: () => ['kube'],
   judge: (_params, view) => {
     const known = clusterOf(view)?.rights;
-    const kept = new Set(view.desired.rights.map(({ object }) => keyOf(object)));
+    const kept = new Set(wantedRights(view).map(({ object }) => keyOf(object)));
     return needed([
-      ...missing(view).map(({ object }) => ({ summary: changeOf(known?.get(keyOf(object))?.object, object) })),
+      ...missing(view).flatMap(({ object }) => [
+        { summary: changeOf(view, known?.get(keyOf(object))?.object, object) },
+        ...warningsOf(changeFactOf(view, object)),
+        ...reachesMachines(view, object),
+      ]),
       ...surplus(view)
         .filter(({ object }) => !kept.has(keyOf(object)))
-        .map(({ object }) => ({ summary: changeOf(object, undefined) })),
+        .map(({ object }) => ({ summary: changeOf(view, object, undefined) })),
     ]);
   },
   apply: async (_params, world, view) => {
@@ -45,13 +54,19 @@ export const rightsGiven = defineStep({
       call,
       surplus(view).map(({ object }) => object),
     );
+    for (const { object } of missing(view))
+      if (getsBaseline(view, object)) await createWithBaseline(world, call, object.metadata.name);
     await mustApply(world, call, missing(view));
   },
 });
 
+function wantedRights(view: View): readonly KubeManifest[] {
+  return besideDefaults(view.desired.rights, clusterOf(view)?.otherDefaults);
+}
+
 function missing(view: View): readonly KubeManifest[] {
   const known = clusterOf(view)?.rights;
-  return view.desired.rights.filter(
+  return wantedRights(view).filter(
     ({ object }) => known?.get(keyOf(object))?.digest !== object.metadata.annotations?.[APPLIED],
   );
 }
@@ -61,7 +76,7 @@ function missing(view: View): readonly KubeManifest[] {
  * the API server does not allow changes to `roleRef`.
  */
 function surplus(view: View): readonly KubeRightFact[] {
-  const wanted = new Map(view.desired.rights.map(({ object }) => [keyOf(object), object]));
+  const wanted = new Map(wantedRights(view).map(({ object }) => [keyOf(object), object]));
   const known = [...(clusterOf(view)?.rights ?? [])];
   return known.flatMap(([key, right]) => {
     const now = wanted.get(key);
@@ -71,16 +86,22 @@ function surplus(view: View): readonly KubeRightFact[] {
 }
 
 /** Describes the change of an object for the plan, in the terms that cluster.yaml uses. */
-function changeOf(before: KubeObject | undefined, after: KubeObject | undefined): string {
+function changeOf(view: View, before: KubeObject | undefined, after: KubeObject | undefined): string {
   const object = after ?? before;
   if (object === undefined) throw new Error('nothing changes');
   const { kind, metadata } = object;
   const where = metadata.namespace === undefined ? 'everywhere' : `in ${metadata.namespace}`;
-  if (kind === 'Namespace')
-    return before === undefined ? `make namespace ${metadata.name}` : `label namespace ${metadata.name}`;
+  if (kind === 'Namespace') {
+    if (before !== undefined)
+      return `change the existing namespace ${metadata.name}: ${labelsText(view, before, object) || 'only annotations'}`;
+    const level = getsBaseline(view, object) ? 'baseline' : metadata.labels?.[POD_SECURITY];
+    return `create namespace ${metadata.name}${level === undefined ? '' : ` with Pod Security ${level}`}`;
+  }
   if (kind === 'ClusterRole') return `${after === undefined ? 'remove' : 'write'} the role that reads metrics`;
-  if (kind === 'LimitRange') return `default requests of containers ${where}${after === undefined ? ': none' : ''}`;
-  if (kind === 'ResourceQuota') return `quota ${where}: ${after === undefined ? 'none' : quotaText(after)}`;
+  if (kind === 'LimitRange' || kind === 'ResourceQuota') {
+    const amounts = after === undefined ? 'none' : amountsText(before, after, changeFactOf(view, after)?.dryRun);
+    return `${kind === 'LimitRange' ? 'default requests of containers' : 'quota'} ${where}: ${amounts}`;
+  }
   const [old, now] = [peopleOf(before), peopleOf(after)];
   const [come, go] = [now.filter((name) => !old.includes(name)), old.filter((name) => !now.includes(name))];
   const changes = [
@@ -98,9 +119,29 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
   );
 }
 
-function quotaText(object: KubeObject): string {
-  const { hard = {} } = (object.spec ?? {}) as { hard?: Readonly<Record<string, string>> };
-  return Object.entries(hard)
-    .map(([name, value]) => `${name.replace('requests.', '')} ${value}`)
+/** Returns the amounts that keelson sets or removes, each with the present value if that differs. */
+function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
+  const old = before === undefined ? undefined : amountsOf(before);
+  // A LimitRange's list is replaced as a whole, but a quota keeps the keys of others.
+  const kept = dryRun?.is === 'ok' ? amountsOf(dryRun.object) : old;
+  const would = after.kind === 'LimitRange' ? amountsOf(after) : kept;
+  const gone = Object.keys(old ?? {}).flatMap((name) => (would?.[name] === undefined ? [[name, 'none'] as const] : []));
+  return [...Object.entries(amountsOf(after)), ...gone]
+    .map(([name, amount]) => {
+      const was = old === undefined ? amount : old[name];
+      const isSame = was !== undefined && amount !== 'none' && readQuantity(was) === readQuantity(amount);
+      return `${name.replace('requests.', '')} ${isSame ? '' : `${was ?? 'none'} -> `}${amount}`;
+    })
+    .join(', ');
+}
+
+/** Returns each label that changes. Only the dry run knows which labels go, because others may own them too. */
+function labelsText(view: View, before: KubeObject, after: KubeObject): string {
+  const dryRun = changeFactOf(view, after)?.dryRun;
+  const old = before.metadata.labels ?? {};
+  const now = dryRun?.is === 'ok' ? (dryRun.object.metadata.labels ?? {}) : { ...old, ...after.metadata.labels };
+  return Object.keys({ ...old, ...now })
+    .filter((name) => old[name] !== now[name])
+    .map((name) => `${name === POD_SECURITY ? 'Pod Security' : name} ${old[name] ?? 'none'} -> ${now[name] ?? 'none'}`)
     .join(', ');
 }

@@ -1,5 +1,6 @@
 import { isMap } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { FIELD_MANAGER } from '../../model/managed-fields.ts';
 import { Secret } from '../../model/secret.ts';
 import type {
   KubeApplied,
@@ -100,6 +101,21 @@ export class KubeStore {
     return this.#objects.get(keyOf(ref))?.object;
   }
 
+  /** Returns the object with `metadata.managedFields`, as the API server answers a GET. */
+  withManagedFields(object: KubeObject): KubeObject {
+    const fields = new Map<string, Json>();
+    for (const [path, names] of this.#objects.get(keyOf(refOf(object)))?.owners ?? []) {
+      const parts = path.split(SEPARATOR).map((part) => `f:${part}`);
+      for (const name of names) fields.set(name, set(fields.get(name) ?? {}, parts, {}));
+    }
+    const managedFields = [...fields].map(([name, fieldsV1]) => ({
+      manager: name === APPLY || name === UPDATE ? FIELD_MANAGER : name,
+      operation: name === APPLY ? 'Apply' : 'Update',
+      fieldsV1,
+    }));
+    return { ...object, metadata: { ...object.metadata, managedFields } };
+  }
+
   all(kind: string): KubeObject[] {
     return [...this.#objects.values()].map(({ object }) => object).filter((object) => object.kind === kind);
   }
@@ -192,6 +208,8 @@ export class KubeStore {
       owners.set(path, new Set([APPLY, ...(changes ? [] : others)]));
       object = set(object, path.split(SEPARATOR), value);
     }
+    if (wanted.kind === 'Job' && old !== undefined && !same(at(object, TEMPLATE), at(old.object, TEMPLATE)))
+      return { is: 'refused', status: 422, reason: 'Invalid', message: 'spec.template: field is immutable' };
     if (old !== undefined && same(object, old.object)) {
       this.#objects.set(keyOf(refOf(wanted)), { object: old.object, owners });
       return { is: 'ok', object: old.object, made: false };
@@ -308,6 +326,7 @@ function plain(value: unknown): unknown {
 
 /** Separates the field names in a path. No field name contains this character. */
 const SEPARATOR = '\u0000';
+const TEMPLATE = `spec${SEPARATOR}template`;
 const NOT_OWNED = /^(?:apiVersion|kind|metadata\u0000(?:name|namespace|uid|resourceVersion))$/;
 
 function* leaves(value: Json, path = ''): Generator<string> {
