@@ -43,7 +43,7 @@ function files(name: string) {
 }
 
 // This time lies ahead, because the CAs are made after this line and are not valid before they are made.
-const now = new Date(Date.now() + 60_000);
+const now = new Date(Date.now() + 3_600_000);
 
 describe('loadCa', () => {
   it.each([

@@ -37,6 +37,27 @@ it('a plan begins with the changed fields and the disruptions, and shows equal w
   );
 });
 
+it('changes of rights have a section of their own, and their HTML report is not green', async () => {
+  const sim = await runningCluster(shape, 1);
+  const report = await sim.clock.drive(preview(targetOf(sim, { ...shape, changed: ['people and namespaces'] })));
+  expect(shown(report).split('\n\n').slice(1, 3).join('\n\n')).toMatchInlineSnapshot(`
+    "Changed in cluster.yaml
+      + access.admins: [oncall]
+      + access.viewers: [auditor, ci]
+      + namespaces[shop]: {editors: [ci], quota: {cpu: 4, memory: 8Gi}}
+      + namespaces[payments]: {admins: [payments-lead], podSecurity: restricted}
+
+    Changes of rights
+      + create namespace shop with Pod Security baseline
+      + create namespace payments with Pod Security restricted
+      ~ admins everywhere: oncall comes
+      ~ viewers everywhere: auditor, ci come
+      ~ editors in shop: ci comes
+      ~ admins in payments: payments-lead comes"
+  `);
+  expect(textOf(planPage(report, undefined))).toMatch(/all safe; rights change .*Changes of rights .*oncall comes/);
+});
+
 it('a plan that only repairs drift says that cluster.yaml has not changed', async () => {
   const sim = await runningCluster(shape, 1);
   for (const machine of sim.machines.values()) machine.alter('/etc/sysctl.d/99-keelson.conf', { content: '' });

@@ -12,6 +12,8 @@ export interface Change {
   summary: string;
   /** Lines of a unified diff without its header. They never contain secrets. */
   diff?: readonly string[];
+  /** Set if the change gives or takes permissions. A plan lists these changes first. */
+  rights?: true;
 }
 
 export type Check =

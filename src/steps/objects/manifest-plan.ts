@@ -6,7 +6,7 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { readQuantity } from '../../model/quantity.ts';
 import { list, size } from '../../model/text.ts';
-import { amountsOf } from '../../render/rights.ts';
+import { amountsOf, POD_SECURITY } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import { isWorkload, titleOf } from './manifest-changes.ts';
@@ -29,15 +29,26 @@ export function changeFactOf(view: View, object: KubeObject): KubeChangeFact | u
 export function manifestChanges(view: View, { object, where }: KubeManifest): readonly Change[] {
   const title = `${titleOf(object)}${where.includes(':') ? ` of ${where}` : ''}`;
   const fact = changeFactOf(view, object);
-  if (fact === undefined) return [{ summary: `apply ${title}${grantOf(object)}` }];
+  const grant = grantOf(object);
+  const made = (verb: string): Change => ({
+    summary: `${verb} ${title}${grant}`,
+    ...(grant === '' ? {} : { rights: true }),
+  });
+  if (fact === undefined) return [made('apply')];
   const { live, dryRun } = fact;
-  if (live === null) return [{ summary: `create ${title}${grantOf(object)}` }, ...warningsOf(fact)];
+  if (live === null) return [made('create'), ...warningsOf(fact)];
   const effect = effectOnPods(fact);
   if (isReplaced(fact))
     return [{ summary: `replace ${title}: it runs again${effect === null ? '' : `, and ${effect}`}` }];
   const summary = `change ${title}${effect === null ? '' : `: ${effect}`}`;
   const diff = dryRun?.is === 'ok' ? objectDiff(live, dryRun.object) : [];
-  return [{ summary, ...(diff.length === 0 ? {} : { diff }) }, ...warningsOf(fact)];
+  if (diff.length === 0) return [{ summary }, ...warningsOf(fact)];
+  const concernsRights = object.apiVersion.startsWith('rbac.') || levelOf(live) !== levelOf(object);
+  return [{ summary, diff, ...(concernsRights ? { rights: true as const } : {}) }, ...warningsOf(fact)];
+}
+
+function levelOf({ metadata }: KubeObject): string | undefined {
+  return metadata.labels?.[POD_SECURITY];
 }
 
 /** Whether applying these manifests restarts or deletes pods. */

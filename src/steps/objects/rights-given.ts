@@ -12,7 +12,7 @@ import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
-import { defineStep } from '../lib/types.ts';
+import { type Change, defineStep } from '../lib/types.ts';
 import { mustApply, mustRemove } from './manifest-changes.ts';
 import { changeFactOf, warningsOf } from './manifest-plan.ts';
 import { createWithBaseline, getsBaseline, reachesMachines } from './pod-security.ts';
@@ -35,13 +35,13 @@ export const rightsGiven = defineStep({
     const kept = new Set(wantedRights(view).map(({ object }) => keyOf(object)));
     return needed([
       ...missing(view).flatMap(({ object }) => [
-        { summary: changeOf(view, known?.get(keyOf(object))?.object, object) },
+        { summary: changeOf(view, known?.get(keyOf(object))?.object, object), ...markOf(object) },
         ...warningsOf(changeFactOf(view, object)),
         ...reachesMachines(view, object),
       ]),
       ...surplus(view)
         .filter(({ object }) => !kept.has(keyOf(object)))
-        .map(({ object }) => ({ summary: changeOf(view, object, undefined) })),
+        .map(({ object }) => ({ summary: changeOf(view, object, undefined), ...markOf(object) })),
     ]);
   },
   apply: async (_params, world, view) => {
@@ -59,6 +59,11 @@ export const rightsGiven = defineStep({
     await mustApply(world, call, missing(view));
   },
 });
+
+/** A namespace counts among the rights, because its Pod Security level says whether its editors can reach the machines. */
+function markOf({ kind }: KubeObject): Pick<Change, 'rights'> {
+  return kind === 'LimitRange' || kind === 'ResourceQuota' ? {} : { rights: true };
+}
 
 function wantedRights(view: View): readonly KubeManifest[] {
   return besideDefaults(view.desired.rights, clusterOf(view)?.otherDefaults);

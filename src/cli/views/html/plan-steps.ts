@@ -55,7 +55,7 @@ function twinsOf(twins: readonly PlannedStep[], numbers: ReadonlyMap<StepId, num
 /** New files that are longer are folded on a screen. Changes to existing files are always open. */
 const MOST_NEW_LINES = 8;
 
-function changeOf({ summary, diff = [] }: PlannedStep['changes'][number]): Content {
+export function changeOf({ summary, diff = [] }: PlannedStep['changes'][number]): Content {
   const { text, tone } = toned((style) => signOf(summary, style));
   const head = html`<p class="change"><span class="${tone}">${text}</span>${summary}</p>`;
   if (diff.length === 0) return head;

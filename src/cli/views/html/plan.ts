@@ -4,13 +4,13 @@ import type { Layout } from '../../../operations/reports/layout.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
 import { areMany, disturbed, laterLines, leavingText, marginOf, paceLines, SAVES_FIRST } from '../human/plan.ts';
-import { type FieldLine, fieldLines, riskySteps, UNCHANGED } from '../human/plan-summary.ts';
+import { type FieldLine, fieldLines, rightsChanges, riskySteps, UNCHANGED } from '../human/plan-summary.ts';
 import { count } from '../human/text.ts';
 import { type Content, html } from './html.ts';
 import { machinesPicture, nameList, type Tile, tileOf } from './machines.ts';
 import { page } from './page.ts';
 import { entries, entry, findingsSection, section, table, voterDots } from './parts.ts';
-import { RISK_TONES, stepList } from './plan-steps.ts';
+import { changeOf, RISK_TONES, stepList } from './plan-steps.ts';
 import { valueToShow } from './secrets.ts';
 import type { Toned } from './tone.ts';
 
@@ -37,6 +37,7 @@ export function planPage(report: PlanReport, layout: Layout | undefined): string
     body: [
       findingsSection('Refused because', result.ok ? unfit : result.refusals),
       plan !== null && plan.steps.length > 0 && fieldsSection(report),
+      plan !== null && rightsSection(plan),
       plan !== null && leavingSection(plan),
       plan !== null && risksSection(plan),
       findingsSection('Warnings', result.warnings),
@@ -62,7 +63,10 @@ function verdictOf({ result, unfit }: PlanReport): Toned {
     return some === 0 ? [] : [`${some > 1 && some === steps.length ? 'all' : some} ${risk}`];
   });
   const where = machines === 0 ? '' : ` on ${count(machines, 'machine')}`;
-  return { text: `${count(steps.length, 'step')}${where}: ${risks.join(', ')}`, tone: RISK_TONES[worstOf(steps)] };
+  const text = `${count(steps.length, 'step')}${where}: ${risks.join(', ')}`;
+  const tone = RISK_TONES[worstOf(steps)];
+  if (rightsChanges(result.plan).length === 0) return { text, tone };
+  return { text: `${text}; rights change`, tone: tone === 'good' ? 'warn' : tone };
 }
 
 function fieldsSection({ changes }: PlanReport): Content {
@@ -77,6 +81,11 @@ function fieldsSection({ changes }: PlanReport): Content {
     fieldLines(changes),
   );
   return section('Changed in cluster.yaml', rows ?? entries([entry('plain', UNCHANGED)]));
+}
+
+function rightsSection(plan: Plan): Content {
+  const each = rightsChanges(plan).map((change) => entry('warn', changeOf(change)));
+  return each.length > 0 && section('Changes of rights', entries(each));
 }
 
 function risksSection(plan: Plan): Content {
@@ -113,7 +122,9 @@ function staysUp(plan: Plan, { voters, hosts }: PlanReport, numbers: ReadonlyMap
   if (risky.length === 0) return entries([entry('good', 'No step of this plan disturbs anything that is in use.')]);
   // A table row for each of many workers would hide those of the members.
   const alike = Map.groupBy(risky, ({ kind, quorum }) => `${kind} ${quorum?.stay}`);
-  const many = new Set([...alike.values()].filter((same) => areMany(new Set(same.map(({ on }) => on)).size, voters)).flat());
+  const many = new Set(
+    [...alike.values()].filter((same) => areMany(new Set(same.map(({ on }) => on)).size, voters)).flat(),
+  );
   const careful = risky.flatMap((step) => {
     const margin = many.has(step) ? null : marginOf(step, voters, plan);
     return margin === null ? [] : [{ step, ...margin }];

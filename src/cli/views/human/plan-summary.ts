@@ -48,10 +48,17 @@ function rolesOf(host: unknown): string | null {
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
+  if (typeof value === 'number') return numberText(value);
   if (!isMap(value)) return value === '' ? '""' : String(value);
   if (Object.keys(value).join() === 'name,value') return `${value.name}=${value.value}`;
   const fields = Object.entries(value).map(([name, one]) => [name, textOf(one) ?? ''] as const);
   return `{${fields.flatMap(([name, text]) => (FILLED.test(text) ? `${name}: ${text}` : [])).join(', ')}}`;
+}
+
+/** Sizes are stored as numbers of bytes. No other field is a multiple of 1Mi in practice. */
+function numberText(value: number): string {
+  const power = [4, 3, 2].find((n) => value !== 0 && value % 1024 ** n === 0);
+  return power === undefined ? String(value) : `${value / 1024 ** power}${' KMGT'[power]}i`;
 }
 
 /** A plan with more steps does not fit on one screen. */
@@ -69,4 +76,8 @@ export function riskySteps({ steps }: Plan): readonly Pick<PlannedStep, 'title' 
     const hosts: HostId[] = [...new Set(same.map(({ on }) => on))];
     return same.slice(0, 1).map((first) => ({ title: around(first).join(names(hosts)), risk: first.risk }));
   });
+}
+
+export function rightsChanges({ steps }: Plan): PlannedStep['changes'] {
+  return steps.flatMap(({ changes }) => changes.filter(({ rights }) => rights === true));
 }

@@ -4,7 +4,7 @@ import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
 import { findingsBlock } from './finding.ts';
 import { MOST_TWINS, namesOf } from './host-names.ts';
-import { fieldLines, riskySteps, UNCHANGED } from './plan-summary.ts';
+import { fieldLines, rightsChanges, riskySteps, UNCHANGED } from './plan-summary.ts';
 import type { Style } from './style.ts';
 import { count, harmless, harmlessReport, padStart, roughly, width, wrap } from './text.ts';
 
@@ -62,6 +62,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     `${style.bold(`${what} for cluster ${cluster}`)}: ${count(plan.steps.length, 'step')}${machines > 0 ? ` on ${count(machines, 'machine')}` : ''}`,
     '',
     ...changedFieldLines(changes, options),
+    ...rightsLines(plan, options),
     ...leavingLines(plan, style, columns),
     ...riskLines(plan, options),
     ...(verbose ? groups.map((first) => [first]) : alike(groups, report, diff)).flatMap(([first, ...twins]) => {
@@ -115,6 +116,11 @@ function changedFieldLines(changes: PlanReport['changes'], { style, columns, dif
     ...(shown.length === all.length ? [] : [`  and ${all.length - shown.length} more, which --diff shows`]),
     '',
   ];
+}
+
+function rightsLines(plan: Plan, options: PlanViewOptions): string[] {
+  const lines = rightsChanges(plan).flatMap((change) => changeLines(change, { ...options, diff: false }, '  '));
+  return lines.length === 0 ? [] : [options.style.bold('Changes of rights'), ...lines, ''];
 }
 
 function riskLines(plan: Plan, { style, columns }: PlanViewOptions): string[] {
@@ -256,7 +262,7 @@ function stepLines(
   return [
     ...hanging(`${style.dim(number)}  `, `${harmless(step.title)}${risk}`, columns),
     ...(verbose ? beneath(`why: ${step.why}; ${step.kind}, id ${step.id}`, style.dim) : []),
-    ...step.changes.flatMap((change) => changeLines(change, style, diff, columns)),
+    ...step.changes.flatMap((change) => changeLines(change, { style, columns, diff, verbose })),
     ...(step.effect === undefined ? [] : beneath(harmless(step.effect), style.dim)),
     ...marginText(step, numbers, voters, plan).flatMap((text) => beneath(text, style.yellow)),
   ];
@@ -300,15 +306,15 @@ export function marginOf(
   return { stay: Math.max(stay, back), need, after };
 }
 
-function changeLines(change: Change, style: Style, diff: boolean, columns: number): string[] {
+function changeLines(change: Change, { style, diff, columns }: PlanViewOptions, indent = '        '): string[] {
   const summary = harmless(change.summary);
-  const head = (more: string): string[] => hanging(`        ${signOf(summary, style)} `, `${summary}${more}`, columns);
+  const head = (more: string): string[] => hanging(`${indent}${signOf(summary, style)} `, `${summary}${more}`, columns);
   if (change.diff === undefined || change.diff.length === 0) return head('');
   if (!diff) {
-    const values = newValues(change).map((line) => `          ${diffLine(harmless(line), style)}`);
+    const values = newValues(change).map((line) => `${indent}  ${diffLine(harmless(line), style)}`);
     return values.length > 0 ? [...head(''), ...values] : head(` ${style.dim(sizeOf(change.diff))}`);
   }
-  return [...head(''), ...change.diff.map((line) => `          ${diffLine(harmless(line), style)}`)];
+  return [...head(''), ...change.diff.map((line) => `${indent}  ${diffLine(harmless(line), style)}`)];
 }
 
 /** The maximum number of changed lines of a diff that a plan shows without --diff. */
