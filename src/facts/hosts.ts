@@ -122,8 +122,10 @@ async function readHost(
     );
   } catch (error) {
     signal.throwIfAborted();
-    const { message, code } = asKeelsonError(error);
-    return Object.fromEntries(names.map((name) => [name, { is: 'unknown', because: message, code }]));
+    const { message, code, details } = asKeelsonError(error);
+    // The advice for an unreachable machine depends on the command, and is written there.
+    const advice = details.action === undefined || code === 'host.unreachable' ? {} : { action: details.action };
+    return Object.fromEntries(names.map((name) => [name, { is: 'unknown', because: message, code, ...advice }]));
   }
   const receivedAt = sources.clock.now();
   const trip = { sentAt, receivedAt: receivedAt.getTime() };

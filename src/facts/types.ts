@@ -16,8 +16,8 @@ import type { DiskFact } from './preflight/types.ts';
 /** A value that keelson has tried to read. Unknown is not the same as absent: if a machine is unreachable, keelson must never conclude that it has no etcd. */
 export type Fact<T> =
   | { is: 'known'; value: T; at: string }
-  /** `code` is set when the machine or the vault could not be read at all. */
-  | { is: 'unknown'; because: string; code?: ErrorCode };
+  /** `code` is set when the machine or the vault could not be read at all. `action` is set when the advice differs from the code's. */
+  | { is: 'unknown'; because: string; code?: ErrorCode; action?: string };
 
 export interface MachineFacts {
   machineId: string;

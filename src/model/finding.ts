@@ -17,7 +17,7 @@ export function finding(
   code: ErrorCode,
   severity: Severity,
   message: string,
-  { host, action = errorCodes[code].action }: { host?: HostId; action?: string } = {},
+  { host, action = errorCodes[code].action }: { host?: HostId; action?: string | undefined } = {},
 ): Finding {
   return { code, severity, ...(host === undefined ? {} : { host }), message, action };
 }

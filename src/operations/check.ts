@@ -105,7 +105,7 @@ export function blockingFindings({ findings }: Pick<CheckReport, 'findings'>): F
 export function unreached(view: View, host: HostId): Finding[] {
   const fact: Fact<unknown> | undefined = view.facts.hosts.get(host)?.machine;
   if (fact === undefined || fact.is === 'known') return [];
-  return [finding(fact.code ?? 'check.unknown', 'error', said(fact.because), { host })];
+  return [finding(fact.code ?? 'check.unknown', 'error', said(fact.because), { host, action: fact.action })];
 }
 
 /** Whether a finding is only a consequence of an unreachable machine, which is already reported. */

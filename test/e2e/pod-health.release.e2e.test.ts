@@ -104,7 +104,13 @@ it('two machines with each other’s address are named, and not offered for repl
     file,
     recorded.replace(/^\S+/gm, (address) => (address === one ? other : one) ?? ''),
   );
-  for (const command of [['check'], ['hosts', 'trust', '--yes'], ['hosts', 'trust', '--replace', 'cp-0', '--yes']]) {
+  for (const command of [
+    ['check'],
+    ['status'],
+    ['plan'],
+    ['hosts', 'trust', '--yes'],
+    ['hosts', 'trust', '--replace', 'cp-0', '--yes'],
+  ]) {
     const { stdout, stderr } = await cluster.keelson(command);
     const said = `${stdout}${stderr}`.replace(/\s+/g, ' ');
     expect(said).toContain('the machine at the address of cp-0 shows the host key of worker-0');

@@ -4,7 +4,7 @@ import type { Leaving } from '../../desired/types.ts';
 import { isSilence } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
-import { refusal } from '../../model/finding.ts';
+import { finding, refusal } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { isFounded } from '../../ports/vault.ts';
 import { mendable } from '../../state/certificates.ts';
@@ -85,7 +85,7 @@ function renamed({ desired }: View, { host, address, replaced }: Leaving): Findi
 function unclear(view: View, { host }: Leaving): Finding[] {
   const fact = view.facts.hosts.get(host)?.machine;
   if (fact === undefined || fact.is === 'known' || isSilent(view, host)) return [];
-  return [refusal(fact.code ?? 'safety.unknown-fact', fact.because, host)];
+  return [finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action })];
 }
 
 /** Refuses to remove a machine that keelson cannot reach but the cluster still can. Such a machine is not dead, and would keep running with its data and keys. */

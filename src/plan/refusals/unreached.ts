@@ -1,5 +1,5 @@
 import type { View } from '../../facts/types.ts';
-import { refusal } from '../../model/finding.ts';
+import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { isFounded } from '../../ports/vault.ts';
@@ -16,7 +16,7 @@ export const unreached: PlanRefusal = (view, { kind }) => {
   return desired.machines.flatMap(({ id: host }) => {
     const fact = facts.hosts.get(host)?.machine;
     if (fact === undefined || fact.is === 'known') return [];
-    const found = refusal(fact.code ?? 'safety.unknown-fact', fact.because, host);
+    const found = finding(fact.code ?? 'safety.unknown-fact', 'error', fact.because, { host, action: fact.action });
     if (fact.code !== 'host.unreachable') return [found];
     // Users do not expect a refusal when a machine is only temporarily unreachable, so the advice explains the refusal.
     const refuses = founded
