@@ -82,6 +82,7 @@ it.each([
   ],
   ['an empty section that switches something on', {}, { monitoring: {} }, ['monitoring||{}']],
   ['a new section', {}, { access: { admins: ['oncall'], viewers: [] } }, ['access.admins||[oncall]']],
+  ['an empty list', { hosts: workers(0, 1) }, { hosts: workers(0, 1, { taints: [] }) }, ['hosts[worker-0].taints||[]']],
   ['a removed field', { kubelet: { maxPods: 50 } }, { kubelet: {} }, ['kubelet.maxPods|50|']],
   [
     'a named entry, in a list with another order',

@@ -35,7 +35,14 @@ export function fieldChanges(before: unknown, after: unknown, path: readonly str
   if (old === undefined || now === undefined || old.size + now.size === 0)
     return [{ path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) }];
   const names = new Set([...now.keys(), ...old.keys()]);
-  return [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
+  const changes = [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
+  // A new section brings empty defaults with it. Elsewhere an empty list has a meaning, as in `taints: []`.
+  const filled = changes.filter((one) => one.path.at(-1)?.startsWith('[') || !isEmpty(one.before ?? one.after));
+  return (before === undefined || after === undefined) && filled.length > 0 ? filled : changes;
+}
+
+function isEmpty(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && Object.keys(value).length === 0;
 }
 
 /** Returns the fields of a map, or the entries of a list by their names. Returns undefined for a value that is compared as a whole. */

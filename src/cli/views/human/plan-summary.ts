@@ -21,9 +21,6 @@ export function fieldLines(changes: readonly FieldChange[]): readonly FieldLine[
     const host = first === 'hosts' && second !== '' ? second.slice(1, -1) : null;
     const isWholeHost = host !== null && rest.length === 0;
     const line = { before: textOf(before), after: textOf(after) };
-    // A new section brings empty defaults with it.
-    const isField = second !== '' && path.at(-1)?.startsWith('[') === false;
-    if (isField && !FILLED.test(`${line.before ?? ''}${line.after ?? ''}`)) return [];
     const short = isWholeHost ? { before: rolesOf(before), after: rolesOf(after) } : line;
     return [{ host, place: host === null ? [first, second, ...rest] : rest, line, short }];
   });
@@ -62,7 +59,7 @@ function numberText(value: number): string {
 }
 
 /** A plan with more steps does not fit on one screen. */
-const FEW_STEPS = 8;
+const FEW_STEPS = 4;
 
 /** Returns the steps of a long plan that are not safe. Steps that differ only in their machine share one line. */
 export function riskySteps({ steps }: Plan): readonly Pick<PlannedStep, 'title' | 'risk'>[] {
