@@ -13,8 +13,8 @@ const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsy
 const MARKS =
   /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;
 
-/** The field managers of the cluster that keelson has made. A user's file may change their objects, such as CoreDNS' ConfigMap. */
-const OF_THE_CLUSTER: ReadonlySet<string> = new Set(['kubeadm', 'kube-apiserver', 'kube-controller-manager']);
+/** The field managers of tools that people use. Other managers are programs of the cluster, such as kubeadm or an operator, whose defaults a user's file may change. */
+const TOOLS = /^(?:kubectl|terraform|hashicorp|pulumi|openapi-generator|before-first-apply)/i;
 
 /** Whether keelson has applied the object, or somebody has handed it over with the annotation. */
 export function isKeelsons(found: KubeObject): boolean {
@@ -28,10 +28,16 @@ function othersOf(found: KubeObject): readonly FieldOwner[] {
 
 /** Returns the other managers that own a field of the manifest, or have marked the object as theirs. */
 function claimants({ sent: { status: _status, ...sent }, found }: Applied): readonly FieldOwner[] {
-  return othersOf(found).filter(({ fieldsV1 = {} }) => {
-    const marks = ['f:labels', 'f:annotations'].flatMap((name) => Object.keys(fieldsV1['f:metadata']?.[name] ?? {}));
-    return setsAny(sent, fieldsV1) || marks.some((name) => MARKS.test(name));
-  });
+  return othersOf(found).filter((owner) => setsAny(sent, owner.fieldsV1 ?? {}) || hasMarked(owner));
+}
+
+function hasMarked({ fieldsV1 = {} }: FieldOwner): boolean {
+  const marks = ['f:labels', 'f:annotations'].flatMap((name) => Object.keys(fieldsV1['f:metadata']?.[name] ?? {}));
+  return marks.some((name) => MARKS.test(name));
+}
+
+function isTool(owner: FieldOwner): boolean {
+  return owner.operation === 'Apply' || TOOLS.test(owner.manager) || GITOPS.test(owner.manager) || hasMarked(owner);
 }
 
 /** Returns the GitOps program that applies the object in keelson's place. */
@@ -53,6 +59,6 @@ export function foreignManagers(one: Applied): readonly string[] | null {
   const { sent, found } = one;
   if (isKeelsons(found) || sent.kind === 'Namespace') return null;
   const isNamed = sent.metadata.labels?.[ADDON] !== undefined;
-  const owners = isNamed ? othersOf(found) : claimants(one).filter(({ manager }) => !OF_THE_CLUSTER.has(manager));
+  const owners = isNamed ? othersOf(found) : claimants(one).filter(isTool);
   return isNamed || owners.length > 0 ? [...new Set(owners.map(({ manager }) => manager))] : null;
 }

@@ -24,6 +24,8 @@ export interface PodReach {
   peers: ReadonlyMap<string, boolean>;
   /** Why the API server does not reach the kubelet. Absent if it does, or was not asked. */
   kubeletProblem?: string;
+  /** Set if kube-system has a NetworkPolicy, which may keep a machine from CoreDNS although its pods get through. */
+  mayBeFiltered?: true;
 }
 
 /** Each node asks pods on this many other nodes. With two, a node's own fault can be told from that of the other node. */
@@ -54,7 +56,12 @@ export async function gatherPodReach(
     ]);
     return reach === null ? [] : [[node.host, { ...reach, ...(kubeletProblem === null ? {} : { kubeletProblem }) }]];
   });
-  return new Map((await Promise.all(tested)).flat());
+  const found = (await Promise.all(tested)).flat();
+  if (!found.some(([, { dns, peers }]) => dns?.problem || [...peers.values()].includes(false))) return new Map(found);
+  const kind = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' };
+  const policies = await kube.list(call, kind, { namespace: 'kube-system', limit: 1 }).catch(untested);
+  const isFiltered = policies?.is === 'ok' && policies.objects.length > 0;
+  return new Map(found.map(([host, reach]) => [host, isFiltered ? { ...reach, mayBeFiltered: true } : reach]));
 }
 
 async function kubeletProblemOf(kube: KubeApi, call: KubeCall, node: string): Promise<string | null> {
@@ -63,10 +70,12 @@ async function kubeletProblemOf(kube: KubeApi, call: KubeCall, node: string): Pr
     // Other refusals concern the API server itself.
     return answer.is === 'refused' && answer.message.includes(UNREACHED) ? answer.message.replace(UNREACHED, '') : null;
   } catch (error) {
-    if (error instanceof KeelsonError && error.code === 'kube.timeout') return 'no answer in time';
+    if (error instanceof KeelsonError && error.code === 'kube.timeout') return TIMED_OUT;
     throw error;
   }
 }
+
+export const TIMED_OUT = 'no answer in time';
 
 /** The words of the API server's proxy, in k8s.io/apimachinery/pkg/util/proxy. */
 const UNREACHED = 'error trying to reach service: ';

@@ -69,6 +69,7 @@ describe('settings of the kubelet', () => {
     const file = cluster(STATIC);
     const read = await readConfig({ file });
     await expect(filesOf('required', read, file)).rejects.toThrow(NO_CPU);
+    expect(await filesOf('required', { ...read, lenient: true }, file)).not.toHaveProperty('filesUnread');
     expect((await filesOf('if-readable', read, file)).filesUnread?.message).toContain(NO_CPU);
   });
 

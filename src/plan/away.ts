@@ -1,7 +1,7 @@
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
-import { refusal } from '../model/finding.ts';
+import { finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isFounded } from '../ports/vault.ts';
 import { isInReboot } from '../state/reboot.ts';
@@ -56,14 +56,14 @@ export function withoutAway(view: View, away: readonly HostId[]): View {
   };
 }
 
-const NOT_ASKED = { because: 'it did not answer', code: undefined };
+const NOT_ASKED = { because: 'it did not answer', code: undefined, action: undefined };
 
 /** Returns the warning about a worker that the plan skips. The warning appears in the plan, and again at the end of the run. */
 export function awayFinding(view: View, host: HostId, { kind }: Intent = { kind: 'apply' }): Finding {
   const fact = view.facts.hosts.get(host)?.machine;
   if (fact?.is === 'known') return postponedFinding(view, host);
-  const { because, code = 'host.unreachable' } = fact?.is === 'unknown' ? fact : NOT_ASKED;
-  const found = refusal(code, because, host);
+  const { because, code = 'host.unreachable', action: advice } = fact?.is === 'unknown' ? fact : NOT_ASKED;
+  const found = finding(code, 'error', because, { host, action: advice });
   const gone =
     code === 'host.unreachable'
       ? ` If ${host} is gone for good, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace ${host}.`

@@ -23,6 +23,19 @@ export function revokedGrants(view: View): readonly Grant[] {
   return surplus.filter((old) => wanted.get(subjectText(old))?.some((now) => includes(now, old)) !== true);
 }
 
+/**
+ * Returns the new grants that take the place of revoked ones: other names in the same binding, and lesser rights of the same name. They come with the
+ * revocation, so that a run which ends early locks nobody out.
+ */
+export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {
+  const isPresent = grantedBy([...(clusterOf(view)?.rights.values() ?? [])]);
+  const replaces = (now: Grant, old: Grant): boolean =>
+    includes(old, now) && (bindingText(now) === bindingText(old) || subjectText(now) === subjectText(old));
+  return view.desired.rights
+    .flatMap(({ object }) => grantsIn(object))
+    .filter((now) => !isPresent(now) && revoked.some((old) => replaces(now, old)));
+}
+
 function includes(now: Grant, old: Grant): boolean {
   const rank = ROLES.indexOf(old.role.name);
   return rank >= 0 && ROLES.indexOf(now.role.name) >= rank && (now.namespace ?? old.namespace) === old.namespace;

@@ -128,6 +128,13 @@ describe('an object that keelson has not made', () => {
     expect((await live(map(name, {}))).data).toEqual({ a: '2' });
   });
 
+  it('may be changed by a file if a controller has created it as its default', async () => {
+    await plane.create(map('defaults', {}));
+    await patchAs(plane, 'calico-node', map('defaults', {}), { data: { a: '1' } });
+    await addon(map('defaults', { a: '2' })).apply();
+    expect((await live(map('defaults', {}))).data).toEqual({ a: '2' });
+  });
+
   it('is neither taken by a named add-on, nor deleted if an earlier keelson has taken it', async () => {
     const [listed, unlisted] = [
       objectStep(plane, addonsApplied, { addons: ['node-problem-detector'] }),
@@ -298,6 +305,24 @@ describe('the plan', () => {
     ]);
     await next.apply();
     expect(JSON.stringify(await live(job('migrate', '')))).toContain('tool:2');
+  });
+
+  it('keeps a Job whose successor the API server would refuse', async () => {
+    const old = job('kept', 'post-upgrade');
+    await addon(old).apply();
+    const { uid } = (await live(old)).metadata;
+    for (const one of [old, job('kept', 'post-upgrade', 'tool:2')]) {
+      const wrong = addon({ ...one, metadata: { ...one.metadata, labels: { version: '1.2+build' } } });
+      await expect(wrong.apply()).rejects.toThrow('1.2+build');
+      expect((await live(old)).metadata.uid).toBe(uid);
+    }
+  });
+
+  it('shows no value that others have added to an object', async () => {
+    await addon(map('shared', { a: '1', z: '1' })).apply();
+    await patchAs(plane, 'kubectl-edit', map('shared', {}), { data: { password: 'only-live' } });
+    const check = JSON.stringify(await addon(map('shared', { a: '2', z: '1' })).check());
+    expect([check.includes('only-live'), check.includes('z: ')]).toEqual([false, true]);
   });
 
   it('warns when running pods violate a new Pod Security level or quota', async () => {

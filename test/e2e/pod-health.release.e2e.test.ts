@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { waitFor } from '../../lab/poll.ts';
 import type { Finding } from '../../src/model/finding.ts';
 import type { TestCluster } from './harness.ts';
@@ -99,6 +99,7 @@ it('two machines with each other’s address are named, and not offered for repl
   const file = join(cluster.vault, 'known_hosts');
   const recorded = readFileSync(file, 'utf8');
   const [one, other] = cluster.machines().map(({ address }) => address);
+  onTestFinished(() => writeFileSync(file, recorded));
   // To keelson, swapped records look the same as swapped machines.
   writeFileSync(
     file,
@@ -116,7 +117,6 @@ it('two machines with each other’s address are named, and not offered for repl
     expect(said).toContain('the machine at the address of cp-0 shows the host key of worker-0');
     expect(said).not.toContain('--replace');
   }
-  writeFileSync(file, recorded);
 });
 
 it('a worker gets another address', LONG, async () => {

@@ -50,6 +50,14 @@ it.each([
   });
 });
 
+it('silence is only a warning while a NetworkPolicy may cause it', async () => {
+  const sim = await clusterWith();
+  sim.kube.withoutPodRoutes.add('worker-1');
+  const metadata = { namespace: 'kube-system', name: 'dns-for-pods' };
+  sim.kube.stores()[0]?.put({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata }, 'kubectl');
+  expect(await statusOf(sim)).toMatchObject({ healthy: true, found: [['worker-1', expect.any(String)]] });
+});
+
 it('status asks the DNS address that pods get', async () => {
   expect(await statusOf(await clusterWith(() => 'clusterDNS: [10.96.0.3]'))).toEqual({
     healthy: false,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { hostId } from '../../src/model/ids.ts';
-import { grantsIn } from '../../src/model/rbac.ts';
+import { bindingText, grantsIn } from '../../src/model/rbac.ts';
 import { preview } from '../../src/operations/apply.ts';
 import type { Subject } from '../../src/operations/run.ts';
 import { sealPlan } from '../../src/plan/make-plan.ts';
@@ -119,4 +119,22 @@ it('the plan lists the other bindings of a name that goes', async () => {
   expect((await planned(sim, having(small, STAY))).said).toEqual([
     'User leaver keeps the rights of other bindings: default/mine (admin)',
   ]);
+});
+
+it('a run that ends early gives the rights that replace the revoked ones, and no others', async () => {
+  const sim = await runningCluster(small, 1);
+  const shop = { name: 'shop' };
+  await applied(sim, small, having(small, { access: { admins: ['old'], editors: ['ci'] }, namespaces: [shop] }));
+  await cutOffWorker(sim);
+  const access = { admins: ['new'], viewers: ['guest'] };
+  const subject = having(small, { ...STAY, access, namespaces: [{ ...shop, editors: ['ci', 'other'] }] });
+  const granted = () =>
+    ['ClusterRoleBinding', 'RoleBinding']
+      .flatMap((kind) => sim.kube.stores()[0]?.all(kind).flatMap(grantsIn) ?? [])
+      .flatMap((one) => (one.binding.startsWith('keelson:') ? `${one.subject.name} ${bindingText(one)}` : []));
+  expect(await applied(sim, small, subject)).toMatch(/^node\.not-ready/);
+  expect(granted()).toEqual(['new keelson:admins', 'ci shop/keelson:editors']);
+  expect((await planned(sim, subject)).steps.flatMap(({ changes }) => changes.map(({ summary }) => summary))).toEqual(
+    expect.arrayContaining(['editors in shop: other comes', 'viewers everywhere: guest comes']),
+  );
 });

@@ -88,8 +88,8 @@ const VAULT_OR_MACHINES =
 
 /** Matches the planner's refusals that describe a problem of the machines. Other refusals concern only the plan. */
 const STATE = /^safety\.(?:data-gone|all-data-gone|foreign-|machine-id|twin|vault-old|cluster-id)/;
-/** Matches refusals about the software source, such as a bundle that is missing on this computer. `status` does not need the software. */
-const OF_SOFTWARE = /^software\./;
+/** Matches refusals about this computer's files, such as a missing bundle or a wrong patch. `status` does not need them. */
+const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.manifest$)/;
 const OF_CONFIGURATION = /^(?:change\.|etcd\.kubeadm-refuses$)/;
 
 export const refusals: StatusCheck = ({ view, plan, cluster }) => {
@@ -98,7 +98,7 @@ export const refusals: StatusCheck = ({ view, plan, cluster }) => {
   const { vault: fact } = view.facts;
   const open = fact.is === 'known' && fact.value.is === 'open';
   return plan.refusals.flatMap((refusal): Finding[] => {
-    if (OF_SOFTWARE.test(refusal.code)) {
+    if (OF_FILES.test(refusal.code)) {
       const message = `cannot tell whether the machines differ from cluster.yaml: ${refusal.message}`;
       return [{ ...refusal, severity: 'warning', message }];
     }

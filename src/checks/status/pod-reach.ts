@@ -1,5 +1,5 @@
 import { serviceAddresses } from '../../desired/service-addresses.ts';
-import type { PodReach } from '../../facts/pod-reach.ts';
+import { type PodReach, TIMED_OUT } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -43,13 +43,15 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
       ? 'With serverTLSBootstrap, somebody must approve each kubelet’s request: kubectl get csr, then kubectl certificate approve NAME. Or remove that field, and set spec.pki.signKubelets to true.'
       : 'Check that the control planes reach the kubelet’s port, by default TCP 10250, and that they accept its certificate.';
     const message = `kubectl logs and exec fail on ${host}, because the API server does not reach its kubelet: ${said(why)}`;
-    return [finding('node.network', 'error', message, { host, action })];
+    // A busy API server can be the cause of a timeout.
+    return [finding('node.network', why === TIMED_OUT ? 'warning' : 'error', message, { host, action })];
   });
 }
 
-/** A NetworkPolicy can keep a machine from CoreDNS although its pods get through. Only flannel is known to enforce none. */
-function severityIn(view: View): Finding['severity'] {
-  return view.desired.config.spec.network.cni.kind === 'flannel' ? 'error' : 'warning';
+/** A NetworkPolicy can keep a machine from CoreDNS although its pods get through. Other pod networks have further kinds of policy. */
+function severityIn(view: View, tested: Tested): Finding['severity'] {
+  const isFlannel = view.desired.config.spec.network.cni.kind === 'flannel';
+  return isFlannel && !tested.some(([, { mayBeFiltered }]) => mayBeFiltered) ? 'error' : 'warning';
 }
 
 function brokenPaths(view: View, tested: Tested): readonly Finding[] {
@@ -60,7 +62,7 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
   });
   const found = (node: string, message: string): Finding => {
     const host = view.desired.nodes.find(({ name }) => name === node)?.host;
-    return finding('node.network', severityIn(view), message, {
+    return finding('node.network', severityIn(view, tested), message, {
       ...(host && { host }),
       action: pathAdvice(view, node),
     });
@@ -93,7 +95,7 @@ function silentDns(view: View, tested: Tested): readonly Finding[] {
       address === service
         ? 'Look at the pods of kube-proxy on these nodes, and at those of CoreDNS: kubectl -n kube-system get pods -o wide.'
         : `CoreDNS has the address ${service}. Start the server at ${address}, or set spec.kubelet.clusterDNS to [${service}], run keelson apply, and restart the pods.`;
-    return finding('node.network', severityIn(view), message, {
+    return finding('node.network', severityIn(view, tested), message, {
       ...(hosts.length === 1 && { host: hosts[0] }),
       action,
     });

@@ -55,7 +55,7 @@ function backUpToTargets(session: Session, other: Record<string, unknown>): Prom
     await runAndShow(session, target, { command: 'backup', run: planned.run(plan), next: 'backup list' });
     return 0;
   };
-  return withTarget(session, run, { leaving: false });
+  return withTarget(session, run, { leaving: false, lenient: true });
 }
 
 export function createdLines({ out, options }: Session, report: BackupReport): string[] {

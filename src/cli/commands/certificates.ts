@@ -29,5 +29,5 @@ export const certificatesRenew: Handler = async (session, [machines]) =>
       const { machinesTarget } = await import('../../operations/machines-target.ts');
       return applyTo(session, machinesTarget(context), {});
     },
-    { leaving: true, renew: machines as readonly string[] },
+    { leaving: true, lenient: true, renew: machines as readonly string[] },
   );

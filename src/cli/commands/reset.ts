@@ -25,7 +25,7 @@ export const reset: Handler = async (session, [named], options) => {
       });
       return 0;
     },
-    { former: hosts },
+    { former: hosts, lenient: true },
   );
 };
 

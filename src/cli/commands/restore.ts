@@ -29,7 +29,7 @@ export const restore: Handler = async (session, [named], options) => {
     discardOld: options.discardOld === true,
     destroyed: (options.destroyed ?? []) as readonly string[],
   };
-  const open = await openOptions(session);
+  const open = { ...(await openOptions(session)), lenient: true };
   const isUnpacked = which.file !== undefined && (await unpack(session, open, which.file));
   const set = await readEtcdCluster(open);
   checkRestore(set === null ? 'cluster' : 'etcd', which);

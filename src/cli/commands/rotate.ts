@@ -31,30 +31,34 @@ export const rotate: Handler = async (session, [named], options) => {
     undo: options.undo === true,
     stolen: options.stolen === true,
   };
-  return withTarget(session, async (target) => {
-    const operations = await import('../../operations/rotate.ts');
-    const tells = shownBy(session, target);
-    if (options.dryRun === true) {
-      const { out: style, columns, interruption } = session;
-      const report = await operations.previewRotation(target, {
+  return withTarget(
+    session,
+    async (target) => {
+      const operations = await import('../../operations/rotate.ts');
+      const tells = shownBy(session, target);
+      if (options.dryRun === true) {
+        const { out: style, columns, interruption } = session;
+        const report = await operations.previewRotation(target, {
+          ...wanted,
+          reading: tells.reading,
+          signal: interruption.cancel,
+        });
+        await session.print(planDocument(report), () =>
+          planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
+        );
+        return report.result.ok ? 0 : exitOf(report.result.refusals);
+      }
+      const report = await operations.rotate(target, {
+        ...tells,
         ...wanted,
-        reading: tells.reading,
-        signal: interruption.cancel,
+        unasked: session.options.yes,
+        confirm: () => session.confirm(`Run this pass on ${target.kind} ${target.name}?`),
+        signals: session.interruption,
       });
-      await session.print(planDocument(report), () =>
-        planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
-      );
-      return report.result.ok ? 0 : exitOf(report.result.refusals);
-    }
-    const report = await operations.rotate(target, {
-      ...tells,
-      ...wanted,
-      unasked: session.options.yes,
-      confirm: () => session.confirm(`Run this pass on ${target.kind} ${target.name}?`),
-      signals: session.interruption,
-    });
-    return report === null ? 1 : 0;
-  });
+      return report === null ? 1 : 0;
+    },
+    { lenient: true },
+  );
 };
 
 function showStatus(session: Session): Promise<number> {

@@ -45,7 +45,7 @@ const proxyProfiling: PlannedRule = ({ spec }) => {
 };
 
 /**
- * Rules that stop `validate`, `render` and every plan, but not the reading of cluster.yaml. So `status` and `backup create` still work for a cluster that has
+ * Rules that stop `validate`, `render`, `plan` and `apply`, but not the reading of cluster.yaml. So `status` and `restore` still work for a cluster that has
  * such a setting. They get the whole configuration, with its defaults and its patches.
  */
 export const plannedRules: readonly PlannedRule[] = [kubeletValues, kubeVipVersion, proxyProfiling];

@@ -11,7 +11,11 @@ import { resolvePath } from './paths.ts';
 const MAX_BYTES = 1024 * 1024;
 
 /** Reads the files of `controlPlane.files` and `audit.policy`. No error quotes a file, because it may hold secrets. */
-export async function readComponentFiles({ spec }: ClusterConfig, folder: string): Promise<readonly ComponentFile[]> {
+export async function readComponentFiles(
+  { spec }: ClusterConfig,
+  folder: string,
+  lenient = false,
+): Promise<readonly ComponentFile[]> {
   const listed = spec.controlPlane?.files ?? {};
   const found: ComponentFile[] = [];
   for (const [name, path] of Object.entries(listed)) {
@@ -23,7 +27,7 @@ export async function readComponentFiles({ spec }: ClusterConfig, folder: string
   if (policy === undefined) return found;
   const text = await readOne(policy, folder, 'spec.audit.policy');
   mustBeYaml(text, policy);
-  mustBePolicy(text, policy);
+  if (!lenient) mustBePolicy(text, policy);
   return [...found, componentFile(POLICY_FILE, text)];
 }
 

@@ -52,6 +52,11 @@ export interface OpenOptions {
    * unreadable. With `if-readable`, only planning fails, which suits a monitoring computer. `unread` does not read them at all.
    */
   software?: 'required' | 'if-readable' | 'unread';
+  /**
+   * Whether to accept settings that a component would refuse or ignore. Commands that do not change settings use it, so that an old cluster.yaml needs no edit
+   * during an outage.
+   */
+  lenient?: boolean;
   /** Whether to ask no package repository. A signing key that is not in a file is then empty, so the context serves only for rendering. */
   offline?: boolean;
   /** Whether to accept a version of Kubernetes that keelson does not know. By default only work that installs software refuses it. */
@@ -158,7 +163,11 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   const { config, folder, knownHostsFile } = located;
   const { software: named, softwareUnread } = await softwareOf(options.software, config, folder, options.offline);
   const software = options.offline === true ? named : await withOffered(named, located);
-  const { files: listed, filesUnread } = await filesOf(options.software, located, options.file);
+  const { files: listed, filesUnread } = await filesOf(
+    options.software,
+    { ...located, lenient: options.lenient },
+    options.file,
+  );
   const files =
     config.spec.backup === undefined
       ? listed

@@ -25,11 +25,13 @@ interface ReadConfig {
   config: ClusterConfig;
   folder: string;
   text: string;
+  /** See `OpenOptions.lenient`. */
+  lenient?: boolean | undefined;
 }
 
 interface ReadFiles {
   files: OperatorFiles;
-  /** Why the files were not read. `files` is then empty, so it must not be used for a plan. */
+  /** Why the files were not read. `files` may then be empty, so it must not be used for a plan. */
   filesUnread?: Finding;
 }
 
@@ -46,26 +48,34 @@ export async function filesOf(
     return { files: await readForPlans(read, file) };
   } catch (error) {
     const { code, message, action } = asKeelsonError(error);
-    return { files: noFiles, filesUnread: { code, severity: 'error', message, action } };
+    const files = await readOperatorFiles(read.config, read.folder, true).catch(() => noFiles);
+    return { files, filesUnread: { code, severity: 'error', message, action } };
   }
 }
 
 /** Reads the files that cluster.yaml refers to, and then applies the rules that a configuration must keep for a plan. */
-export async function readForPlans({ config, folder, text }: ReadConfig, file: string): Promise<OperatorFiles> {
-  const files = await readOperatorFiles(config, folder);
-  const problems = plannedRules.flatMap((rule) => rule(config, files.patches));
+export async function readForPlans(
+  { config, folder, text, lenient = false }: ReadConfig,
+  file: string,
+): Promise<OperatorFiles> {
+  const files = await readOperatorFiles(config, folder, lenient);
+  const problems = lenient ? [] : plannedRules.flatMap((rule) => rule(config, files.patches));
   if (problems.length === 0) return files;
   throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
 }
 
 /** Reads and validates the registry CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
-export async function readOperatorFiles(config: ClusterConfig, folder: string): Promise<OperatorFiles> {
+export async function readOperatorFiles(
+  config: ClusterConfig,
+  folder: string,
+  lenient = false,
+): Promise<OperatorFiles> {
   const certificates = await readCertificates(config, folder);
   const trusted = Object.keys(certificates).length === 0 ? {} : { certificates };
   if (nodesOf(config).length === 0) return { ...noFiles, ...trusted };
-  const manifests = await readManifests(config, folder);
-  const patches = await readPatches(config, folder);
-  const forComponents = await readComponentFiles(config, folder);
+  const manifests = await readManifests(config, folder, lenient);
+  const patches = await readPatches(config, folder, lenient);
+  const forComponents = await readComponentFiles(config, folder, lenient);
   const addons = await readAddons(config, folder, manifests);
   return {
     manifests,
@@ -93,7 +103,7 @@ async function readCertificates({ spec }: ClusterConfig, folder: string): Promis
   return found;
 }
 
-async function readManifests(config: ClusterConfig, folder: string): Promise<KubeManifest[]> {
+async function readManifests(config: ClusterConfig, folder: string, lenient: boolean): Promise<KubeManifest[]> {
   const { spec } = config;
   const { cni, podSubnet, withoutKubeProxy } = spec.network;
   if (cni.kind !== 'manifest') return [];
@@ -103,7 +113,7 @@ async function readManifests(config: ClusterConfig, folder: string): Promise<Kub
   const problems = [
     ...twice(manifests),
     ...subnetProblems(manifests, podSubnet),
-    ...(withoutKubeProxy === true ? apiAddressProblems(manifests, controlPlaneEndpoint(config)) : []),
+    ...(withoutKubeProxy === true && !lenient ? apiAddressProblems(manifests, controlPlaneEndpoint(config)) : []),
     ...apiProblems(manifests, spec.kubernetesVersion),
   ];
   if (problems.length === 0) return manifests;

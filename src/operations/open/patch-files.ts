@@ -26,7 +26,11 @@ interface Folder {
  * Returns the kubeadm patches of each machine. They come from `spec.kubeadm.patches` and from the machine's own patch folder. If both have a file of the same
  * name, the machine's file wins. A machine gets only patches for components that it runs.
  */
-export async function readPatches(config: ClusterConfig, folder: string): Promise<OperatorFiles['patches']> {
+export async function readPatches(
+  config: ClusterConfig,
+  folder: string,
+  lenient = false,
+): Promise<OperatorFiles['patches']> {
   const { kubeadm, hosts, etcd, monitoring, kubernetesVersion } = config.spec;
   const stacked = etcd.topology === 'stacked';
   const problems: string[] = [];
@@ -34,7 +38,7 @@ export async function readPatches(config: ClusterConfig, folder: string): Promis
     if (path === undefined) return null;
     const found = await readFolder(path, folder, problems);
     for (const file of found.files)
-      problems.push(...problemsOf(`${path}/${file.name}`, file, wrong, kubernetesVersion));
+      problems.push(...problemsOf(`${path}/${file.name}`, file, wrong, lenient ? null : kubernetesVersion));
     return found;
   };
   const unfit = (file: PatchFile): string | null =>
@@ -52,7 +56,7 @@ export async function readPatches(config: ClusterConfig, folder: string): Promis
     const files = [...byName.values()].filter((file) => concerns(file, node));
     if (files.length > 0) patches[node.host] = files.sort((a, b) => (a.name < b.name ? -1 : 1));
     // Machines with the same folder have the same kubelet settings.
-    if (problems.length > 0 || asked.has(path)) continue;
+    if (lenient || problems.length > 0 || asked.has(path)) continue;
     asked.add(path);
     for (const { patch, ...problem } of kubeletProblems(config, files)) {
       const from = own?.files.some(({ name }) => name === patch?.file) === true ? own : common;
@@ -64,18 +68,19 @@ export async function readPatches(config: ClusterConfig, folder: string): Promis
   throw new KeelsonError('kubeadm.patch', `patches for kubeadm cannot be used:\n${problems.join('\n')}`);
 }
 
+/** With a `version`, the fields of a kubelet patch are checked too. */
 function problemsOf(
   where: string,
   file: PatchFile,
   wrong: (file: PatchFile) => string | null,
-  version: string,
+  version: string | null,
 ): string[] {
   const misplaced = wrong(file);
   if (misplaced !== null) return [`${where}: ${misplaced}`];
   const broken = parsePatchName(file.name) === null ? [] : syntaxProblems(file);
   if (broken.length > 0) return broken.map(({ line, text }) => `${where}:${line}: ${text}`);
   const unusable = patchProblems(file).map((why) => `${where}: ${why}`);
-  if (unusable.length > 0) return unusable;
+  if (unusable.length > 0 || version === null) return unusable;
   return patchFieldProblems(file, version).map((problem) => worded(`${where}:${problem.line}`, problem));
 }
 

@@ -1,17 +1,20 @@
 import { refOf } from '../../facts/kube-refs.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
 import { bindingText, type Grant, grantsIn, subjectText } from '../../model/rbac.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { holdersText, revokedGrants } from '../../state/revoked-rights.ts';
+import { holdersText, replacingGrants, revokedGrants } from '../../state/revoked-rights.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
 const keyOf = (grant: Grant): string => `${bindingText(grant)} ${subjectText(grant)}`;
+const nameOf = ({ metadata: { namespace, name } }: KubeObject): string =>
+  namespace === undefined ? name : `${namespace}/${name}`;
 
 /**
- * Removes the names that cluster.yaml no longer lists from keelson's bindings. It creates nothing, so it needs only one API server. The step `rights-given`
- * does the same later, and lists the changes.
+ * Removes the names that cluster.yaml no longer lists from keelson's bindings. It needs only one API server, and adds only the grants that replace
+ * them. The step `rights-given` does the same later, and lists the changes.
  */
 export const rightsRevoked = defineStep({
   kind: 'rights-revoked',
@@ -25,22 +28,33 @@ export const rightsRevoked = defineStep({
   judge: (_params, view) => {
     const revoked = revokedGrants(view);
     if (revoked.length === 0) return { is: 'satisfied' };
-    return { is: 'needed', changes: [], title: `revoke the rights of ${holdersText(revoked)}` };
+    const instead = replacingGrants(view, revoked);
+    const changes = instead.length === 0 ? [] : [{ summary: `grant instead: ${holdersText(instead)}` }];
+    return { is: 'needed', changes, title: `revoke the rights of ${holdersText(revoked)}` };
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
-    const revoked = new Set(revokedGrants(view).map(keyOf));
+    const revoked = revokedGrants(view);
+    const gone = new Set(revoked.map(keyOf));
+    const instead = Map.groupBy(replacingGrants(view, revoked), bindingText);
+    const subjectsOf = (grants: readonly Grant[] = []) => grants.map(({ subject }) => subject);
     const refusals: string[] = [];
     // A binding that the API server refuses must not keep the others from changing.
-    for (const { object } of cluster.rights.values()) {
+    for (const { object } of [...cluster.rights.values()].filter(({ object: one }) => one.roleRef !== undefined)) {
+      const name = nameOf(object);
       const grants = grantsIn(object);
-      const gone = grants.find((grant) => revoked.has(keyOf(grant)));
-      if (gone === undefined) continue;
-      const subjects = grants.filter((grant) => !revoked.has(keyOf(grant))).map(({ subject }) => subject);
+      if (!instead.has(name) && !grants.some((grant) => gone.has(keyOf(grant)))) continue;
+      const subjects = subjectsOf([...grants.filter((grant) => !gone.has(keyOf(grant))), ...(instead.get(name) ?? [])]);
+      instead.delete(name);
       const patched = await world.kube.mergePatch(call, refOf(object), { subjects });
-      if (patched.is !== 'ok' && patched.is !== 'absent') refusals.push(`${bindingText(gone)}: ${patched.message}`);
+      if (patched.is !== 'ok' && patched.is !== 'absent') refusals.push(`${name}: ${patched.message}`);
+    }
+    // A refusal is ignored here: the binding's namespace may come only with `rights-given`.
+    for (const { object } of view.desired.rights.filter((one) => one.object.roleRef !== undefined)) {
+      const subjects = subjectsOf(instead.get(nameOf(object)));
+      if (subjects.length > 0) await world.kube.apply(call, { ...object, subjects });
     }
     if (refusals.length > 0)
       throw new KeelsonError('kube.refused', `the API server does not change ${refusals[0]}`, { host: call.on });

@@ -18,7 +18,7 @@ import { type Change, defineStep } from '../lib/types.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
-import { disturbsPods, manifestChanges, replacedJobs } from './manifest-plan.ts';
+import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
 /**
  * Applies `spec.addons` by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone that a GitOps program has taken
@@ -57,7 +57,7 @@ export const addonsApplied = defineStep({
     await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
     const earlier: KubeManifest[] = [];
     for (const addon of view.desired.addons) {
-      await mustRemove(world, call, replacedJobs(view, missing(view, addon)));
+      await removeReplacedJobs(world, call, view, missing(view, addon));
       // The other objects come first, because one of them may be the webhook without which an object cannot be read.
       await mustApply(world, call, missing(view, addon), earlier);
       earlier.push(...missing(view, addon));

@@ -3,13 +3,16 @@ import type { KubeChangeFact } from '../../facts/kube-changes.ts';
 import { keyOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { readQuantity } from '../../model/quantity.ts';
 import { list, size } from '../../model/text.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
 import { amountsOf, POD_SECURITY } from '../../render/rights.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
-import { isWorkload, titleOf } from './manifest-changes.ts';
+import { isWorkload, mustRemove, titleOf } from './manifest-changes.ts';
 import { objectDiff } from './object-diff.ts';
 
 // These functions say what applying a manifest does, according to its dry run.
@@ -41,7 +44,7 @@ export function manifestChanges(view: View, { object, where }: KubeManifest): re
   if (isReplaced(fact))
     return [{ summary: `replace ${title}: it runs again${effect === null ? '' : `, and ${effect}`}` }];
   const summary = `change ${title}${effect === null ? '' : `: ${effect}`}`;
-  const diff = dryRun?.is === 'ok' ? objectDiff(live, dryRun.object) : [];
+  const diff = dryRun?.is === 'ok' ? objectDiff(live, dryRun.object, object) : [];
   if (diff.length === 0) return [{ summary }, ...warningsOf(fact)];
   const concernsRights = object.apiVersion.startsWith('rbac.') || levelOf(live) !== levelOf(object);
   return [{ summary, diff, ...(concernsRights ? { rights: true as const } : {}) }, ...warningsOf(fact)];
@@ -59,12 +62,27 @@ export function disturbsPods(view: View, manifests: readonly KubeManifest[]): bo
   });
 }
 
-/** Returns the Jobs that have to be deleted before their manifests are applied. */
-export function replacedJobs(view: View, manifests: readonly KubeManifest[]): readonly KubeObject[] {
-  return manifests.flatMap(({ object }) => {
+/** Deletes the Jobs whose manifests cannot be applied to them. Rejects before that if the API server would refuse the new Job. */
+export async function removeReplacedJobs(
+  world: World,
+  call: KubeCall,
+  view: View,
+  manifests: readonly KubeManifest[],
+): Promise<void> {
+  for (const { object, where } of manifests) {
     const fact = changeFactOf(view, object);
-    return fact !== undefined && fact.live !== null && isReplaced(fact) ? [fact.live] : [];
-  });
+    if (fact === undefined || fact.live === null || !isReplaced(fact)) continue;
+    const metadata = { ...object.metadata, name: `${object.metadata.name.slice(0, 50).replace(/\W+$/, '')}-trial` };
+    const tried = await world.kube.create(call, { ...object, metadata }, { dryRun: true });
+    // A quota that the old Job fills is no obstacle.
+    if (tried.is === 'refused' && !tried.message.includes('exceeded quota'))
+      throw new KeelsonError(
+        'kube.refused',
+        `${where}: ${titleOf(object)} is kept, because the API server refuses its successor: ${tried.message}`,
+        { host: call.on, action: `Correct ${where}, and run keelson apply again.` },
+      );
+    await mustRemove(world, call, [fact.live]);
+  }
 }
 
 /** Returns the plan's lines for the API server's warnings, for its refusal, and for a quota that is too small. */
@@ -88,9 +106,10 @@ function aboveQuota({ sent, used = {} }: KubeChangeFact): readonly string[] {
   });
 }
 
-/** A Job's pod template is immutable, so the API server answers a changed one with 422. */
+/** A Job's pod template is immutable. The API server's refusal quotes the whole template, so the word that says so may be cut off. */
 function isReplaced({ sent, dryRun }: KubeChangeFact): boolean {
-  return sent.apiVersion === 'batch/v1' && sent.kind === 'Job' && dryRun?.is === 'refused' && dryRun.status === 422;
+  if (sent.apiVersion !== 'batch/v1' || sent.kind !== 'Job' || dryRun?.is !== 'refused') return false;
+  return dryRun.status === 422 && /spec\.template: Invalid value|field is immutable/.test(dryRun.message);
 }
 
 function effectOnPods(fact: KubeChangeFact): string | null {

@@ -9,14 +9,23 @@ import { diffLines } from '../lib/diff.ts';
 const BOOKKEEPING = [APPLIED, 'deployment.kubernetes.io/revision', 'deprecated.daemonset.template.generation'];
 
 /** Returns the diff between an object and the result of a dry run. It is empty if they are equal. Of a Secret it shows only type, labels and the keys' names. */
-export function objectDiff(live: KubeObject, would: KubeObject): readonly string[] {
+export function objectDiff(live: KubeObject, would: KubeObject, sent: KubeObject): readonly string[] {
   const [before, after] = [textOf(live, live), textOf(would, live)];
-  return before === after ? [] : diffLines(before, after);
+  if (before === after) return [];
+  // An unchanged line that the manifest does not have may hold a value that somebody keeps out of files.
+  const own = new Set(textOf(sent, live).split('\n').map(bare));
+  return diffLines(before, after).map((line) =>
+    !line.startsWith(' ') || line.endsWith(':') || own.has(bare(line)) ? line : line.replace(/\S.*/, '...'),
+  );
 }
+
+const bare = (line: string): string => line.replace(/^[ -]+/, '');
+
+const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^"]*?-----END [A-Z ]*PRIVATE KEY-----/g;
 
 function textOf(object: KubeObject, live: KubeObject): string {
   const shown = object.kind === 'Secret' ? hidden(object, live) : withoutServerFields(object, BOOKKEEPING);
-  return yamlText(JSON.parse(canonicalJson(shown)));
+  return yamlText(JSON.parse(canonicalJson(shown).replace(PRIVATE_KEY, '(hidden)')));
 }
 
 /** Annotations are left out too, because tools keep copies of the data in them. */

@@ -8,7 +8,7 @@ import { defineStep } from '../lib/types.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
-import { disturbsPods, manifestChanges, replacedJobs } from './manifest-plan.ts';
+import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
 /** Installs the pod network by server-side apply. This step comes before the joins, because a node is Ready only with a pod network. */
 export const podNetwork = defineStep({
@@ -33,7 +33,7 @@ export const podNetwork = defineStep({
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
     await mustRemove(world, call, startedHooks(view, view.desired.files.manifests));
-    await mustRemove(world, call, replacedJobs(view, missing(view)));
+    await removeReplacedJobs(world, call, view, missing(view));
     await mustApply(world, call, missing(view));
   },
 });

@@ -46,8 +46,8 @@ function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
   if (typeof value === 'number') return numberText(value);
-  if (!isMap(value)) return value === '' ? '""' : String(value);
-  if (Object.keys(value).join() === 'name,value') return `${value.name}=${value.value}`;
+  if (!isMap(value)) return typeof value === 'string' && value !== '' ? value : JSON.stringify(value);
+  if (Object.keys(value).join() === 'name,value') return `${textOf(value.name)}=${textOf(value.value)}`;
   const fields = Object.entries(value).map(([name, one]) => [name, textOf(one) ?? ''] as const);
   return `{${fields.flatMap(([name, text]) => (FILLED.test(text) ? `${name}: ${text}` : [])).join(', ')}}`;
 }
