@@ -28,12 +28,18 @@ export function revokedGrants(view: View): readonly Grant[] {
  * revocation, so that a run which ends early locks nobody out.
  */
 export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {
-  const isPresent = grantedBy([...(clusterOf(view)?.rights.values() ?? [])]);
+  const present = [...(clusterOf(view)?.rights.values() ?? [])];
+  const isPresent = grantedBy(present);
+  // A name must not enter a binding to which somebody has given another role.
+  const roles = new Map(
+    present.flatMap(({ object }) => grantsIn(object)).map((one) => [bindingText(one), one.role.name]),
+  );
+  const keepsRole = (now: Grant): boolean => (roles.get(bindingText(now)) ?? now.role.name) === now.role.name;
   const replaces = (now: Grant, old: Grant): boolean =>
     includes(old, now) && (bindingText(now) === bindingText(old) || subjectText(now) === subjectText(old));
   return view.desired.rights
     .flatMap(({ object }) => grantsIn(object))
-    .filter((now) => !isPresent(now) && revoked.some((old) => replaces(now, old)));
+    .filter((now) => !isPresent(now) && keepsRole(now) && revoked.some((old) => replaces(now, old)));
 }
 
 function includes(now: Grant, old: Grant): boolean {

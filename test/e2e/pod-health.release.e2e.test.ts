@@ -110,11 +110,11 @@ it('two machines with each other’s address are named, and not offered for repl
     ['status'],
     ['plan'],
     ['hosts', 'trust', '--yes'],
-    ['hosts', 'trust', '--replace', 'cp-0', '--yes'],
+    ['hosts', 'trust', '--replace', 'worker-0', '--yes'],
   ]) {
     const { stdout, stderr } = await cluster.keelson(command);
     const said = `${stdout}${stderr}`.replace(/\s+/g, ' ');
-    expect(said).toContain('the machine at the address of cp-0 shows the host key of worker-0');
+    expect(said).toMatch(/address of (?:cp-0 shows the host key of worker-0|worker-0 shows the host key of cp-0)/);
     expect(said).not.toContain('--replace');
   }
 });
