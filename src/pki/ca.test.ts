@@ -43,7 +43,7 @@ function files(name: string) {
 }
 
 // This time lies ahead, because the CAs are made after this line and are not valid before they are made.
-const now = new Date(Date.now() + 3_600_000);
+const now = new Date(Date.now() + 60_000);
 
 describe('loadCa', () => {
   it.each([
@@ -93,7 +93,7 @@ describe('loadCa', () => {
 
   it.each(authorities)('asks as etcd would whether it takes what is signed by a CA $name', async (authority) => {
     const own = makeAuthority(folder, authority);
-    const clock = { now: () => now, sleep: () => Promise.resolve(), monotonicMs: () => 0 };
+    const clock = { now: () => new Date(), sleep: () => Promise.resolve(), monotonicMs: () => 0 };
     const sans = { server: ['*.lab.example'], peer: [] };
     const loaded = createIssuer({ clock }).loadCa(
       own,

@@ -248,8 +248,9 @@ export function createVault(options: VaultOptions): Vault {
   };
 }
 
+/** Returns null for a damaged file too, such as one with a git conflict. The next apply replaces it. */
 async function openApplied({ fs, paths }: Context, { age }: OpenVault): Promise<Secret | null> {
-  const text = await readOptional(fs, paths.applied);
+  const text = await readOptional(fs, paths.applied).catch(() => null);
   const opened = text === null ? null : await unseal(text, age);
   return opened?.is === 'opened' ? opened.plaintext : null;
 }
@@ -404,7 +405,7 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
     await replace(paths.encryption, encodeEncryption(vault.encryption, vault.identity.clusterUid));
   if (vault.backupAccess.size > 0) await replace(paths.backupAccess, encodeBackupAccess(vault.backupAccess));
   const applied = await openApplied(context, vault);
-  await (applied === null ? removeFile(context, paths.applied) : replace(paths.applied, applied));
+  if (applied !== null) await replace(paths.applied, applied);
   await replace(paths.cluster, encodeIdentity(vault.identity));
   // recipients.txt is written last. Until it is written, the vault counts as not yet encrypted for the new recipients.
   await writeAtomic(fs, paths.recipients, encodeRecipients(recipients));
