@@ -100,7 +100,7 @@ describe('packages, and files of the user’s', () => {
     const other = await cluster.keelson(['plan']);
     expect(other.exitCode).toBe(1);
     expect(other.stderr).toMatch(
-      /\.\/cni\/flannel\.yaml:\d+: ConfigMap flannel: data\["net-conf\.json"\]\.Network is 10\.244\.0\.0\/16, and spec\.network\.podSubnet 10\.245\.0\.0\/16/,
+      /\.\/cni\/flannel\.yaml:\d+: ConfigMap flannel: data\["net-conf\.json"\]\.Network is 10\.244\.0\.0\/16, but spec\.network\.podSubnet 10\.245\.0\.0\/16/,
     );
     cluster.editConfig((file) => {
       delete file.spec.network.podSubnet;
