@@ -14,7 +14,7 @@ import { listAll } from '../ports/kube-list.ts';
 import { keyValues } from './probe.ts';
 import type { KubeNodeFact, View } from './types.ts';
 
-/** What a pod on one node would meet. It is tested from the machine, which uses the same routes and Service rules as its pods. */
+/** These results stand for a pod on one node. The tests run on the machine, which uses the same routes and Service rules as its pods. */
 export interface PodReach {
   /** The kubelet's `resolvConf`, if that file is missing. No pod starts without it. */
   missingResolver: string | null;
@@ -118,7 +118,7 @@ async function testOn(
   const config = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
   if (config === undefined) return null;
   const { clusterDNS = [], resolvConf = '' } = settingsOf(config);
-  // Without a ready CoreDNS pod, silence says nothing about this node.
+  // A missing answer says nothing about this node unless a CoreDNS pod is ready.
   const own = clusterDNS.filter((address) => servers.size > 0 && parseIp(address) !== null).slice(0, 1);
   const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);
   const name = `kubernetes.default.svc.${desired.config.spec.network.dnsDomain}`;

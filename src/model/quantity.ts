@@ -1,24 +1,21 @@
-const FACTORS: Readonly<Record<string, number>> = {
-  n: 1e-9,
-  u: 1e-6,
-  m: 1e-3,
-  '': 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  P: 1e15,
-  E: 1e18,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  Pi: 2 ** 50,
-  Ei: 2 ** 60,
-};
+const anyQuantity = /^([+-]?)(\d*\.?\d*)(?:[eE]([+-]?\d+)|([KMGTPE])i|([numkMGTPE]))?$/;
 
-/** Reads a quantity as the Kubernetes API writes it: `250m`, `128Mi`, `1e3`. Returns 0 for anything else. */
+/** Returns the value of any text that Kubernetes reads as a quantity, such as `250m`, `1.5Gi` or `1e3`; null for other texts. The value may be rounded. */
+export function quantityValue(text: string): number | null {
+  const match = text === '' ? null : anyQuantity.exec(text);
+  if (match === null) return null;
+  const [, sign, digits, exponent = '0', binary = ' ', decimal = ' '] = match;
+  const unit = 1024 ** ' KMGTPE'.indexOf(binary) * 1000 ** ('num kMGTPE'.indexOf(decimal) - 3);
+  return (Number(`${sign}${digits}`) || 0) * 10 ** Number(exponent) * unit;
+}
+
+/** Reads a quantity that the Kubernetes API has written. Returns 0 for any other text. */
 export function readQuantity(text: string): number {
-  const [, number, unit = ''] = /^([0-9.]+(?:[eE][+-]?[0-9]+)?)([A-Za-z]*)$/.exec(text) ?? [];
-  return number === undefined ? 0 : Number(number) * (FACTORS[unit] ?? 0);
+  return quantityValue(text) ?? 0;
+}
+
+/** Returns a size in the largest binary unit that gives a whole number: `8Gi`. */
+export function quantityText(bytes: number): string {
+  const power = [4, 3, 2, 1].find((n) => bytes > 0 && bytes % 1024 ** n === 0);
+  return power === undefined ? String(bytes) : `${bytes / 1024 ** power}${' KMGT'[power]}i`;
 }

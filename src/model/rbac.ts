@@ -6,7 +6,7 @@ export interface RbacSubject {
   namespace?: string;
 }
 
-/** One subject of a RoleBinding or a ClusterRoleBinding. */
+/** A grant is one subject of a RoleBinding or a ClusterRoleBinding. */
 export interface Grant {
   subject: RbacSubject;
   /** The binding's name. */

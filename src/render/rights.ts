@@ -1,6 +1,6 @@
-import { quantityText } from '../config/fields/quantity.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
+import { quantityText } from '../model/quantity.ts';
 
 type Spec = ClusterConfig['spec'];
 type Access = NonNullable<Spec['access']>;

@@ -2,7 +2,7 @@ import type { Desired } from '../desired/types.ts';
 import type { LiveGrant } from '../facts/live-grants.ts';
 import { grantedBy, subjectText } from '../model/rbac.ts';
 
-/** Whoever runs pods in this namespace can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane. */
+/** A pod in this namespace can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane. */
 export const SYSTEM_NAMESPACE = 'kube-system';
 
 /** The subjects that have great rights in every kubeadm cluster. */

@@ -29,7 +29,7 @@ export interface ProductionInput {
   view: View;
   /** Usage data of the running cluster; null when no API server answers. */
   use: LiveUse | null;
-  /** Who is bound to which role; null when no API server answers. */
+  /** The list has each subject with its role. It is null when no API server answers. */
   grants: readonly LiveGrant[] | null;
   now: Date;
   /** The steps that `apply` would take now. */

@@ -37,7 +37,7 @@ export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host
     found.push(finding('status.kubelet', 'warning', message, { host, action }));
   } else if (wrongName !== null) {
     const message = `the host name of ${host} has changed to ${said(wrongName)}, and its kubelet takes that for the node’s name`;
-    const action = 'Run keelson apply, which gives the kubelet its node’s name for good.';
+    const action = 'Run keelson apply, which sets the kubelet’s --hostname-override and restarts it.';
     found.push(finding('status.kubelet', 'warning', message, { host, action, ...insteadOfApply(plan) }));
   } else if (!isUp(kubelet)) {
     const state = kubelet?.crashLoops ? 'in a crash loop' : (kubelet?.active ?? 'not installed');

@@ -202,7 +202,7 @@ export interface StatusInput {
   causes: ReadonlyMap<HostId, Cause>;
   /** The errors with which kubelets exit after each start. */
   kubeletErrors: ReadonlyMap<HostId, string>;
-  /** What a pod on each Ready node would meet. */
+  /** The map has the results of the network tests on each Ready node. */
   reach: ReadonlyMap<HostId, PodReach>;
   /** MAC addresses that answer for the virtual IP, other than that of the machine that should hold it. */
   strangers: readonly string[];

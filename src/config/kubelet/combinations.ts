@@ -1,8 +1,8 @@
 // The kubelet's rules for fields that depend on each other, with its defaults. The sources are those of values.ts.
 
 import { type Fields, isMap } from '../../model/fields.ts';
+import { quantityText, quantityValue } from '../../model/quantity.ts';
 import { parseGoDuration } from '../fields/duration.ts';
-import { quantityText, quantityValue } from '../fields/quantity.ts';
 import type { Path } from '../yaml/path.ts';
 import { textsOf } from './settings.ts';
 import type { KubeletProblem } from './values.ts';

@@ -3,7 +3,7 @@ import { type PatchFile, parsePatchName } from '../fields/kubeadm-patches.ts';
 import { type GoDocument, readGoYaml } from '../yaml/go-yaml.ts';
 import type { Path } from '../yaml/path.ts';
 
-/** What one document or one operation of a kubelet patch sets, as a JSON merge patch (RFC 7386): null removes a field. */
+/** An edit holds the fields that one document or one operation of a kubelet patch sets, as a JSON merge patch (RFC 7386): null removes a field. */
 export interface KubeletEdit {
   file: string;
   fields: Fields;

@@ -3,8 +3,8 @@
 
 import { isMap } from '../../model/fields.ts';
 import { nearest } from '../../model/nearest.ts';
+import { quantityValue } from '../../model/quantity.ts';
 import { parseGoDuration } from '../fields/duration.ts';
-import { quantityValue } from '../fields/quantity.ts';
 import { type Path, quote } from '../yaml/path.ts';
 
 export interface KubeletProblem {

@@ -1,6 +1,7 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
-import { parseQuantity, quantityText } from '../../config/fields/quantity.ts';
+import { parseQuantity } from '../../config/fields/quantity.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { quantityText } from '../../model/quantity.ts';
 import { plainText } from '../../model/text.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';

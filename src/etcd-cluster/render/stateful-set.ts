@@ -1,6 +1,6 @@
 import { type EtcdClusterConfig, retentionOf } from '../../config/etcd-cluster/schema.ts';
-import { quantityText } from '../../config/fields/quantity.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { quantityText } from '../../model/quantity.ts';
 import { bootstrapKeys } from './bootstrap.ts';
 import { metadataOf, namesOf, ports, selector } from './names.ts';
 import { ETCD, issuersNote, type Speech, type TlsForm } from './tls-form.ts';

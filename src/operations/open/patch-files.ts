@@ -68,7 +68,7 @@ export async function readPatches(
   throw new KeelsonError('kubeadm.patch', `patches for kubeadm cannot be used:\n${problems.join('\n')}`);
 }
 
-/** With a `version`, the fields of a kubelet patch are checked too. */
+/** The fields of a kubelet patch are checked only if `version` is given. */
 function problemsOf(
   where: string,
   file: PatchFile,

@@ -1,5 +1,6 @@
 import { isMap } from '../../../model/fields.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { quantityText } from '../../../model/quantity.ts';
 import type { FieldChange } from '../../../operations/reports/field-changes.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
 import { names } from './host-names.ts';
@@ -45,17 +46,12 @@ function rolesOf(host: unknown): string | null {
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
-  if (typeof value === 'number') return numberText(value);
+  // Sizes are stored as numbers of bytes. No other field is a multiple of 1Mi in practice.
+  if (typeof value === 'number' && value % 2 ** 20 === 0) return quantityText(value);
   if (!isMap(value)) return typeof value === 'string' && value !== '' ? value : JSON.stringify(value);
   if (Object.keys(value).join() === 'name,value') return `${textOf(value.name)}=${textOf(value.value)}`;
   const fields = Object.entries(value).map(([name, one]) => [name, textOf(one) ?? ''] as const);
   return `{${fields.flatMap(([name, text]) => (FILLED.test(text) ? `${name}: ${text}` : [])).join(', ')}}`;
-}
-
-/** Sizes are stored as numbers of bytes. No other field is a multiple of 1Mi in practice. */
-function numberText(value: number): string {
-  const power = [4, 3, 2].find((n) => value !== 0 && value % 1024 ** n === 0);
-  return power === undefined ? String(value) : `${value / 1024 ** power}${' KMGT'[power]}i`;
 }
 
 /** A plan with more steps does not fit on one screen. */
