@@ -98,6 +98,7 @@ export {
   openContext,
   readConfig,
 } from './operations/open/context.ts';
+export { type PodTestReport, type TestedNode, testPods } from './operations/pod-test.ts';
 export { type Demand, type ProductionReport, readProduction } from './operations/production.ts';
 export {
   previewReboot,

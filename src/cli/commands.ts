@@ -355,6 +355,18 @@ export const commands: readonly CommandSpec[] = [
     load: async () => (await import('./commands/status.ts')).status,
   },
   {
+    name: 'test',
+    summary: 'Start a pod on each node, and test its DNS and the pod network',
+    details:
+      'The pods run the pause image in kube-system for some seconds, and are then deleted. Exit code 3 when a node fails, or cannot be tested. apply and reboot run this test at their end, on the nodes that they have changed.',
+    arguments: [{ name: '[HOST...]', description: 'nodes (default: all)', values: 'hosts' }],
+    examples: [
+      { says: 'Do new pods work on every node', line: 'keelson test' },
+      { says: 'After work on one machine', line: 'keelson test worker-0' },
+    ],
+    load: async () => (await import('./commands/test.ts')).test,
+  },
+  {
     name: 'production',
     summary: 'Compare the cluster with the Kubernetes page “Production environment”',
     details:

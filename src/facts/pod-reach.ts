@@ -14,7 +14,7 @@ import { listAll } from '../ports/kube-list.ts';
 import { keyValues } from './probe.ts';
 import type { KubeNodeFact, View } from './types.ts';
 
-/** These results stand for a pod on one node. The tests run on the machine, which uses the same routes and Service rules as its pods. */
+/** These results stand for a pod on one node. They come from a test pod, or from the machine, which uses the same routes and Service rules as its pods. */
 export interface PodReach {
   /** The kubelet's `resolvConf`, if that file is missing. No pod starts without it. */
   missingResolver: string | null;
@@ -34,11 +34,15 @@ const PEERS = 2;
 /** In a larger cluster only a sample of this many kubelets is called, because each call is a request of its own. */
 const KUBELETS = 50;
 
-/** Tests each Ready node in one round trip. A node that cannot be tested is left out. */
+/**
+ * Tests each Ready node in one round trip. A node that cannot be tested is left out. If `pods` gives the uids of test pods, only their nodes are tested, from
+ * inside these pods, and no kubelet is called.
+ */
 export async function gatherPodReach(
   view: View,
   { hosts, kube }: { hosts: ReadonlyMap<HostId, ReadHost>; kube: KubeApi },
   signal: AbortSignal,
+  pods?: ReadonlyMap<HostId, string>,
 ): Promise<ReadonlyMap<HostId, PodReach>> {
   const cluster = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster : null;
   if (cluster === null) return new Map();
@@ -49,10 +53,10 @@ export async function gatherPodReach(
   const stride = Math.ceil(view.desired.nodes.length / KUBELETS);
   const tested = view.desired.nodes.map(async (node, n): Promise<[HostId, PodReach][]> => {
     const host = hosts.get(node.host);
-    if (host === undefined || cluster.nodes.get(node.name)?.ready !== true) return [];
+    if (host === undefined || cluster.nodes.get(node.name)?.ready !== true || pods?.has(node.host) === false) return [];
     const [reach, kubeletProblem] = await Promise.all([
-      testOn(view, node, { host, servers }, signal).catch(untested),
-      n % stride === 0 ? kubeletProblemOf(kube, call, node.name).catch(untested) : null,
+      testOn(view, node, { host, servers, pod: pods?.get(node.host) }, signal).catch(untested),
+      pods === undefined && n % stride === 0 ? kubeletProblemOf(kube, call, node.name).catch(untested) : null,
     ]);
     return reach === null ? [] : [[node.host, { ...reach, ...(kubeletProblem === null ? {} : { kubeletProblem }) }]];
   });
@@ -111,18 +115,20 @@ const settingsOf = remembered((text) => (parse(text) ?? {}) as { clusterDNS?: re
 async function testOn(
   { desired, facts }: View,
   node: Node,
-  { host, servers }: { host: ReadHost; servers: ReadonlyMap<string, string> },
+  { host, servers, pod }: { host: ReadHost; servers: ReadonlyMap<string, string>; pod: string | undefined },
   signal: AbortSignal,
 ): Promise<PodReach | null> {
   const files = facts.hosts.get(node.host)?.files;
   const config = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
   if (config === undefined) return null;
   const { clusterDNS = [], resolvConf = '' } = settingsOf(config);
-  // A missing answer says nothing about this node unless a CoreDNS pod is ready.
-  const own = clusterDNS.filter((address) => servers.size > 0 && parseIp(address) !== null).slice(0, 1);
+  // `status` has another finding for a CoreDNS without ready pods.
+  const isAsked = servers.size > 0 || pod !== undefined;
+  const own = clusterDNS.filter((address) => isAsked && parseIp(address) !== null).slice(0, 1);
   const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);
   const name = `kubernetes.default.svc.${desired.config.spec.network.dnsDomain}`;
-  const { stdout } = await ask(host, podReach(resolvConf, name, [...own, ...peers.map(([, ip]) => ip)]), signal);
+  const addresses = [...own, ...peers.map(([, ip]) => ip)];
+  const { stdout } = await ask(host, podReach(resolvConf, name, addresses, pod), signal);
   const said = keyValues(stdout);
   const answers = new Map((said.get('answer') ?? []).map((line) => line.split('|') as [string, string]));
   const [address] = own;

@@ -851,6 +851,17 @@ export const errorCodes = {
     action:
       'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines, and look at the pods of kube-proxy, CoreDNS and the pod network.',
   },
+  'node.no-pod': {
+    exit: 1,
+    when: 'A node is Ready, but a test pod does not start on it.',
+    action: 'Fix the cause that the message names. On that node, journalctl -u kubelet -u containerd shows more.',
+  },
+  'node.untested': {
+    exit: 3,
+    when: 'The pod test says nothing about a node: the node is down or full, or an admission policy refuses the test pod.',
+    action:
+      'If a policy refuses the pod, exempt the pods in kube-system that have the label keelson.dev/test. For other causes, run keelson status.',
+  },
   'kubeconfig.taken': {
     exit: 1,
     when: 'keelson refuses to overwrite existing entries in your kubeconfig. Either an unrelated entry has the name that keelson needs, or the command would replace a whole file that has other entries.',

@@ -70,7 +70,7 @@ async function runPlans(target: Target, request: ApplyRequest): Promise<RunRepor
         const last = before ?? nothingToDo(planned);
         before = null;
         await request.report?.(last, 'status');
-        return await whole(last, planned, signals.cancel);
+        return await whole(last, planned, request, signals.cancel);
       }
       if (!(await isWanted(target, planned, plan, request, signals.cancel))) {
         note?.(before === null ? 'Nothing was changed.' : 'Nothing more was changed.');
@@ -90,7 +90,7 @@ async function runPlans(target: Target, request: ApplyRequest): Promise<RunRepor
           signals,
           request,
         );
-        if (!more) return await whole(report, planned, signals.cancel);
+        if (!more) return await whole(report, planned, request, signals.cancel);
         before = report;
         if (planned.beforeNext !== undefined) note?.(`\n${planned.beforeNext}`);
       } catch (error) {
@@ -203,8 +203,14 @@ function nothingToDo({ report: { cluster, basis }, leftOut }: Planned): RunRepor
 }
 
 /** Does the final checks after the last run, and returns the report. Rejects if the verification fails, or if unreachable workers were skipped. */
-async function whole(report: RunReport, { leftOut, verify }: Planned, signal: AbortSignal): Promise<RunReport> {
+async function whole(
+  report: RunReport,
+  { leftOut, verify, testPods }: Planned,
+  { note = () => {} }: Tells,
+  signal: AbortSignal,
+): Promise<RunReport> {
   await verify(signal);
+  await testPods?.(report, note, signal);
   const away = leftOut();
   if (away.length > 0) throw notAll(away);
   return report;

@@ -184,6 +184,12 @@ async function planIntent(
     leftOut: () => away,
     ...(kept.length === 0 ? {} : { revocation }),
     verify: (asked) => mustBeHeldOnce(view, ports, asked),
+    testPods: async (report, note, asked) => {
+      const steps = [...(report.earlier ?? []), report].flatMap((run) => run.steps);
+      const hosts = new Set(steps.flatMap(({ on, state }) => (state === 'changed' ? [on] : [])));
+      const changed = view.desired.nodes.flatMap(({ host }) => (hosts.has(host) ? [host] : []));
+      if (changed.length > 0 && intent.kind !== 'revoke') await means.testAfterRun(context, { changed, note }, asked);
+    },
   };
 }
 

@@ -3,6 +3,7 @@ import { lastSaved, saveBefore } from './backup/before-restore.ts';
 import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
 import { restoreIntent } from './backup/restore.ts';
+import { testAfterRun } from './pod-test.ts';
 import { probedRun } from './probed-run.ts';
 
 /**
@@ -12,6 +13,7 @@ import { probedRun } from './probed-run.ts';
 export interface Means {
   readonly policy: Policy;
   readonly probedRun: typeof probedRun;
+  readonly testAfterRun: typeof testAfterRun;
   readonly saveBeforeUpgrade: typeof saveBeforeUpgrade;
   readonly saveBeforeRestore: typeof saveBefore;
   readonly backupFromMember: typeof backupFromMember;
@@ -22,6 +24,7 @@ export interface Means {
 export const standardMeans: Means = {
   policy: standardPolicy,
   probedRun,
+  testAfterRun,
   saveBeforeUpgrade,
   saveBeforeRestore: saveBefore,
   backupFromMember,

@@ -57,7 +57,9 @@ async function rebootOnce(target: Target, request: RebootRequest): Promise<RunRe
     return null;
   }
   const run = { command: 'reboot', run: planned.run(plan), next: 'status' };
-  return whole(await runAndReport(target, run, signals, request), planned, request);
+  const report = await runAndReport(target, run, signals, request);
+  await planned.testPods?.(report, note, signals.cancel);
+  return whole(report, planned, request);
 }
 
 /** Returns the plan that `reboot` would run. Changes nothing. `unfit` lists the findings that would make `reboot` refuse it. */

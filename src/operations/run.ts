@@ -49,6 +49,10 @@ export async function readMembers(subject: Subject, ports: Ports, signal: AbortS
   return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal, ['etcd']);
 }
 
+export function readAll(subject: Subject, ports: Ports, signal: AbortSignal): Promise<View> {
+  return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal);
+}
+
 /** Reads all facts and makes a plan. Writes nothing. Facts in `seen` are reused only if the machines report that nothing has changed. */
 export async function makePlan(
   subject: Subject,

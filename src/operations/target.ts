@@ -14,6 +14,7 @@ import type { OpenOptions } from './open/context.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
+import type { RunReport } from './reports/run-report.ts';
 import type { Restorer } from './restorer.ts';
 import type { RotationReport } from './rotation-status.ts';
 import type { RunOnce } from './run-and-report.ts';
@@ -104,6 +105,8 @@ export interface Planned {
   };
   /** Called after the last run. Rejects for problems that no step can detect. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
+  /** Starts test pods on the nodes that the reported runs have changed, and rejects if one fails. Absent if the plan concerns no pods. */
+  readonly testPods?: (report: RunReport, note: (text: string) => void, signal: AbortSignal) => Promise<void>;
 }
 
 /** Asks whether to upgrade the last control plane, after which no rollback is possible. */

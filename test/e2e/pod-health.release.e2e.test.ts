@@ -32,6 +32,55 @@ async function applyWith(settings: object): Promise<void> {
   await cluster.keelsonEnds(0, ['apply', '--yes']);
 }
 
+/** Runs `keelson test`, and expects that it leaves no pod behind. */
+async function podTest(exitCode: number, ...hosts: string[]) {
+  const report = await cluster.document(exitCode, ['test', ...hosts]);
+  expect(await kubectl(cluster.machine('cp-0'), 'get', 'pods', '-A', '-l', 'keelson.dev/test', '-o', 'name')).toBe('');
+  return report;
+}
+
+it('test pods start on a cordoned node, and under the Pod Security level restricted', LONG, async () => {
+  const cp = cluster.machine('cp-0');
+  await isHealthy();
+  await kubectl(cp, 'cordon', 'worker-0');
+  await kubectl(cp, 'label', 'namespace', 'kube-system', 'pod-security.kubernetes.io/enforce=restricted');
+  const { nodes } = await podTest(0);
+  await kubectl(cp, 'label', 'namespace', 'kube-system', 'pod-security.kubernetes.io/enforce-');
+  await kubectl(cp, 'uncordon', 'worker-0');
+  expect(nodes).toMatchObject(['cp-0', 'worker-0'].map((host) => ({ host, starts: true, dns: true })));
+  expect(nodes).toContainEqual(expect.objectContaining({ otherNodes: true }));
+});
+
+it('test pods find what only a pod meets: a broken CNI plug-in, and a firewall for forwarded UDP', LONG, async () => {
+  await sh('worker-0', 'mv /opt/cni/bin/bridge /opt/cni/bridge');
+  expect((await status()).healthy).toBe(true);
+  expect((await podTest(3, 'worker-0')).findings).toMatchObject([
+    { code: 'node.no-pod', host: 'worker-0', message: expect.stringContaining('failed to find plugin "bridge"') },
+  ]);
+  await sh('worker-0', 'mv /opt/cni/bridge /opt/cni/bin/bridge');
+
+  const rule = 'PREROUTING -t mangle -i cni0 -p udp --dport 53 -j DROP';
+  await sh('worker-0', `iptables -I ${rule}`);
+  expect((await status()).healthy).toBe(true);
+  expect((await podTest(3, 'worker-0')).nodes).toMatchObject([{ host: 'worker-0', starts: true, dns: false }]);
+  await sh('worker-0', `iptables -D ${rule}`);
+  await podTest(0);
+});
+
+it('test pods that a quota refuses fail no apply', LONG, async () => {
+  const cp = cluster.machine('cp-0');
+  await kubectl(cp, '-n', 'kube-system', 'create', 'quota', 'full', '--hard=pods=1');
+  const refused = { code: 'node.untested', message: expect.stringContaining('quota') };
+  const isCounted = async () =>
+    (await kubectl(cp, '-n', 'kube-system', 'get', 'quota')).match(/pods: \d+\/1/) ?? undefined;
+  await waitFor('the quota to count', 60_000, isCounted);
+  expect((await podTest(3)).findings).toMatchObject([refused, refused]);
+  cluster.editConfig(({ spec }) => Object.assign(spec.hosts[1], { labels: { tested: 'no' } }));
+  const { stderr } = await cluster.keelsonEnds(0, ['apply', '--yes']);
+  await kubectl(cp, '-n', 'kube-system', 'delete', 'quota', 'full');
+  expect(stderr).toContain('The pod test has not passed');
+});
+
 it('a node that has lost its routes is named, and a new flannel pod restores them', LONG, async () => {
   await isHealthy();
   await sh('worker-0', 'ip route flush dev flannel.1');
@@ -43,7 +92,11 @@ it('a node that has lost its routes is named, and a new flannel pod restores the
 });
 
 it('a DNS address that nobody serves is named', LONG, async () => {
-  await applyWith({ clusterDNS: ['10.96.0.3'] });
+  cluster.editConfig(({ spec }) => Object.assign(spec.kubelet, { clusterDNS: ['10.96.0.3'] }));
+  const { stderr } = await cluster.keelsonEnds(1, ['apply', '--yes'], { timeoutMs: 600_000 });
+  expect(stderr.replace(/\s+/g, ' ')).toContain(
+    'all steps are done, but pods on cp-0 and worker-0 cannot resolve names',
+  );
   const { action } = await reported(/their DNS address 10\.96\.0\.3 does not answer/);
   await applyWith({ clusterDNS: [/clusterDNS to \[(.*?)\]/.exec(action)?.[1]] });
   await isHealthy();

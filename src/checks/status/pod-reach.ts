@@ -16,11 +16,15 @@ export const podReach = ofCluster(({ view, reach }) => {
     file === null ? [] : [noResolver(host, file)],
   );
   const own = [...resolvers, ...unreachedKubelets(view, tested)];
-  if (view.desired.config.spec.network.cni.kind === 'none') return own;
-  const cutOff = brokenPaths(view, tested);
-  // The DNS Service leads to pods on other nodes, so a broken path explains its silence.
-  return [...own, ...(cutOff.length > 0 ? cutOff : silentDns(view, tested))];
+  return view.desired.config.spec.network.cni.kind === 'none' ? own : [...own, ...networkFindings(view, reach)];
 });
+
+/** Finds the nodes whose pods reach no other node, or no DNS. */
+export function networkFindings(view: View, reach: ReadonlyMap<HostId, PodReach>): readonly Finding[] {
+  const cutOff = brokenPaths(view, [...reach]);
+  // The DNS Service leads to pods on other nodes, so a broken path explains its silence.
+  return cutOff.length > 0 ? cutOff : silentDns(view, [...reach]);
+}
 
 function noResolver(host: HostId, file: string): Finding {
   return finding(

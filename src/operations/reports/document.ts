@@ -21,6 +21,7 @@ export const documentKinds = [
   'LockState',
   'Login',
   'Plan',
+  'PodTest',
   'Production',
   'Rendered',
   'RenderedMonitoring',

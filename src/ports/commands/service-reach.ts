@@ -14,11 +14,11 @@ export function serviceReach(api: string, dns: string, name: string): ReadComman
 
 /**
  * Asks DNS servers for a name, all at once. Prints `answer=ADDRESS|HEX` for each, where HEX is as for {@link serviceReach}, or empty. Prints `resolver=missing`
- * if `resolvConf` names a file that does not exist.
+ * if `resolvConf` names a file that does not exist. `pod` is the uid of a pod, from whose network namespace the queries are sent. Without it, the machine asks.
  */
-export function podReach(resolvConf: string, name: string, servers: readonly string[]): ReadCommand {
+export function podReach(resolvConf: string, name: string, servers: readonly string[], pod = ''): ReadCommand {
   const text = shellFile(import.meta.url, './pod-reach.sh');
-  return readCommand('pod-reach', script(text, [resolvConf, question(name), ...servers]), { timeoutMs: 15_000 });
+  return readCommand('pod-reach', script(text, [resolvConf, pod, question(name), ...servers]), { timeoutMs: 15_000 });
 }
 
 /** Returns the query for a name, with each byte escaped. */

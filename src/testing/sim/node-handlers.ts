@@ -123,7 +123,7 @@ export const nodeHandlers = {
   'listen-for-routers': () => ok(),
   'service-reach': (m, _c, world) => ok(world.kube.reach(m, 'any') === null ? '' : `api=ok\ndns=${DNS_ANSWER}\n`),
   'pod-reach': (m, c, world) => {
-    const [resolvConf = '', , ...addresses] = args(c);
+    const [resolvConf = '', , , ...addresses] = args(c);
     const pods = world.kube.reach(m, 'any')?.all('Pod') ?? [];
     const answers = (address: string): boolean => {
       const pod = pods.find(({ status }) => (status as { podIP?: string } | undefined)?.podIP === address);

@@ -3,6 +3,7 @@ import { digestOf } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { selects } from '../../model/label-selector.ts';
 import type { KubeEvicted, KubeEviction, KubePodRef, KubeRef, KubeRemoval, KubeRemoved } from '../../ports/kube-api.ts';
+import { TEST_LABEL } from '../../render/test-pod.ts';
 import type { KubeStore } from './kube-store.ts';
 import { type BudgetSpec, crashesOn, desiredHealthyOf, runControllers } from './workloads.ts';
 
@@ -12,7 +13,12 @@ const START_MS = 2_000;
 const END_MS = 3_000;
 
 interface PodShape {
-  spec?: { nodeName?: string; nodeSelector?: Readonly<Record<string, string>>; tolerations?: readonly object[] };
+  spec?: {
+    nodeName?: string;
+    nodeSelector?: Readonly<Record<string, string>>;
+    tolerations?: readonly object[];
+    terminationGracePeriodSeconds?: number;
+  };
   status?: { phase?: string; conditions?: readonly { type: string; status: string }[] };
 }
 
@@ -66,6 +72,10 @@ function settlePod(store: KubeStore, pod: KubeObject, { nowMs, speaks }: PodsWor
     drop(store, pod);
     return;
   }
+  if (pod.metadata.labels?.[TEST_LABEL] !== undefined) {
+    if (speaks(nodeName) && pod.status === undefined) store.put({ ...pod, status: STARTED }, 'kubelet');
+    return;
+  }
   const since = Number(pod.metadata.annotations?.[PLACED] ?? 0);
   const starts = shapeOf(pod).status?.phase === 'Pending' && speaks(nodeName) && nowMs >= since + START_MS;
   const isOwn = pod.metadata.annotations?.[PLACED] !== undefined && shapeOf(pod).status?.phase === 'Running';
@@ -76,6 +86,7 @@ function settlePod(store: KubeStore, pod: KubeObject, { nowMs, speaks }: PodsWor
 }
 
 const READY = [{ type: 'Ready', status: 'True' }];
+const STARTED = { phase: 'Running', podIP: '10.244.0.250', containerStatuses: [{ state: { running: {} } }] };
 const UNREADY = [{ type: 'Ready', status: 'False' }];
 /** An annotation that only the simulation uses: the time at which the pod was scheduled. */
 const PLACED = 'sim/placed';
@@ -109,7 +120,8 @@ export function removePod(store: KubeStore, ref: KubeRef, options: KubeRemoval, 
   const { uid } = options;
   if (uid !== undefined && uid !== pod.metadata.uid)
     return { is: 'conflict', message: `the UID in the precondition (${uid}) is not that of the object` };
-  if (shapeOf(pod).spec?.nodeName === undefined) return store.remove(ref, options);
+  const { nodeName, terminationGracePeriodSeconds } = shapeOf(pod).spec ?? {};
+  if (nodeName === undefined || terminationGracePeriodSeconds === 0) return store.remove(ref, options);
   if (pod.metadata.deletionTimestamp === undefined) {
     const deletionTimestamp = new Date(nowMs).toISOString();
     store.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp } }, 'the server');

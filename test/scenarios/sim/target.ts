@@ -45,6 +45,7 @@ const simulatedMeans: Means = {
     const ran = await run(signals);
     return ran === 'nothing-to-do' ? { outcome: ran } : ran;
   },
+  testAfterRun: async () => {},
   saveBeforeUpgrade: async () => null,
   saveBeforeRestore: async () => null,
   lastSaved: () => Promise.reject(new KeelsonError('restore.no-way-back', 'no earlier restore has saved anything')),
