@@ -146,7 +146,7 @@ export function targetsSection(all: Counting): string {
   const { times, milliseconds, shortTime, mean, count, mebibytes } = units;
   const targets: readonly (readonly [string, Estimate | undefined, number, Unit])[] = [
     [
-      'all members healthy, at most 1.0 times the parallel shell',
+      'all members healthy, from the first connect, at most 1.0 times the parallel shell',
       compared('healthyFromConnectMs', 'shell-parallel'),
       1,
       times,
