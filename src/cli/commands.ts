@@ -112,7 +112,7 @@ const html: OptionSpec = {
 export const commands: readonly CommandSpec[] = [
   {
     name: 'init',
-    summary: 'Write a commented cluster.yaml',
+    summary: 'Write a first cluster.yaml',
     details:
       'From flags, or from questions at a terminal. An existing file is never overwritten without --force. -o json tells the path that was written.',
     options: [
@@ -168,6 +168,7 @@ export const commands: readonly CommandSpec[] = [
         choices: ['packages', 'bundle', 'preinstalled'],
       },
       { flags: '--bundle <DIR>', description: 'folder of the bundle, with --source bundle', values: 'folders' },
+      { flags: '--full', description: 'also show every other field in a comment, with its default' },
       { flags: '--force', description: 'overwrite an existing file' },
     ],
     examples: [

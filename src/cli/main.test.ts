@@ -161,7 +161,7 @@ describe('questions', () => {
     );
     expect(code).toBe(0);
     expect(asked.map((q) => q.split(' ')[0])).toEqual(['Version', 'Control', 'Machines', 'Where']);
-    expect(readFileSync(file, 'utf8')).toMatch(/name: c\n {6}address: 10\.0\.0\.3/);
+    expect(readFileSync(file, 'utf8')).toMatch(/name: c, address: 10\.0\.0\.3/);
   });
   it('lead to a cluster', async () => {
     const answers: Readonly<Record<string, string>> = {
@@ -183,7 +183,7 @@ describe('questions', () => {
     const written = readFileSync(file, 'utf8');
     expect(written).toMatch(/topology: stacked/);
     expect(written).toMatch(/^ {4}endpoint: api\.example\.com:6443/m);
-    expect(written).toMatch(/name: worker-1\n {6}address: 10\.0\.0\.3\n {6}roles: \[worker\]/);
+    expect(written).toMatch(/name: worker-1, address: 10\.0\.0\.3, roles: \[worker\]/);
   });
   it('lead to a highly available one', async () => {
     const offered: string[] = [];

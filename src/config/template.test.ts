@@ -4,6 +4,7 @@ import { type ClusterAnswers, clusterTemplate } from './template.ts';
 import { formatProblem } from './yaml/problem.ts';
 
 const answers: ClusterAnswers = {
+  full: true,
   name: 'prod',
   kubernetesVersion: 'v1.36.3',
   user: 'root',
@@ -99,6 +100,14 @@ describe.each([
   const text = clusterTemplate(given);
   const lines = text.split('\n');
   const fields = commentedFields(lines);
+
+  it('means the same in its short form, which fits on a screen, and takes the fields that it suggests', () => {
+    const short = clusterTemplate({ ...given, full: false });
+    const [one, other] = [short, text].map((form) => parseConfig(form, 'cluster.yaml'));
+    expect(one?.ok && one.config).toEqual(other?.ok && other.config);
+    expect(short.split('\n').length).toBeLessThan(40);
+    expect(problemsOf(short.replace(/^ {2}#(?=\w)/gm, '  '))).toEqual([]);
+  });
 
   it('is a configuration with the answers', () => {
     const parsed = parseConfig(text, 'cluster.yaml');
@@ -200,16 +209,17 @@ describe('clusterTemplate', () => {
     });
   });
 
-  it('carries an answer as data, whatever it holds', () => {
+  it.each([true, false])('carries an answer as data, whatever it holds; full: %s', (full) => {
     const hostile = 'x }\n  pki: { caKeyPlacement: first-host }\n#';
     const text = clusterTemplate({
       ...answers,
+      full,
       user: hostile,
       name: hostile,
       hosts: [{ name: hostile, address: hostile, role: 'etcd' }],
     });
     expect(problemsOf(text)).toHaveLength(4);
-    expect(problemsOf(clusterTemplate({ ...answers, name: '1e3', user: 'null' }))).toEqual([]);
+    expect(problemsOf(clusterTemplate({ ...answers, full, name: '1e3', user: 'null' }))).toEqual([]);
   });
 
   it.each(['no', 'y', '0o17', '2026-12-20'])(

@@ -3,7 +3,7 @@ import { ipv6Networks } from './fields/network.ts';
 import { clusterJsonSchema, type JsonSchema } from './json-schema.ts';
 import { ofControlPlanes } from './rules/topology.ts';
 import { API_VERSION, defaults, type Role } from './schema.ts';
-import { fieldLines, type Given, wrapped } from './yaml/commented.ts';
+import { fieldLines, type Given, valueLines, wrapped } from './yaml/commented.ts';
 import { flow } from './yaml/flow.ts';
 
 /** The user's answers to `keelson init`. They are not validated here, so the caller must parse the generated file. */
@@ -24,16 +24,39 @@ export interface ClusterAnswers {
   source: 'packages' | 'bundle' | 'preinstalled';
   /** The folder of the bundle. Used only with `source: bundle`. */
   bundle?: string;
+  /** Whether the file shows every other field in a comment. */
+  full?: boolean;
 }
 
-/**
- * Returns a cluster.yaml with the answers filled in. Every other field is commented out, and shows its purpose and its default or an example. No space follows
- * the `#` of such a field, so removing the `#` sets the field.
- */
+/** Returns a cluster.yaml with the answers filled in. No space follows the `#` of a field in a comment, so removing the `#` sets the field. */
 export function clusterTemplate(answers: ClusterAnswers): string {
+  return `${(answers.full === true ? fullLines(answers) : shortLines(answers)).join('\n')}\n`;
+}
+
+/** Most users set these fields next. */
+const NEXT = {
+  always: ['backup: { schedule: 6h, to: [{ kind: folder, path: /mnt/nas/etcd }] }', 'pki: { autoRenew: true }'],
+  withNodes: ['encryption: { resources: [secrets] }', 'audit: { space: 5Gi }', 'addons: [metrics-server]'],
+};
+
+function shortLines(answers: ClusterAnswers): string[] {
+  const next = [...NEXT.always, ...(isEtcdAlone(answers) ? [] : NEXT.withNodes)];
+  return [
+    '# Next: keelson hosts trust, keelson check, keelson apply. keelson explain spec lists all fields.',
+    ...valueLines({ apiVersion: API_VERSION, kind: 'Cluster', metadata: { name: answers.name } }, ''),
+    ...valueLines({ spec: givenSpec(answers) }, ''),
+    '  # Most clusters need these next. Remove a # to set the field.',
+    ...next.map((line) => `  #${line}`),
+    answers.hosts.length === 0 ? '  hosts: []' : '  hosts:',
+    ...answers.hosts.map(({ name, address, role }) => `    - ${flow({ name, address, roles: [role] })}`),
+  ];
+}
+
+/** Shows every field, with its purpose and its default or an example. */
+function fullLines(answers: ClusterAnswers): string[] {
   const { properties = {} } = clusterJsonSchema();
   const { metadata = {}, spec = {} } = properties;
-  const lines = [
+  return [
     '# A cluster as keelson makes and keeps it. Next: keelson hosts trust, keelson check, keelson plan, keelson apply.',
     '# Fields in comments show their default or an example; take away the # to set one.',
     `apiVersion: ${API_VERSION}`,
@@ -44,7 +67,6 @@ export function clusterTemplate(answers: ClusterAnswers): string {
     ...fieldLines(omitted(spec, answers), givenSpec(answers), '  '),
     ...hostLines(spec.properties?.hosts ?? {}, answers),
   ];
-  return `${lines.join('\n')}\n`;
 }
 
 function givenSpec(answers: ClusterAnswers): Given {

@@ -20,7 +20,7 @@ export const DEFAULT_KUBERNETES_VERSION = DEFAULT_VERSION;
 export const DEFAULT_ETCD_VERSION = `v${ownEtcd(DEFAULT_VERSION)}`;
 
 /**
- * Returns the text of a commented cluster.yaml. Throws `config.*` if the answers do not describe a valid cluster. `tell` rewrites a problem to name the flag or
+ * Returns the text of a cluster.yaml. Throws `config.*` if the answers do not describe a valid cluster. `tell` rewrites a problem to name the flag or
  * question that caused it, and returns null for a duplicate problem.
  */
 export function clusterFile(
@@ -44,7 +44,7 @@ export function clusterFile(
   });
 }
 
-/** Returns a commented etcd.yaml for an etcd on Kubernetes. Throws `config.*` when the answers do not describe a valid one. */
+/** Returns an etcd.yaml for an etcd on Kubernetes. Throws `config.*` when the answers do not describe a valid one. */
 export function etcdClusterFile(answers: EtcdClusterAnswers, file: string): string {
   const text = `${schemaLine('etcd-cluster')}${etcdClusterTemplate(answers)}`;
   const parsed = parseEtcdCluster(text, file);

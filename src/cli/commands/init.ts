@@ -13,7 +13,7 @@ export const init: Handler = async (session, _args, options) => {
   const ofEtcd = options.kind === 'EtcdCluster';
   const { file: named } = session.options;
   const file = ofEtcd && named === DEFAULT_FILE ? 'etcd.yaml' : named;
-  const force = options.force === true;
+  const [force, full] = [options.force === true, options.full === true];
   if (file === '-' && session.options.output !== 'human')
     throw new KeelsonError(
       'usage',
@@ -23,7 +23,7 @@ export const init: Handler = async (session, _args, options) => {
       },
     );
   if (file !== '-' && !force) await checkAbsent(file);
-  const text = ofEtcd ? etcdClusterFile(await etcdAnswers(options), file) : await machinesFile();
+  const text = ofEtcd ? etcdClusterFile({ ...(await etcdAnswers(options)), full }, file) : await machinesFile();
   if (file === '-') {
     session.io.stdout.write(text);
     return 0;
@@ -39,7 +39,7 @@ export const init: Handler = async (session, _args, options) => {
 
   async function machinesFile(): Promise<string> {
     const answers = await answersOf(session, options);
-    return clusterFile(answers, file === '-' ? 'cluster.yaml' : file, (problem) => {
+    return clusterFile({ ...answers, full }, file === '-' ? 'cluster.yaml' : file, (problem) => {
       const told = inFlags(problem, answers);
       return told === null ? null : [told.flag, told.message].filter((part) => part !== '').join(': ');
     });

@@ -114,7 +114,7 @@ describe('an EtcdCluster', () => {
 });
 
 describe('the template of an EtcdCluster', () => {
-  const text = etcdClusterTemplate({ name: 'etcd', version: 'v3.6.8' });
+  const text = etcdClusterTemplate({ full: true, name: 'etcd', version: 'v3.6.8' });
   const lines = text.split('\n');
 
   it('is a configuration', () => expect(problemsOf(text)).toEqual([]));

@@ -1,6 +1,6 @@
 import { etcdClusterJsonSchema } from '../json-schema.ts';
 import { API_VERSION } from '../schema.ts';
-import { fieldLines } from '../yaml/commented.ts';
+import { fieldLines, valueLines } from '../yaml/commented.ts';
 
 /** The user's answers to `keelson init --kind EtcdCluster`. They are not validated here, so the caller must parse the generated file. */
 export interface EtcdClusterAnswers {
@@ -8,10 +8,17 @@ export interface EtcdClusterAnswers {
   namespace?: string;
   /** The etcd version, such as `v3.6.8`. */
   version: string;
+  /** Whether the file shows every other field in a comment. */
+  full?: boolean;
 }
 
-/** Returns an etcd.yaml with the answers filled in, and all other fields in comments. */
-export function etcdClusterTemplate({ name, namespace, version }: EtcdClusterAnswers): string {
+/** Returns an etcd.yaml with the answers filled in. */
+export function etcdClusterTemplate({
+  name,
+  namespace = 'default',
+  version,
+  full = false,
+}: EtcdClusterAnswers): string {
   const { metadata = {}, spec = {} } = etcdClusterJsonSchema().properties ?? {};
   const given = {
     replicas: 3,
@@ -21,13 +28,15 @@ export function etcdClusterTemplate({ name, namespace, version }: EtcdClusterAns
   };
   const lines = [
     '# An etcd on Kubernetes, as keelson makes and keeps it. Next: keelson plan -f etcd.yaml.',
-    '# Fields in comments show their default or an example; take away the # to set one.',
+    full
+      ? '# Fields in comments show their default or an example; take away the # to set one.'
+      : '# keelson init --kind EtcdCluster --full -f - shows all fields.',
     `apiVersion: ${API_VERSION}`,
     'kind: EtcdCluster',
     'metadata:',
-    ...fieldLines(metadata, { name, namespace: namespace ?? 'default' }, '  '),
+    ...(full ? fieldLines(metadata, { name, namespace }, '  ') : valueLines({ name, namespace }, '  ')),
     'spec:',
-    ...fieldLines(spec, given, '  '),
+    ...(full ? fieldLines(spec, given, '  ') : valueLines(given, '  ')),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -31,6 +31,15 @@ export function fieldLines(section: JsonSchema, given: Given | undefined, indent
   });
 }
 
+/** Returns the YAML lines for the given values alone, without comments. */
+export function valueLines(given: Given, indent: string): string[] {
+  return Object.entries(given).flatMap(([key, value]) =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? [`${indent}${key}:`, ...valueLines(value as Given, `${indent}  `)]
+      : [`${indent}${key}: ${flow(value)}`],
+  );
+}
+
 function shownValue(field: JsonSchema): unknown {
   if (field.properties !== undefined) {
     return Object.fromEntries(Object.entries(field.properties).map(([key, inner]) => [key, shownValue(inner)]));
