@@ -1,9 +1,11 @@
+import type { HostId } from '../model/ids.ts';
 import { type CallDeadline, type CallLimits, startCallDeadline } from '../net/deadline.ts';
 import { telling } from '../net/tls.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { accepts } from './accepts.ts';
 import { retryAfter } from './answers.ts';
 import type { Dial } from './connection.ts';
+import { openTls } from './connection.ts';
 import {
   answerFault,
   closedFault,
@@ -15,7 +17,6 @@ import {
 } from './faults.ts';
 import type { Answer, Ask } from './link.ts';
 import { createLinks, type HeldLink, type LinksOptions } from './links.ts';
-import { lookAtCertificate } from './served.ts';
 
 export interface Request extends Ask {
   /** Whether the request is idempotent. If so, it is sent again when a reused connection turns out to be closed. */
@@ -125,4 +126,16 @@ async function send(link: HeldLink, request: Request, signal: AbortSignal) {
     link.close();
     throw error;
   }
+}
+
+/**
+ * Returns the leaf certificate that an API server uses, as PEM, even when it has expired or comes from another CA. Opens a new connection, because a server
+ * uses a new certificate file only for new connections.
+ */
+async function lookAtCertificate(host: HostId, dial: Dial, signal: AbortSignal): Promise<string> {
+  const socket = await openTls(host, dial, null, signal);
+  const leaf = socket.getPeerX509Certificate();
+  socket.destroy();
+  if (leaf === undefined) throw answerFault(host, 'shows no certificate');
+  return leaf.toString();
 }

@@ -1667,7 +1667,7 @@ export const errorCodes = {
   'change.setting': {
     exit: 5,
     when: 'cluster.yaml has a new value for a setting that keelson cannot change in an existing cluster.',
-    action: 'Restore the old value. The guide first-cluster.md lists what can be changed.',
+    action: 'Restore the old value. The guide settings.md lists what can be changed.',
   },
   'change.address': {
     exit: 5,

@@ -108,10 +108,24 @@ export function rotationIn(record: RotationRecord): Rotation {
  * Returns the next state of a rotation, or `ended` after the last pass. If `undo` is set, returns the first state of the rollback, or null if it is too late to
  * undo.
  */
-export function stateAfter({ pass, back }: RotationState, undo = false): RotationState | 'ended' | null {
+function stateAfter({ pass, back }: RotationState, undo = false): RotationState | 'ended' | null {
   if (back === true) return pass === 'issue' ? { pass: 'drop', back } : 'ended';
   if (undo) return pass === 'drop' ? null : { pass: pass === 'trust' ? 'drop' : 'issue', back: true };
   return pass === 'drop' ? 'ended' : { pass: pass === 'trust' ? 'issue' : 'drop' };
+}
+
+/**
+ * Decides the next run of a rotation: the state to which it moves, `unfinished` if the present pass must be completed first, or a result of
+ * {@link stateAfter}. A rollback begins even in the middle of a pass.
+ */
+export function nextPass(
+  present: RotationState | null | undefined,
+  undo: boolean,
+  isComplete: () => boolean,
+): RotationState | 'unfinished' | 'ended' | null {
+  if (present === null || present === undefined) return { pass: 'trust' };
+  const turns = undo && present.back !== true;
+  return turns || isComplete() ? stateAfter(present, turns) : 'unfinished';
 }
 
 export function isSameState(one: RotationState, other: RotationState): boolean {

@@ -3,6 +3,7 @@ import { whyNoPod } from '../../facts/kube-events.ts';
 import type { Fact } from '../../facts/types.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import type { KubeKind, KubeObject } from '../../model/kube-object.ts';
+import { minorOf } from '../../model/version.ts';
 import type { EtcdAdmin, EtcdMember } from '../../ports/etcd-admin.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
@@ -10,18 +11,18 @@ import type { Vault, VaultState } from '../../ports/vault.ts';
 import { foundedObject, foundingObject, type Halt, haltOf } from '../render/bootstrap.ts';
 import { etcdSetObjects } from '../render/index.ts';
 import { claimsOf, podNames, selector } from '../render/names.ts';
+import { VERSION } from '../render/stateful-set.ts';
 import { KEELSON, type TlsForm, wantedForm } from '../render/tls-form.ts';
 import { type BackupFact, backupRemains, readBackup } from './backup.ts';
 import { readSecrets, readTrust, type SecretFacts, type TrustFact } from './certificates.ts';
 import { hasLatest, isReady } from './conditions.ts';
 import { isEgressClosed as readEgress } from './egress.ts';
 import { formAfter, lateIn } from './form.ts';
-import { type LateCertificate, membersOf, type Shows, standingMembers } from './members.ts';
+import { type LateCertificate, memberEndpoint, membersOf, type Shows, standingMembers } from './members.ts';
 import { factOf, factOfNewSet, keyOf, list, live, type ObjectFact, othersThan } from './objects.ts';
 import { laggingIn, type RotationPorts, readSetRotation, type SetRotation } from './rotation.ts';
 import { makesOthers, missingClasses, readStorageGaps, type StorageGap } from './storage.ts';
 import { type OldTrust, readOldTrust, type TrustPorts } from './trust.ts';
-import { runningVersions } from './version.ts';
 import { strandedPods } from './volumes.ts';
 
 export interface SetFacts {
@@ -252,3 +253,19 @@ export function isClaimOf({ metadata }: EtcdClusterConfig, claim: string): boole
 }
 
 export { hasLatest, isObserved, isReady, isTrue, revisionOf } from './conditions.ts';
+
+/**
+ * Returns the etcd versions that the members run, such as `v3.6.8`. Queries the members only when they may run another minor version than the configured one:
+ * when the StatefulSet has another, or when `isBehind` says that a pod lacks the StatefulSet's latest settings.
+ */
+async function runningVersions(
+  etcd: Pick<EtcdAdmin, 'status'>,
+  config: EtcdClusterConfig,
+  { set, ready, isBehind }: { set: KubeObject | null; ready: readonly string[]; isBehind: boolean },
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const now = set?.metadata.annotations?.[VERSION];
+  if (now === undefined || (!isBehind && minorOf(now) === minorOf(config.spec.version))) return [];
+  const answers = await Promise.all(ready.map((pod) => etcd.status(memberEndpoint(config, pod), signal)));
+  return answers.flatMap((answer) => (answer.is === 'ok' ? [`v${answer.value.version}`] : []));
+}

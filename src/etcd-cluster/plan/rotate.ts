@@ -5,7 +5,7 @@ import { wrongDirection } from '../../plan/refusals/rotate.ts';
 import { notNow } from '../../plan/refusals/rotate-now.ts';
 import type { IntentOf, PlanResult } from '../../plan/types.ts';
 import { authorityAt } from '../../plan/workflows/rotate.ts';
-import { type RotationState, stateAfter } from '../../ports/rotation.ts';
+import { nextPass, type RotationState } from '../../ports/rotation.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
 import { laggingIn } from '../facts/rotation.ts';
 import type { SetView } from '../facts/view.ts';
@@ -37,13 +37,12 @@ export function planSetRotation(view: SetView, config: Digest, now: string, inte
     const refusals = reason();
     if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
   }
-  return sealed(view, candidates(view, intent.undo === true && rotation?.back !== true), intent, config, now);
+  return sealed(view, candidates(view, intent.undo === true), intent, config, now);
 }
 
-function candidates(view: SetView, turns: boolean): Candidate[] {
-  const { rotation } = setFacts(view);
-  const to = rotation === null ? ({ pass: 'trust' } as const) : stateAfter(rotation, turns);
-  if (to === null || to === 'ended' || (!turns && passLacks(view).length > 0)) return pass(view);
+function candidates(view: SetView, undo: boolean): Candidate[] {
+  const to = nextPass(setFacts(view).rotation, undo, () => passLacks(view).length === 0);
+  if (to === null || typeof to === 'string') return pass(view);
   const why = 'every command then knows which CA signs';
   return [{ step: setRotationMoved, params: { to: wordOf(to) }, why }, ...pass(viewAt(view, to))];
 }

@@ -1,15 +1,17 @@
+import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { BEFORE_RESTORE } from '../../ports/commands/restore.ts';
+import { isStolen } from '../../ports/history.ts';
 import { isFounded } from '../../ports/vault.ts';
+import { historyOf, historyOn } from '../../state/history.ts';
 import { hasOurRecord } from '../../state/known-machine.ts';
 import { restoredOn } from '../../state/restored-on.ts';
 import { clustersAside, hasUnused, isBetween } from '../../state/set-aside-data.ts';
 import { oldEncryption } from './encryption.ts';
 import { oldAuthority } from './old-authority.ts';
-import { oldHistory } from './old-history.ts';
 import { oldKeys } from './old-keys.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -84,4 +86,19 @@ function servedInstead(
     const data = facts.hosts.get(host)?.etcdData;
     return !ended.has(id) && data?.is === 'known' && data.value.insteadOf !== present;
   });
+}
+
+/** Refuses a copy of the vault that lacks a theft which the machines know. With such a copy, nobody would be told to replace the keys. */
+function oldHistory(view: View): Finding[] {
+  const stolenOn = (host: HostId) => historyOn(view, host)?.thefts.flatMap(({ keys }) => keys) ?? [];
+  const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
+  const host = applied.find(({ name }) => stolenOn(name).some((id) => !isStolen(historyOf(view), id)))?.name;
+  if (host === undefined) return [];
+  return [
+    refusal(
+      'safety.vault-old',
+      `${host} knows of stolen keys, and this copy of the vault is from before the theft was recorded`,
+      host,
+    ),
+  ];
 }

@@ -1,7 +1,7 @@
 import { signerOf } from '../../desired/key-rotation.ts';
 import type { View } from '../../facts/types.ts';
 import { OPERATOR } from '../../model/ids.ts';
-import { formerSigns, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
+import { formerSigns, nextPass, type RotationState, trustedIn } from '../../ports/rotation.ts';
 import type { ClusterKeyName } from '../../ports/vault.ts';
 import { tokenMark } from '../../state/cluster-trust.ts';
 import { keysLacking } from '../../state/key-rotation.ts';
@@ -22,10 +22,8 @@ const NOT_MADE = '# the new key, which this run makes\n';
 
 /** Lists the steps for one pass of a rotation of Kubernetes' keys, in the same way as `rotationStages` does for etcd's CA. */
 export function keyRotationStages(view: View, { undo, keys = [], stolen }: IntentOf<'rotate'>): readonly Stage[] {
-  const { keyRotation } = view.desired;
-  const turns = undo === true && keyRotation?.back !== true;
-  if (keyRotation !== undefined && !turns && keysLacking(view).length > 0) return passStages(view, []);
-  const to = keyRotation === undefined ? ({ pass: 'trust' } as const) : stateAfter(keyRotation, turns);
+  const to = nextPass(view.desired.keyRotation, undo === true, () => keysLacking(view).length === 0);
+  if (to === 'unfinished') return passStages(view, []);
   if (to === null) return [];
   if (to === 'ended') return afterEnd(view, ending(view, []));
   const { found, add } = candidateList();

@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
-import { formerSigns, type Rotation, type RotationState, stateAfter, trustedIn } from '../../ports/rotation.ts';
+import { formerSigns, nextPass, type Rotation, type RotationState, trustedIn } from '../../ports/rotation.ts';
 import { canVouch, lacking } from '../../state/rotation.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
@@ -25,9 +25,8 @@ const NOT_MADE = '# the certificate of the new CA, which this run makes\n';
  */
 export function rotationStages(view: View, { undo, stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const { rotation } = view.desired;
-  const turns = undo === true && rotation?.back !== true;
-  if (rotation !== undefined && !turns && lacking(view).length > 0) return passStages(view, []);
-  const to = rotation === undefined ? ({ pass: 'trust' } as const) : stateAfter(rotation, turns);
+  const to = nextPass(rotation, undo === true, () => lacking(view).length === 0);
+  if (to === 'unfinished') return passStages(view, []);
   if (to === null) return [];
   if (to === 'ended') return afterEnd(view, ending(view, []));
   const { found, add } = candidateList();
