@@ -303,7 +303,7 @@ const Pki = z
       .optional()
       .meta({
         description:
-          'Whether the Kubernetes CA signs the kubelets’ serving certificates, so that their clients can verify them. When absent, it does with `spec.monitoring` or the add-on `metrics-server`.',
+          'Whether the Kubernetes CA signs the kubelets’ serving certificates, so that their clients can verify them. When absent, it does with `spec.hardening`, `spec.monitoring` or the add-on `metrics-server`.',
         examples: [true],
       }),
     caValidity: validity.default(defaults.caValidity).meta({
@@ -492,6 +492,14 @@ const Spec = z
     proxy: MachineProxy.optional(),
     pki: Pki.prefault({}),
     vault: Vault.prefault({}),
+    hardening: z
+      .enum(['cis'])
+      .optional()
+      .meta({
+        description:
+          '`cis` passes the checks of the CIS Kubernetes Benchmark that harm no workload: no profiling, strong TLS ciphers, verified kubelets, and kubelet files that only root reads. Your own `extraArgs` and `spec.kubelet` take precedence.',
+        examples: ['cis'],
+      }),
     audit: Audit.optional(),
     encryption: Encryption.optional(),
     monitoring: Monitoring.optional(),

@@ -56,6 +56,7 @@ function givenSpec(answers: ClusterAnswers): Given {
     etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
     // Kubernetes will change the default mode. A cluster should change its mode only when somebody decides so.
     ...(isEtcdAlone(answers) ? {} : { kubeProxy: { mode: 'iptables' } }),
+    ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
     ...(addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? { network: ipv6Networks } : {}),
   };

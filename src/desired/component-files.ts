@@ -7,6 +7,7 @@ import { digestOf } from '../model/canonical-json.ts';
 import { Secret } from '../model/secret.ts';
 import { AUDIT_POLICY } from '../render/audit-policy.ts';
 import type { ControlPlaneComponent, KubeadmCluster } from '../render/kubeadm-cluster.ts';
+import { type LoginConfig, loginFile } from './login.ts';
 import type { ComponentFile, OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
 
@@ -25,7 +26,7 @@ export interface FileSet {
 
 /** The part of the configuration that decides which component gets which files. */
 export interface FilesConfig {
-  spec: Pick<ClusterConfig['spec'], 'controlPlane' | 'audit'>;
+  spec: Pick<ClusterConfig['spec'], 'controlPlane' | 'audit'> & LoginConfig['spec'];
 }
 
 /** Returns a file for a component. `names` are the names of all files in `controlPlane.files`. */
@@ -39,13 +40,22 @@ export function componentFile(name: string, text: string, names: readonly string
   };
 }
 
+/** Returns the texts of the API server's files that keelson generates, by their names. They hold no secrets. */
+export function generatedFiles({ spec }: FilesConfig, files: OperatorFiles): ReadonlyMap<string, string> {
+  const found = new Map<string, string>();
+  if (spec.audit !== undefined && spec.audit.policy === undefined) found.set(POLICY_FILE, AUDIT_POLICY);
+  const login = loginFile({ spec }, files);
+  if (login !== null) found.set(login.name, login.text);
+  return found;
+}
+
 /**
  * Returns the files of each component that has any. A component gets the files that its flags name, and the files that those mention, as an admission
  * configuration mentions a webhook's kubeconfig. The API server also gets all remaining files, because a patch may name them.
  */
-export function fileSetsOf({ spec }: FilesConfig, { forComponents = [] }: OperatorFiles): readonly FileSet[] {
-  const ownPolicy = spec.audit !== undefined && spec.audit.policy === undefined;
-  const all = ownPolicy ? [...forComponents, componentFile(POLICY_FILE, AUDIT_POLICY)] : forComponents;
+export function fileSetsOf({ spec }: FilesConfig, given: OperatorFiles): readonly FileSet[] {
+  const own = [...generatedFiles({ spec }, given)].map(([name, text]) => componentFile(name, text));
+  const all = [...(given.forComponents ?? []), ...own];
   if (all.length === 0) return [];
   const reached = (of: ControlPlaneComponentName): ReadonlySet<string> => {
     const names = new Set((spec.controlPlane?.[of].extraArgs ?? []).flatMap(({ value }) => filesNamedIn(value)));

@@ -1,5 +1,6 @@
 import { parseEndpoint } from '../config/fields/address.ts';
 import { goDurationSeconds } from '../config/fields/duration.ts';
+import type { ControlPlaneComponentName } from '../config/fields/reserved-arguments.ts';
 import { patienceOf } from '../config/patience.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm-cluster.ts';
@@ -7,8 +8,10 @@ import type { NameValue } from '../render/kubeadm-config.ts';
 import { etcdCa } from './certificates.ts';
 import { withFiles } from './component-files.ts';
 import { withEncryption } from './encryption.ts';
+import { hardeningArguments } from './hardening.ts';
 import { rotationArguments } from './key-rotation.ts';
 import { SERVER_ENDS_MS } from './kubernetes-versions.ts';
+import { loginArguments } from './login.ts';
 import { memberUrls } from './members.ts';
 import { type Node, nodesOf } from './nodes.ts';
 import { noFiles, type OperatorFiles } from './operator-files.ts';
@@ -54,9 +57,12 @@ export function kubeadmClusterOf(
   const { drains = false, files = noFiles } = state;
   const { spec } = config;
   const { controlPlane, pki, network } = spec;
-  const none = { extraArgs: [], extraVolumes: [] };
-  const server = withEncryption(controlPlane?.apiServer ?? none, state.encryption);
-  const manager = controlPlane?.controllerManager ?? none;
+  const component = (of: ControlPlaneComponentName) => ({
+    extraArgs: [...(controlPlane?.[of].extraArgs ?? []), ...hardeningArguments(config, of)],
+    extraVolumes: controlPlane?.[of].extraVolumes ?? [],
+  });
+  const server = withDelay(withEncryption(component('apiServer'), state.encryption), drains);
+  const manager = component('controllerManager');
   const cluster: KubeadmCluster = {
     kubernetesVersion: spec.kubernetesVersion,
     controlPlaneEndpoint: controlPlaneEndpoint(config),
@@ -71,17 +77,16 @@ export function kubeadmClusterOf(
       dnsDomain: network.dnsDomain,
     },
     apiServer: {
-      ...withLogin(withDelay(server, drains), spec.access?.login),
+      ...server,
+      extraArgs: [...server.extraArgs, ...loginArguments(config, files)],
       certSANs: apiServerSans(config),
     },
     controllerManager: { ...manager, extraArgs: [...manager.extraArgs, ...rotationArguments(state)] },
-    scheduler: controlPlane?.scheduler ?? none,
+    scheduler: component('scheduler'),
     etcd: etcdOf(config),
   };
   return withFiles(cluster, config, files);
 }
-
-type Login = NonNullable<NonNullable<ClusterConfig['spec']['access']>['login']>;
 
 const DELAY = 'shutdown-delay-duration';
 
@@ -90,25 +95,6 @@ function withDelay<T extends { extraArgs: readonly NameValue[] }>(server: T, dra
   const { extraArgs } = server;
   if (!drains || extraArgs.some(({ name }) => name === DELAY)) return server;
   return { ...server, extraArgs: [...extraArgs, { name: DELAY, value: `${SERVER_ENDS_MS / 1000}s` }] };
-}
-
-/**
- * Adds the API server's arguments for an OpenID Connect login. User and group names from the login get a prefix. So they cannot collide with names in
- * certificates, or with Kubernetes' own names such as `system:masters`.
- */
-function withLogin<T extends { extraArgs: readonly NameValue[] }>(server: T, login: Login | undefined): T {
-  if (login === undefined) return server;
-  const { issuer, client, name = 'email', groups = 'groups' } = login;
-  const extraArgs = [
-    ...server.extraArgs,
-    { name: 'oidc-issuer-url', value: issuer },
-    { name: 'oidc-client-id', value: client },
-    { name: 'oidc-username-claim', value: name },
-    { name: 'oidc-username-prefix', value: 'login:' },
-    { name: 'oidc-groups-claim', value: groups },
-    { name: 'oidc-groups-prefix', value: 'group:' },
-  ];
-  return { ...server, extraArgs };
 }
 
 /** Returns the additional SANs of the API server. kubeadm adds the endpoint by itself, but not the virtual IP behind an endpoint that is a DNS name. */

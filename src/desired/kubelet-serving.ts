@@ -8,6 +8,7 @@ export interface ServingConfig {
   spec: {
     pki: { signKubelets?: boolean | undefined };
     kubelet?: Readonly<Record<string, unknown>>;
+    hardening?: unknown;
     monitoring?: unknown;
     addons?: readonly unknown[] | undefined;
   };
@@ -20,8 +21,7 @@ export function kubeletsHaveOwn({ spec: { kubelet = {} } }: ServingConfig): bool
 
 /** Whether keelson signs the kubelets' serving certificates. By default it does when cluster.yaml names a client that verifies them. */
 export function signsKubelets(config: ServingConfig): boolean {
-  const { pki, monitoring, addons = [] } = config.spec;
-  return (
-    !kubeletsHaveOwn(config) && (pki.signKubelets ?? (monitoring !== undefined || addons.includes('metrics-server')))
-  );
+  const { pki, hardening, monitoring, addons = [] } = config.spec;
+  const isVerified = hardening !== undefined || monitoring !== undefined || addons.includes('metrics-server');
+  return !kubeletsHaveOwn(config) && (pki.signKubelets ?? isVerified);
 }

@@ -6,6 +6,7 @@ import { clusterKeyFiles, controlPlaneCertificateFiles } from './cluster-keys.ts
 import { type FilesConfig, fileSetsOf } from './component-files.ts';
 import { componentManifests, components, nextManifest } from './components.ts';
 import { encryptionFile } from './encryption.ts';
+import { packagedKubeletUnits } from './hardening.ts';
 import { KUBELET_SERVING, type ServingConfig, signsKubelets } from './kubelet-serving.ts';
 import { metricsUnits } from './metrics.ts';
 import type { Node } from './nodes.ts';
@@ -170,8 +171,9 @@ function metricsPaths({ spec }: ServingConfig): ManagedPaths {
   return { text: [], plain, keys: [], folders: [] };
 }
 
-function servingPaths(config: ServingConfig): ManagedPaths {
-  return { text: signsKubelets(config) ? [KUBELET_SERVING.certPath] : [], plain: [], keys: [], folders: [] };
+function kubeletPaths(config: ServingConfig): ManagedPaths {
+  const folders = config.spec.hardening === undefined ? [] : packagedKubeletUnits;
+  return { text: signsKubelets(config) ? [KUBELET_SERVING.certPath] : [], plain: [], keys: [], folders };
 }
 
 interface Listed {
@@ -208,7 +210,7 @@ export function managedPaths(
   on: HostId,
 ): ManagedPaths {
   const node = mayBeNode(desired, on)
-    ? [ofNodes, patchPaths(desired, on), secretKeysPaths(desired), servingPaths(desired.config)]
+    ? [ofNodes, patchPaths(desired, on), secretKeysPaths(desired), kubeletPaths(desired.config)]
     : [];
   const parts = [
     common,

@@ -17,7 +17,7 @@ export interface OperatorFiles {
   manifests: readonly KubeManifest[];
   /** The patches for kubeadm. The key is the machine's name. Each machine has only its own patches, sorted by name. */
   patches: Readonly<Record<string, readonly PatchFile[]>>;
-  /** The CA certificates of registries (PEM). The keys are their paths in cluster.yaml. */
+  /** The CA certificates of registries and of the login (PEM). The keys are their paths in cluster.yaml. */
   certificates?: Readonly<Record<string, string>>;
   /** The files of `controlPlane.files` and `audit.policy`. */
   forComponents?: readonly ComponentFile[];

@@ -72,7 +72,7 @@ export const errorCodes = {
   },
   'config.access': {
     exit: 1,
-    when: 'A setting for access or namespaces is wrong in one of three ways. (1) A group: or login: name is used, but spec.access.login configures no OIDC provider. (2) OIDC is configured twice: in spec.access.login, and in a flag of the API server. (3) spec.namespaces lists a system namespace, such as kube-system.',
+    when: 'A setting for access or namespaces is wrong in one of three ways. (1) A group: or login: name is used, but neither spec.access.login nor a flag of the API server configures a login. (2) OIDC is configured twice: in spec.access.login, and in a flag of the API server. (3) spec.namespaces lists a system namespace, such as kube-system.',
     action: 'Correct the entry as the message says.',
   },
   'config.addon': {

@@ -1,9 +1,8 @@
 import { CERTIFICATE_MODE, etcdCa, etcdClientCertificateOf, KEY_MODE } from '../desired/certificates.ts';
 import { controlPlaneCertificateFiles } from '../desired/cluster-keys.ts';
-import { POLICY_FILE } from '../desired/component-files.ts';
+import { generatedFiles } from '../desired/component-files.ts';
 import type { Node } from '../desired/nodes.ts';
 import type { View } from '../facts/types.ts';
-import { AUDIT_POLICY } from '../render/audit-policy.ts';
 import { sharedKeys } from '../steps/kubernetes/control-plane/cluster-keys.ts';
 import { setsOf } from '../steps/kubernetes/control-plane/component-files.ts';
 import { patchFiles } from '../steps/kubernetes/kubeadm/kubeadm-patches.ts';
@@ -35,8 +34,9 @@ export function renderedNode(view: View, node: Node): readonly Rendered[] {
     ...setsOf(view, node.host).flatMap(({ folder, files }) =>
       files.map(({ name }): Rendered => {
         const file = { path: `${folder}/${name}`, mode: '600' };
-        return name === POLICY_FILE && desired.config.spec.audit?.policy === undefined
-          ? { ...file, content: AUDIT_POLICY }
+        const content = generatedFiles(desired.config, desired.files).get(name);
+        return content !== undefined
+          ? { ...file, content }
           : { ...file, content: null, note: 'a copy of your file, which may hold secrets: never rendered' };
       }),
     ),

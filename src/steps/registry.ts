@@ -49,6 +49,7 @@ import { workerJoin } from './kubernetes/kubeadm/kubeadm-join.ts';
 import { kubeadmPatches } from './kubernetes/kubeadm/kubeadm-patches.ts';
 import { kubeletCertificate } from './kubernetes/kubelet/kubelet-certificate.ts';
 import { kubeletConfig } from './kubernetes/kubelet/kubelet-config.ts';
+import { kubeletFilesClosed } from './kubernetes/kubelet/kubelet-files-closed.ts';
 import { kubeletServing } from './kubernetes/kubelet/kubelet-serving.ts';
 import { nodeAddress } from './kubernetes/kubelet/node-address.ts';
 import { nodeKubeconfig } from './kubernetes/kubelet/node-kubeconfig.ts';
@@ -175,6 +176,7 @@ export const stepKinds: readonly Step[] = [
   addonsApplied,
   metricsPorts,
   kubeletServing,
+  kubeletFilesClosed,
   nodeRegistered,
   controlPlaneJoin,
   controlPlaneKubeconfigs,

@@ -13,7 +13,7 @@ export interface LoginIssuer extends AsyncDisposable {
   readonly token: (claims: Readonly<Record<string, unknown>>) => string;
 }
 
-export async function startLoginIssuer(address: string): Promise<LoginIssuer> {
+export async function startLoginIssuer(address: string, alg: 'RS256' | 'ES256' = 'RS256'): Promise<LoginIssuer> {
   const issuer = createIssuer({ clock: systemClock });
   const ca = await issuer.createCa({ commonName: 'login', algorithm: 'ecdsa-p256', validitySeconds: 86_400 });
   const leaf = await issuer.issue(
@@ -27,8 +27,11 @@ export async function startLoginIssuer(address: string): Promise<LoginIssuer> {
     },
     ca,
   );
-  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const header = { alg: 'RS256', kid: 'one' };
+  const { publicKey, privateKey } =
+    alg === 'RS256'
+      ? generateKeyPairSync('rsa', { modulusLength: 2048 })
+      : generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const header = { alg, kid: 'one' };
   const server = createServer({ cert: leaf.certificate, key: Secret.valueOf(leaf.key) }, ({ url }, response) => {
     response.setHeader('content-type', 'application/json');
     response.end(
@@ -57,7 +60,7 @@ export async function startLoginIssuer(address: string): Promise<LoginIssuer> {
       const now = Math.floor(Date.now() / 1000);
       const body = { iss: urlOf(), aud: 'kubernetes', sub: 'one', iat: now, exp: now + 3_600, ...claims };
       const signed = [header, body].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
-      return `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`;
+      return `${signed}.${sign('sha256', Buffer.from(signed), { key: privateKey, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`;
     },
     [Symbol.asyncDispose]: async () => {
       server.closeAllConnections();

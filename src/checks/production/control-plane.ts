@@ -169,6 +169,19 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     },
   },
   {
+    id: 'control-plane.hardening',
+    part,
+    demand: 'components hardened',
+    judge: ({ config }) =>
+      config.spec.hardening === undefined
+        ? {
+            is: 'missing',
+            found: 'kubeadm’s defaults fail checks of the CIS Benchmark that are harmless to pass',
+            next: 'hardening: cis',
+          }
+        : { is: 'met', found: 'by spec.hardening; the guide cis.md lists the checks that remain' },
+  },
+  {
     id: 'control-plane.monitoring',
     part,
     demand: 'metrics that somebody can watch',

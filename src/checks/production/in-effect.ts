@@ -188,6 +188,7 @@ const doubts: Readonly<Record<string, Doubt>> = {
   'control-plane.version': runsSupported,
   'control-plane.secrets': encrypts,
   'control-plane.audit': runsWith('audit-policy-file', 'an audit policy'),
+  'control-plane.hardening': runsWith('tls-cipher-suites', 'its flags'),
   'control-plane.monitoring': servesMetrics,
   'workers.validated': joinedByKeelson,
   'people.authentication': runsWith('oidc-issuer-url|authentication-[^=]*config[^=]*', 'the login'),

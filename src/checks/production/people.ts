@@ -1,4 +1,5 @@
 import { FILES_VOLUME } from '../../config/fields/component-files.ts';
+import { OWN_LOGIN } from '../../config/rules/access.ts';
 import { administrators } from './administrators.ts';
 import { ADMISSION, podSecurity } from './pod-security.ts';
 import type { DemandCheck } from './types.ts';
@@ -14,9 +15,7 @@ export const peopleDemands: readonly DemandCheck[] = [
     judge: ({ config }) => {
       const { access, controlPlane } = config.spec;
       if (access?.login !== undefined) return { is: 'met', found: `they log in at ${access.login.issuer}` };
-      const own = controlPlane?.apiServer.extraArgs.find(({ name }) =>
-        /^(?:oidc-issuer-url|authentication-.*config.*)$/.test(name),
-      );
+      const own = controlPlane?.apiServer.extraArgs.find(({ name }) => OWN_LOGIN.test(name));
       if (own !== undefined) return { is: 'met', found: `by ${own.name} of the API servers` };
       return { is: 'missing', found: 'everybody needs a certificate from you', next: ADD_ACCESS };
     },

@@ -7,12 +7,19 @@ const ofKind =
   (step) =>
     kinds.includes(step.kind);
 
-/** Finds a step that adds this flag to a component. */
+const addsLine = ({ changes }: WaitingStep, text: string): boolean =>
+  changes.some(({ diff = [] }) => diff.some((line) => line.startsWith('+') && line.includes(text)));
+
+/** Finds a step that adds one of these flags to a component. */
 const adds =
-  (flag: string): Concerns =>
-  ({ kind, changes }) =>
-    kind === 'control-plane-component' &&
-    changes.some(({ diff = [] }) => diff.some((line) => line.startsWith('+') && line.includes(`--${flag}=`)));
+  (...flags: readonly string[]): Concerns =>
+  (step) =>
+    step.kind === 'control-plane-component' && flags.some((flag) => addsLine(step, `--${flag}=`));
+
+const hardens: Concerns = (step) =>
+  step.kind === 'kubelet-files-closed' ||
+  (step.kind === 'node-kubelet-config' && addsLine(step, 'tlsCipherSuites')) ||
+  adds('profiling', 'kubelet-certificate-authority')(step);
 
 /** The steps that bring a changed setting of a demand into effect. A kind of step never changes its name. */
 const stepsOf: Readonly<Record<string, Concerns>> = {
@@ -20,8 +27,9 @@ const stepsOf: Readonly<Record<string, Concerns>> = {
   'control-plane.certificates': ofKind('upkeep-schedule'),
   'control-plane.secrets': ofKind('encryption-moved', 'objects-rewritten'),
   'control-plane.audit': adds('audit-policy-file'),
+  'control-plane.hardening': hardens,
   'control-plane.monitoring': ofKind('metrics-ports'),
-  'people.authentication': adds('oidc-issuer-url'),
+  'people.authentication': adds('oidc-issuer-url', 'authentication-config'),
   'people.authorization': ofKind('rights-given'),
   'people.admission': adds('admission-control-config-file'),
 };

@@ -1,3 +1,4 @@
+import { verifiesKubelets } from '../../desired/hardening.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import { type PodReach, TIMED_OUT } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
@@ -41,7 +42,9 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
       desired.config.spec.kubelet.serverTLSBootstrap === true && why.includes('tls: internal error');
     const action = awaitsApproval
       ? 'With serverTLSBootstrap, somebody must approve each kubelet’s request: kubectl get csr, then kubectl certificate approve NAME. Or remove that field, and set spec.pki.signKubelets to true.'
-      : 'Check that the control planes reach the kubelet’s port, by default TCP 10250, and that they accept its certificate.';
+      : verifiesKubelets(desired.config) && why.includes('x509')
+        ? 'Run keelson apply, which signs the kubelet’s serving certificate.'
+        : 'Check that the control planes reach the kubelet’s port, by default TCP 10250, and that they accept its certificate.';
     const message = `kubectl logs and exec fail on ${host}, because the API server does not reach its kubelet: ${said(why)}`;
     // A busy API server can be the cause of a timeout.
     return [finding('node.network', why === TIMED_OUT ? 'warning' : 'error', message, { host, action })];

@@ -1,5 +1,14 @@
 import { z } from 'zod';
-import { byteQuantity, dnsLabel, issuerTerm, issuerUrl, processors, subject, wholeNumber } from './grammar.ts';
+import {
+  byteQuantity,
+  dnsLabel,
+  issuerTerm,
+  issuerUrl,
+  operatorPath,
+  processors,
+  subject,
+  wholeNumber,
+} from './grammar.ts';
 
 const subjects = (description: string, example: readonly string[]) =>
   z
@@ -10,8 +19,7 @@ const subjects = (description: string, example: readonly string[]) =>
 const Login = z
   .strictObject({
     issuer: issuerUrl.meta({
-      description:
-        'Address of the issuer, exactly as its tokens name it. API servers trust the CAs that their machines trust.',
+      description: 'Address of the issuer, exactly as its tokens name it.',
       examples: ['https://login.example.com/realms/staff'],
     }),
     client: issuerTerm.meta({
@@ -33,10 +41,22 @@ const Login = z
       description: 'Claim of the token with the person’s groups: `groups` unless it says otherwise.',
       examples: ['roles'],
     }),
+    ca: operatorPath.optional().meta({
+      description:
+        'File with the CA certificates (PEM) of the issuer’s HTTPS server. Without it, API servers trust the CAs that their machines trust.',
+      examples: ['./login-ca.pem'],
+    }),
+    requiredClaims: z
+      .record(issuerTerm, z.string())
+      .optional()
+      .meta({
+        description: 'Claims that a token must have, each with exactly this string as its value.',
+        examples: [{ hd: 'example.com' }],
+      }),
   })
   .meta({
     description:
-      'The company’s login, by OpenID Connect. Its people are `login:NAME` here and in Kubernetes, and its groups `group:NAME`.',
+      'The company’s login, by OpenID Connect. Its people are `login:NAME` here and in Kubernetes, and its groups `group:NAME`. Tokens may have any asymmetric signature, such as ES256, if `ca`, `requiredClaims` or `spec.hardening` is set; otherwise only RS256.',
   });
 
 /** The cluster-wide access rights of users and groups. */

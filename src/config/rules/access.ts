@@ -5,10 +5,26 @@ import type { ConfigRule } from './types.ts';
 
 const roles = ['admins', 'editors', 'viewers'] as const;
 
-/** Refuses `login:` and `group:` subjects when cluster.yaml has no `access.login`, because nobody could authenticate as them. */
+/** Matches the API server's flags with which users configure a login of their own. */
+export const OWN_LOGIN = /^(?:oidc-issuer-url|authentication-.*config.*)$/;
+
+/**
+ * Whether `access.login` reaches the API servers as an AuthenticationConfiguration. Earlier versions of keelson used the `--oidc-*` flags. A cluster.yaml that
+ * such a version could read keeps the flags, because otherwise its API servers would restart, and its saved plans would be stale.
+ */
+export function usesLoginFile(spec: {
+  hardening?: unknown;
+  access?: { login?: { ca?: unknown; requiredClaims?: unknown } | undefined } | undefined;
+}): boolean {
+  const login = spec.access?.login;
+  return login !== undefined && (spec.hardening ?? login.ca ?? login.requiredClaims) !== undefined;
+}
+
+/** Refuses `login:` and `group:` subjects when cluster.yaml configures no login, because nobody could authenticate as them. */
 export const loginNeeded: ConfigRule = (draft) => {
-  const { access, namespaces = [] } = draft.spec ?? {};
+  const { access, namespaces = [], controlPlane } = draft.spec ?? {};
   if (valueOr(access, 'login', null) !== null) return [];
+  if (controlPlane?.apiServer?.extraArgs?.some((arg) => OWN_LOGIN.test(arg?.name ?? '')) === true) return [];
   const places: {
     path: Path;
     of: { readonly [R in (typeof roles)[number]]?: readonly (string | undefined)[] | undefined };
@@ -42,7 +58,8 @@ export const loginArguments: ConfigRule = (draft) => {
           code: 'config.access' as const,
           path: ['spec', 'controlPlane', 'apiServer', 'extraArgs', index, 'name'],
           message: `${quote(arg.name)} decides how people log in, and so does spec.access.login`,
-          action: 'remove one of the two',
+          action:
+            'remove the flag: spec.access.login has ca and requiredClaims, and with either it accepts all signing algorithms. Or remove spec.access.login',
         }
       : [],
   );

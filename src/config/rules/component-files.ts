@@ -3,6 +3,7 @@ import { AUDIT_VOLUME, FILES_VOLUME } from '../fields/component-files.ts';
 import { controlPlaneComponents } from '../fields/reserved-arguments.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import { quote } from '../yaml/path.ts';
+import { usesLoginFile } from './access.ts';
 import type { ConfigRule } from './types.ts';
 
 const KEEP_LOG = 'remove it, or remove spec.audit and keep a log of your own';
@@ -30,7 +31,7 @@ export const auditArguments: ConfigRule = ({ spec }) => {
   });
 };
 
-/** Refuses a volume with the name or the path of one that keelson adds for `spec.audit` or `controlPlane.files`. */
+/** Refuses a volume with the name or the path of one that keelson adds for `spec.audit`, `access.login` or `controlPlane.files`. */
 export const ownVolumes: ConfigRule = ({ spec }) =>
   controlPlaneComponents.flatMap((of) => {
     const audits = of === 'apiServer' && spec?.audit !== undefined;
@@ -38,6 +39,7 @@ export const ownVolumes: ConfigRule = ({ spec }) =>
     const own = [
       ...(audits ? [{ ...AUDIT_VOLUME, by: 'spec.audit' }] : []),
       ...(audits || hasFiles ? [{ ...FILES_VOLUME, by: hasFiles ? 'spec.controlPlane.files' : 'spec.audit' }] : []),
+      ...(of === 'apiServer' && usesLoginFile(spec ?? {}) ? [{ ...FILES_VOLUME, by: 'spec.access.login' }] : []),
     ];
     return (spec?.controlPlane?.[of]?.extraVolumes ?? []).flatMap((volume, index) =>
       (['name', 'mountPath'] as const).flatMap((field): FieldProblem[] => {

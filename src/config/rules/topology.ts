@@ -46,6 +46,7 @@ export const ofControlPlanes = [
   'network',
   'access',
   'namespaces',
+  'hardening',
   'encryption',
   'addons',
 ] as const;

@@ -15,7 +15,7 @@ export async function namedFiles({ spec }: ClusterConfig, folder: string): Promi
     const text = await readFile(resolvePath(path, folder), 'utf8').catch(() => null);
     if (text !== null) found.set(path, text);
   };
-  const certificates = (spec.registries ?? []).flatMap(({ ca }) => ca ?? []);
+  const certificates = [...(spec.registries ?? []), spec.access?.login].flatMap((one) => one?.ca ?? []);
   for (const path of new Set([...(cni.kind === 'manifest' ? cni.manifests : []), ...certificates])) await take(path);
   if (spec.audit?.policy !== undefined) await take(spec.audit.policy);
   for (const path of new Set(folders)) {

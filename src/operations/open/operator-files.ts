@@ -64,7 +64,7 @@ export async function readForPlans(
   throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
 }
 
-/** Reads and validates the registry CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
+/** Reads and validates the CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
 export async function readOperatorFiles(
   config: ClusterConfig,
   folder: string,
@@ -86,12 +86,17 @@ export async function readOperatorFiles(
   };
 }
 
-/** Reads the CA certificates of the registries. Throws if a file contains no certificate, because containerd would silently ignore it. */
+/** Reads the CA certificates of the registries and of the login. Throws if a file contains no certificate, because containerd would silently ignore it. */
 async function readCertificates({ spec }: ClusterConfig, folder: string): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
-  for (const [n, { ca, name }] of (spec.registries ?? []).entries()) {
+  const login = spec.access?.login;
+  const named = [
+    ...(spec.registries ?? []).map(({ ca, name }, n) => ({ ca, name, field: `spec.registries[${n}].ca` })),
+    { ca: login?.ca, name: login?.issuer, field: 'spec.access.login.ca' },
+  ];
+  for (const { ca, name, field } of named) {
     if (ca === undefined) continue;
-    const text = (await readNamedFile(resolvePath(ca, folder), `spec.registries[${n}].ca`)).replaceAll('\r\n', '\n');
+    const text = (await readNamedFile(resolvePath(ca, folder), field)).replaceAll('\r\n', '\n');
     const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(text) ?? [];
     if (pem === undefined || tryParseCertificate(pem) === null)
       throw new KeelsonError('config.unreadable', `${ca}, the CA of ${name}, holds no certificate in PEM`, {

@@ -1,4 +1,5 @@
 import { configDigest } from '../../config/digest.ts';
+import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import type { DesiredMachine, Leaving } from '../../desired/types.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
@@ -209,7 +210,7 @@ function isRecorded(
 export function settingsOf({ desired }: Pick<View, 'desired'>): InventorySettings {
   const { spec } = desired.config;
   return {
-    kubelet: spec.kubelet,
+    kubelet: nodeKubeletSettings(desired.config),
     kubeProxy: spec.kubeProxy,
     certSANs: kubeadmClusterOf(desired.config).apiServer.certSANs,
     cni: spec.network.cni.kind,

@@ -1,3 +1,4 @@
+import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import type { View } from '../../facts/types.ts';
 import type { Fields } from '../../model/fields.ts';
 import type { World } from '../../ports/world.ts';
@@ -10,7 +11,8 @@ import { perhapsTold, toldSince } from '../../state/last-applied.ts';
  * which fields keelson has set.
  */
 export async function recordTold(world: World, view: View): Promise<void> {
-  const { kubelet, kubeProxy } = view.desired.config.spec;
+  const kubelet = nodeKubeletSettings(view.desired.config);
+  const { kubeProxy } = view.desired.config.spec;
   const known = perhapsTold(view);
   if (namesAll(known.kubelet, kubelet) && namesAll(known.kubeProxy, kubeProxy)) return;
   const since = toldSince(view);

@@ -19,6 +19,7 @@ import type { Add } from '../../candidate.ts';
 import { removeFormerFiles } from './component-files.ts';
 import { joinControlPlanes } from './control-planes.ts';
 import { clearFormerKeys, publishKeys } from './keys.ts';
+import { signKubelets } from './kubelet-serving.ts';
 import { leaveMachines } from './leaving.ts';
 import { endpointAnswers, hasLeavingPeer, moveBalancer, placeBalancer, willMove } from './load-balancer.ts';
 import { joinNodes, seeNodes } from './nodes.ts';
@@ -39,7 +40,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
 
   const begun = beginCluster(site, first, [...etcd, ...site.mended.values(), ...site.cleared]);
   if (situationOf(view).api === 'silent') return [untilOneAnswers(site, begun)];
-  const open = openCluster(site, first, begun);
+  const open = openCluster(site, first, [...begun, ...signKubelets(view, 'first', begun, add)]);
   const control = joinControlPlanes(site, controlPlanes, open);
   removeFormerFiles(view, [...control.joined, ...control.hardened], add);
   const joined = joinNodes(site, open, control);

@@ -5,6 +5,7 @@ import { isSilent } from '../../../state/leaving-machine.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
 import { clusterIdentity } from '../../../steps/etcd/cluster-identity.ts';
+import { kubeletFilesClosed } from '../../../steps/kubernetes/kubelet/kubelet-files-closed.ts';
 import { dnsSized } from '../../../steps/kubernetes/node/dns-sized.ts';
 import { joinTokensRemoved } from '../../../steps/kubernetes/node/join-tokens-removed.ts';
 import { addonsApplied } from '../../../steps/objects/addons-applied.ts';
@@ -20,6 +21,7 @@ import { makeCluster } from './cluster.ts';
 import { completePass } from './encryption.ts';
 import { defragment, letWrite } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
+import { signKubelets } from './kubelet-serving.ts';
 import { leaveMachines } from './leaving.ts';
 import { claims, mendCertificates } from './machines.ts';
 import { closeMetrics, openMetrics } from './monitoring.ts';
@@ -77,12 +79,20 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   );
   scheduleBackups(view, [recorded, ...copied], add);
   // The cluster is complete without these steps, so a failure in them comes after it has been recorded.
-  if (!unseen) openMetrics(view, [recorded], add);
+  if (!unseen) addExtras(view, [recorded], add);
   // An add-on may use a namespace of `spec.namespaces`, and its default requests.
   const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);
   if (nodes.length > 0 && !unseen)
     add(addonsApplied, OPERATOR, [recorded, ...spaces], 'they need a cluster that works');
   return recorded;
+}
+
+function addExtras(view: View, after: readonly string[], add: Add): void {
+  const { config, nodes } = view.desired;
+  openMetrics(view, after, add);
+  signKubelets(view, 'last', after, add);
+  if (config.spec.hardening !== undefined)
+    for (const { host } of nodes) add(kubeletFilesClosed, host, after, 'spec.hardening asks for it');
 }
 
 function closeCluster(made: readonly string[], add: Add): readonly string[] {

@@ -1,6 +1,4 @@
-import { signsKubelets } from '../../../desired/kubelet-serving.ts';
 import type { View } from '../../../facts/types.ts';
-import { kubeletServing } from '../../../steps/kubernetes/kubelet/kubelet-serving.ts';
 import { endedSockets, metricsPorts } from '../../../steps/monitoring/metrics-ports.ts';
 import type { Add } from '../../candidate.ts';
 
@@ -16,6 +14,4 @@ export function closeMetrics(view: View, after: readonly string[], add: Add): re
 export function openMetrics({ desired }: View, after: readonly string[], add: Add): void {
   if (desired.config.spec.monitoring !== undefined)
     for (const { id } of desired.machines) add(metricsPorts, id, after, 'Prometheus cannot reach a loopback address');
-  if (signsKubelets(desired.config))
-    for (const { host } of desired.nodes) add(kubeletServing, host, after, 'readers of its metrics verify it');
 }

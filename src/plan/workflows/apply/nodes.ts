@@ -8,12 +8,13 @@ import { podSubnet } from '../../../steps/kubernetes/node/pod-subnet.ts';
 import type { OpenCluster } from './cluster.ts';
 import type { JoinedControlPlanes } from './control-planes.ts';
 import { giveKeys } from './keys.ts';
+import { signKubelets } from './kubelet-serving.ts';
 import type { Site } from './site.ts';
 import { keepNodes } from './upkeep.ts';
 
 export interface JoinedNodes {
   readonly settings: readonly string[];
-  /** The keys of the steps after which kubelets, kube-proxy and subnets match cluster.yaml. */
+  /** The keys of the steps after which kubelets, their certificates, kube-proxy and subnets match cluster.yaml. */
   readonly kept: readonly string[];
 }
 
@@ -45,7 +46,7 @@ export function joinNodes(
     config.spec.network.cni.kind === 'flannel'
       ? nodes.map(({ host }, n) => add(podSubnet, host, settings.slice(n, n + 1), why))
       : [];
-  return { settings, kept: [...kept, ...subnets] };
+  return { settings, kept: [...kept, ...subnets, ...signKubelets(view, 'joined', settings, add)] };
 }
 
 /**

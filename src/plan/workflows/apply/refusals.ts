@@ -27,6 +27,7 @@ import type { PlanRefusal } from '../../refusals/types.ts';
 import { unknownMembers } from '../../refusals/unknown-members.ts';
 import { unknownPeers } from '../../refusals/unknown-peers.ts';
 import { unreached } from '../../refusals/unreached.ts';
+import { unverifiedKubelets } from '../../refusals/unverified-kubelets.ts';
 import { upgradeMembers } from '../../refusals/upgrade-members.ts';
 import type { IntentOf } from '../../types.ts';
 
@@ -60,5 +61,6 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   upgradeMembers,
   upgradeInRotation,
   settingChanges,
+  unverifiedKubelets,
   encryptionChanges,
 ];

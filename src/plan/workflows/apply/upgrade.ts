@@ -31,6 +31,7 @@ import { heldControlPlanes } from '../../held.ts';
 import { giveFiles } from './component-files.ts';
 import { encryptionKeys } from './encryption.ts';
 import { upgradeMembers } from './external-etcd.ts';
+import { signKubelets } from './kubelet-serving.ts';
 import { bringImages, renewRuntime } from './machines.ts';
 import { joinReplacements } from './replacements.ts';
 import { careFirst } from './upgrade-care.ts';
@@ -74,8 +75,9 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   const prepared = toPrepare.map((on) => [on, prepare(on, [hop], imported(on), add)] as const);
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
 
+  const signed = signKubelets(view, 'first', care.cleared, add);
   // The preparation of workers is left out here: with a thousand workers, each later step would need all of them.
-  let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready]), add);
+  let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready, ...signed]), add);
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
   // No worker can be drained while no API server answers, as after a restore.

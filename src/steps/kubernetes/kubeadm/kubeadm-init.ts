@@ -1,3 +1,4 @@
+import { nodeKubeletSettings } from '../../../desired/hardening.ts';
 import {
   API_SERVER_PORT,
   kubeadmClusterOf,
@@ -114,7 +115,7 @@ export const kubeadmInit = defineStep({
         bootstrapToken: { token, ttlSeconds: TOKEN_SECONDS },
         cluster: withExistingEtcd(kubeadmClusterOf(config, view.desired)),
         cgroupDriver: spec.runtime.cgroupDriver ?? (runtime.is === 'containerd' ? runtime.cgroupDriver : 'systemd'),
-        kubelet: spec.kubelet,
+        kubelet: nodeKubeletSettings(config),
         // kube-proxy is not installed again in an existing cluster. If it is missing from etcd's data, somebody has removed it.
         kubeProxy: spec.network.withoutKubeProxy === true || isMade(view) ? null : spec.kubeProxy,
       }),

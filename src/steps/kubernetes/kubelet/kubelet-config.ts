@@ -1,4 +1,5 @@
 import { isLeftOut } from '../../../config/fields/kubelet-fields.ts';
+import { nodeKubeletSettings } from '../../../desired/hardening.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Fields } from '../../../model/fields.ts';
 import { type FieldPath, fieldDifferences, withFields } from '../../../render/fields.ts';
@@ -55,7 +56,7 @@ export function withKubeletSettings(
   text: string,
   patched: Pick<ReadonlySet<string>, 'has'> = new Set(),
 ): string {
-  const wanted = view.desired.config.spec.kubelet;
+  const wanted = nodeKubeletSettings(view.desired.config);
   const leftOut = (path: FieldPath, value: unknown) =>
     isLeftOut(path, value) && wasApplied(view, 'kubelet', path, value);
   const differences = fieldDifferences(text, wanted, perhapsTold(view).kubelet, leftOut, KUBEADM_GIVES);

@@ -19,7 +19,7 @@ import { defineStep } from '../../lib/types.ts';
 const { certPath, keyPath } = KUBELET_SERVING;
 
 /**
- * Signs a kubelet's serving certificate with the Kubernetes CA, so that metrics-server and Prometheus can verify it. The kubelet needs no restart.
+ * Signs a kubelet's serving certificate with the Kubernetes CA, so that API servers, metrics-server and Prometheus can verify it. The kubelet needs no restart.
  * It keeps its key, so that only one file changes, except after a theft and for `certificates renew`.
  */
 export const kubeletServing = defineStep({

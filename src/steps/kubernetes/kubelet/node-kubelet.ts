@@ -83,7 +83,7 @@ function filesOf(view: View, on: HostId): FileSpec[] {
  * the proxy is added only on new nodes, so that the files of a working node do not change.
  */
 export function nodeKubeletFiles(view: View, on: HostId): FileSpec[] {
-  const { software } = view.desired;
+  const { software, config } = view.desired;
   const facts = view.facts.hosts.get(on);
   const node = facts?.node.is === 'known' ? facts.node.value : null;
   const hasDropIn = facts?.files.is === 'known' && isThere(facts.files.value, paths.kubeletEnvironment);
@@ -94,5 +94,6 @@ export function nodeKubeletFiles(view: View, on: HostId): FileSpec[] {
       : [];
   if (software.source !== 'bundle') return environment;
   const program = programOf(software.bundle.manifest, 'kubelet')?.install ?? '/usr/local/bin/kubelet';
-  return [{ path: paths.kubeadmDropIn, mode: '644', content: kubeadmDropIn(program) }, ...environment];
+  const mode = config.spec.hardening === undefined ? '644' : '600';
+  return [{ path: paths.kubeadmDropIn, mode, content: kubeadmDropIn(program) }, ...environment];
 }

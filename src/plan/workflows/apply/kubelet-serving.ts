@@ -1,0 +1,36 @@
+import { verifiesKubelets } from '../../../desired/hardening.ts';
+import { signerOf } from '../../../desired/key-rotation.ts';
+import { KUBELET_SERVING, signsKubelets } from '../../../desired/kubelet-serving.ts';
+import { paths } from '../../../desired/paths.ts';
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { chainsTo } from '../../../model/x509.ts';
+import { kubeletServing } from '../../../steps/kubernetes/kubelet/kubelet-serving.ts';
+import type { Add } from '../../candidate.ts';
+
+/**
+ * The points of a plan at which kubelets get their serving certificates, each with its reason. If API servers verify them, `kubectl logs` and `exec` fail on a
+ * node with a self-signed one. So such a node gets its certificate before any API server restarts, or right after its join.
+ */
+const turns = {
+  first: 'the API servers will verify it',
+  joined: 'the API servers verify it',
+  last: 'readers of its metrics verify it',
+};
+type Turn = keyof typeof turns;
+
+/** Lists the steps that sign kubelets' serving certificates at this point of the plan, and returns their keys. */
+export function signKubelets(view: View, turn: Turn, after: readonly string[], add: Add): readonly string[] {
+  if (!signsKubelets(view.desired.config)) return [];
+  const due = view.desired.nodes.filter(({ host }) => turnOf(view, host) === turn);
+  return due.map(({ host }) => add(kubeletServing, host, after, turns[turn]));
+}
+
+function turnOf({ desired, facts }: View, on: HostId): Turn {
+  const files = facts.hosts.get(on)?.files;
+  // In a rotation the API servers must trust the new CA first.
+  if (!verifiesKubelets(desired.config) || desired.keyRotation !== undefined || files?.is !== 'known') return 'last';
+  const { text } = files.value;
+  if (!text.has(paths.nodeKubeletConfig)) return 'joined';
+  return chainsTo(text.get(KUBELET_SERVING.certPath) ?? '', signerOf(desired, 'kubernetes-ca')) ? 'last' : 'first';
+}
