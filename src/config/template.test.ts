@@ -140,6 +140,11 @@ describe('clusterTemplate', () => {
     expect(clusterTemplate(cluster)).toMatch(/^ *#extraArgs: /m);
   });
 
+  it('hardens a Kubernetes cluster, and no etcd alone', () => {
+    expect(clusterTemplate(cluster)).toMatch(/^ {2}hardening: cis$/m);
+    expect(clusterTemplate(answers)).not.toContain('hardening:');
+  });
+
   it('shows what a cluster has', () => {
     const text = clusterTemplate(cluster);
     for (const key of ['endpoint', 'loadBalancer', 'certSANs', 'podSubnet', 'labels', 'taints', 'zone']) {

@@ -1349,7 +1349,7 @@ export const errorCodes = {
     exit: 0,
     when: 'An API server cannot read the keys of the issuer in access.login, so it answers “Unauthorized” to every token. Certificates still work.',
     action:
-      'On the control plane, run curl ISSUER/.well-known/openid-configuration. It must succeed without -k, and its issuer must equal access.login.issuer.',
+      'On the control plane, run curl ISSUER/.well-known/openid-configuration. It must succeed without -k, with --cacert if access.login.ca is set, and its issuer must equal access.login.issuer.',
   },
   'status.node-missing': {
     exit: 3,

@@ -228,7 +228,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'Do not remove the finalizer kubernetes from the namespace. Its objects would stay in etcd, and appear again in a new namespace of the same name.',
   ],
   'status.login': [
-    'If the message speaks of an unknown authority, add the CA of the issuer to the trust store of each control plane (update-ca-certificates), and restart the API servers. If the issuer did not match, copy it from the discovery document into cluster.yaml: a slash at the end counts.',
+    'If the message speaks of an unknown authority, name the file with the issuer’s CA in access.login.ca, and run keelson apply. If the issuer did not match, copy it from the discovery document into cluster.yaml: a slash at the end counts.',
     'If keelson status reports nothing and a login still gets “Unauthorized”, the API server refuses the token itself, and logs the reason:',
     '    kubectl -n kube-system logs -l component=kube-apiserver --tail=500 | grep "Unable to authenticate"',
     'The usual reasons: the audience of the token is not access.login.client, the token has no verified email (choose another claim with access.login.name), or a clock is wrong.',

@@ -49,6 +49,8 @@ export interface Shape {
   patched?: true;
   /** Whether the API servers verify the kubelets' serving certificates. */
   verifiesKubelets?: true;
+  /** Whether cluster.yaml has `spec.hardening`. */
+  hardened?: true;
   /** The changes to the cluster.yaml that such a cluster is made with. */
   changed?: readonly ConfigChange[];
 }
@@ -291,6 +293,7 @@ export function configOf(shape: Shape): ClusterConfig {
     spec.controlPlane.apiServer = {
       extraArgs: [{ name: 'kubelet-certificate-authority', value: '/etc/kubernetes/pki/ca.crt' }],
     };
+  if (shape.hardened) spec.hardening = 'cis';
   if (shape.encryption !== undefined) spec.encryption = { resources: [...shape.encryption] };
   if (shape.etcdTag !== undefined) spec.etcd = { ...spec.etcd, imageTag: shape.etcdTag };
   return ClusterConfig.parse({
@@ -344,6 +347,7 @@ export function subjectOf(shape: Shape): Subject {
     shape.sandbox,
     shape.patched,
     shape.verifiesKubelets,
+    shape.hardened,
     ...(shape.through ?? []),
     ...(shape.changed ?? []),
     ...(shape.encryption ?? []),

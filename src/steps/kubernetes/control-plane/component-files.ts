@@ -17,7 +17,7 @@ import { type Change, defineStep } from '../../lib/types.ts';
 import { mustAccept } from './must-accept.ts';
 
 /**
- * Places the files of `controlPlane.files` and the audit policy on a control plane, beside those that its components use now. If an API server runs there, a
+ * Places the files of `controlPlane.files`, the audit policy and the login on a control plane, beside those that its components use now. If an API server runs there, a
  * second one tries the new files. So a wrong file ends the run before kubeadm's ConfigMap or any manifest names it.
  */
 export const componentFiles = defineStep({
