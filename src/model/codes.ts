@@ -72,7 +72,7 @@ export const errorCodes = {
   },
   'config.access': {
     exit: 1,
-    when: 'A setting for access or namespaces is wrong in one of three ways. (1) A group: or login: name is used, but spec.access.login configures no OIDC provider. (2) OIDC is configured twice: in spec.access.login, and in a flag of the API server. (3) spec.namespaces lists a system namespace, such as kube-system.',
+    when: 'A setting for access or namespaces is wrong in one of three ways. (1) A group: or login: name is used, but neither spec.access.login nor a flag of the API server configures a login. (2) OIDC is configured twice: in spec.access.login, and in a flag of the API server. (3) spec.namespaces lists a system namespace, such as kube-system.',
     action: 'Correct the entry as the message says.',
   },
   'config.addon': {
@@ -1360,7 +1360,7 @@ export const errorCodes = {
     exit: 0,
     when: 'An API server cannot read the keys of the issuer in access.login, so it answers “Unauthorized” to every token. Certificates still work.',
     action:
-      'On the control plane, run curl ISSUER/.well-known/openid-configuration. It must succeed without -k, and its issuer must equal access.login.issuer.',
+      'On the control plane, run curl ISSUER/.well-known/openid-configuration. It must succeed without -k, with --cacert if access.login.ca is set, and its issuer must equal access.login.issuer.',
   },
   'status.node-missing': {
     exit: 3,
