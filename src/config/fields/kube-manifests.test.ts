@@ -100,6 +100,34 @@ describe('readKubeManifests', () => {
     expect(readKubeManifests(text, 'a.yaml')[0]?.object).toMatchObject({ base, spec: { ...base, other: base } });
   });
 
+  // The expected values are those of `kubectl label --local -f FILE a=b -o json`.
+  it.each([
+    ['a: first\n  b: 1\n  a: last', { a: 'last', b: 1 }],
+    ['a: &first { x: 1 }\n  a: { z: 2 }\n  b: *first', { a: { z: 2 }, b: { x: 1 } }],
+    ['list:\n  - args: [\n    "-v",\n    2\n    ]\n    b: 1', { list: [{ args: ['-v', 2], b: 1 }] }],
+    ['a: {\nb: [1,\n# "\n2], c: one\ntwo\n}\n  d: [\n3]', { a: { b: [1, 2], c: 'one two' }, d: [3] }],
+    ["a: \"one\n  two\n\nthree\\\nfour\"\n  b: 'it''s\r\nso'", { a: 'one two\nthreefour', b: "it's so" }],
+    ['a: [\n1]\n  b: |\n    "x\n    [y\n  c: d"\n   [e\n  f: "\n"', { a: [1], b: '"x\n[y\n', c: 'd" [e', f: ' ' }],
+  ])('reads %j as kubectl does, and keeps the lines', (written, value) => {
+    const read = readKubeManifests(`${configMap('a', `spec:\n  ${written}\n`)}---\n${configMap('b')}`, 'a.yaml');
+    expect(read[0]?.object.spec).toEqual(value);
+    expect(read[1]?.where).toBe(`a.yaml:${written.split('\n').length + 7}`);
+  });
+
+  it('checks the last of two equal labels', () => {
+    const labelled = (first: string, last: string) =>
+      configMap('a', `  labels:\n    app: ${first}\n    app: ${last}\n`);
+    expect(readKubeManifests(labelled('1', 'web'), 'a.yaml')[0]?.object.metadata.labels).toEqual({ app: 'web' });
+    expect(problemsOf(labelled('web', '1'))).toEqual([
+      'cni.yaml:7: ConfigMap a: metadata.labels.app is not text; put it in quotes',
+    ]);
+  });
+
+  it.each(['"one', '[one'])('names the place where %s is not closed', (value) => {
+    const [first] = problemsOf(configMap('a', `data:\n  a: ${value}\n  b: two\n  c: three\n  d: "four"\n`));
+    expect(first).toMatch(/^cni\.yaml:[67]: /);
+  });
+
   it('names what is wrong, each with its line', () => {
     const text = [
       'kind: ConfigMap',

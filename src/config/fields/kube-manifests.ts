@@ -5,12 +5,14 @@ import {
   isScalar,
   isSeq,
   LineCounter,
+  Pair,
   parseAllDocuments,
   type ScalarTag,
-  type YAMLMap,
+  YAMLMap,
 } from 'yaml';
 import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
+import { withFlowIndented } from '../yaml/flow-indent.ts';
 import { quote } from '../yaml/path.ts';
 import { documentProblems, MAX_ALIASES, offsetOf, type YamlProblem } from '../yaml/yaml-problems.ts';
 
@@ -46,21 +48,10 @@ const yesOrNo: ScalarTag = {
  */
 export function readKubeManifests(text: string, file: string): KubeManifest[] {
   if (text.length > MAX_CHARACTERS) throw invalid(file, [`${file}: is too long for a manifest`]);
-  const lines = new LineCounter();
-  const end = text.trimEnd().length;
-  const where = (offset: number): string => `${file}:${lines.linePos(Math.min(offset, end)).line || 1}`;
-  const documents = parseAllDocuments(apart(text), {
-    schema: 'core',
-    merge: true,
-    customTags: (tags) => [octal, yesOrNo, ...tags],
-    stringKeys: true,
-    prettyErrors: false,
-    logLevel: 'silent',
-    lineCounter: lines,
-  });
+  const { documents, where } = parsed(apart(text), file);
   const problems: YamlProblem[] = [];
   const read: { object: KubeObject; offset: number }[] = [];
-  for (const document of Array.isArray(documents) ? documents : []) {
+  for (const document of documents) {
     const found = problemsIn(document);
     problems.push(...found);
     if (found.length > 0) continue;
@@ -81,6 +72,37 @@ export function readKubeManifests(text: string, file: string): KubeManifest[] {
   return read.map(({ object, offset }) => ({ object, where: where(offset) }));
 }
 
+interface Parsed {
+  documents: readonly Document.Parsed[];
+  /** Returns the file and the line of an offset. */
+  where: (offset: number) => string;
+}
+
+/** A file with a real mistake gets the messages of the strict reading, which point at an unclosed quote or bracket. */
+function parsed(text: string, file: string): Parsed {
+  const isWhole = ({ documents }: Parsed): boolean => documents.every(({ errors }) => errors.length === 0);
+  const strict = parsedStrictly(text, file);
+  if (isWhole(strict)) return strict;
+  const indented = parsedStrictly(withFlowIndented(text), file);
+  return isWhole(indented) ? indented : strict;
+}
+
+function parsedStrictly(text: string, file: string): Parsed {
+  const lines = new LineCounter();
+  const end = text.trimEnd().length;
+  const documents = parseAllDocuments(text, {
+    schema: 'core',
+    merge: true,
+    customTags: (tags) => [octal, yesOrNo, ...tags],
+    stringKeys: true,
+    uniqueKeys: false,
+    prettyErrors: false,
+    logLevel: 'silent',
+    lineCounter: lines,
+  });
+  return { documents, where: (offset) => `${file}:${lines.linePos(Math.min(offset, end)).line || 1}` };
+}
+
 /** Inserts YAML document separators between JSON objects that directly follow each other. Line numbers do not change. */
 function apart(text: string): string {
   return text.startsWith('{') ? text.replaceAll(/^(\}|\{.*\})[ \t]*(\r?\n)(?=\{)/gm, '$1$2--- ') : text;
@@ -94,16 +116,24 @@ function invalid(file: string, problems: readonly string[]): KeelsonError {
   });
 }
 
-/** The parser's messages for two common mistakes, in the user's terms. */
+/** The parser's message for a common mistake, in the user's terms. */
 const PLAINER: Readonly<Record<string, string>> = {
-  'Map keys must be unique': 'has a field twice; if another object begins here, put a line --- before it',
   'With stringKeys, all keys must be strings': 'has a template such as {{ }}; list the output of helm template instead',
 };
 
 function problemsIn(document: Document.Parsed): YamlProblem[] {
   const found = documentProblems(document).map(({ offset, text }) => ({ offset, text: PLAINER[text] ?? text }));
-  if (found.length > 0 || isEmpty(document) || isMap(document.contents)) return found;
-  return [{ offset: offsetOf(document.contents), text: 'is not an object' }];
+  if (found.length > 0 || isEmpty(document)) return found;
+  const { contents } = document;
+  return isMap(contents) ? repeatedFields(contents) : [{ offset: offsetOf(contents), text: 'is not an object' }];
+}
+
+/** Of two equal keys the last one counts, as in kubectl. Only an object's own fields are refused, because kubectl silently loses an object there. */
+function repeatedFields({ items }: YAMLMap): YamlProblem[] {
+  const text = 'has a field twice; if another object begins here, put a line --- before it';
+  return [...Map.groupBy(items, ({ key }) => String(key))]
+    .flatMap(([name, same]) => (name === '<<' ? [] : same.slice(1)))
+    .map(({ key }) => ({ offset: offsetOf(key), text }));
 }
 
 function isEmpty(document: Document.Parsed): boolean {
@@ -142,11 +172,21 @@ function partsOf(document: Document.Parsed, node: YAMLMap): Part[] {
 }
 
 function partOf(document: Document.Parsed, node: YAMLMap): Part {
-  const [kind, name] = [node.get('kind'), node.getIn(['metadata', 'name'])];
-  const title = `${typeof kind === 'string' ? kind : 'object'}${typeof name === 'string' ? ` ${name}` : ''}`;
   const value: unknown = node.toJS(document, { maxAliasCount: MAX_ALIASES });
+  const checked = withLastKeys(node, 3);
+  const [kind, name] = [checked.get('kind'), checked.getIn(['metadata', 'name'])];
+  const title = `${typeof kind === 'string' ? kind : 'object'}${typeof name === 'string' ? ` ${name}` : ''}`;
   for (const field of ['labels', 'annotations'] as const) fillEmpty((value as KubeObject).metadata?.[field]);
-  return { node, value, offset: offsetOf(node), title };
+  return { node: checked, value, offset: offsetOf(node), title };
+}
+
+/** Returns a copy of a map for the checks, which has only the last of equal keys on its first levels. `get` would find the first one. */
+function withLastKeys(node: YAMLMap, levels: number): YAMLMap {
+  const last = new Map(node.items.map((pair) => [String(pair.key), pair]));
+  const items = [...last.values()].map(
+    ({ key, value }) => new Pair(key, levels > 1 && isMap(value) ? withLastKeys(value, levels - 1) : value),
+  );
+  return Object.assign(new YAMLMap(), { items, range: node.range });
 }
 
 /** Sets labels or annotations that have no value to the empty string. */

@@ -1,0 +1,55 @@
+import { CST, Lexer } from 'yaml';
+
+/**
+ * Indents the further lines of each flow collection and quoted text. YAML 1.2 demands that they are indented, but kubectl's parser does not. Values and line
+ * numbers stay the same.
+ */
+export function withFlowIndented(text: string): string {
+  const parts: string[] = [];
+  let done = 0;
+  for (let found = nextMultiline(text, done); found !== null; found = nextMultiline(text, done)) {
+    const { start, end } = found;
+    const line = text.slice(text.lastIndexOf('\n', start) + 1, start);
+    const indent = ' '.repeat(`${line}.`.search(/[^ ?:-]/) + 1);
+    parts.push(text.slice(done, start), text.slice(start, end).replaceAll('\n', `\n${indent}`));
+    done = end;
+  }
+  return parts.join('') + text.slice(done);
+}
+
+/** Finds the first flow collection or quoted text after `from` that has several lines. The search ends at one that is never closed. */
+function nextMultiline(text: string, from: number): { start: number; end: number } | null {
+  let end = from;
+  for (const { type, start } of tokens(text, from)) {
+    if (start < end || !/^flow-.*-start$|-quoted-scalar$/.test(type)) continue;
+    const closed = endOf(text, start);
+    if (closed === null) return null;
+    end = closed;
+    if (text.slice(start, end).includes('\n')) return { start, end };
+  }
+  return null;
+}
+
+/** Returns the end of the value at `from`. It is read as a document of its own, in which no line needs to be indented. */
+function endOf(text: string, from: number): number | null {
+  let depth = 0;
+  for (const { type, end } of tokens(text, from)) {
+    if (type === 'flow-error-end') return null;
+    if (type === 'flow-seq-start' || type === 'flow-map-start') depth += 1;
+    if (type === 'flow-seq-end' || type === 'flow-map-end') depth -= 1;
+    if (depth === 0 && end > from) return end;
+  }
+  return null;
+}
+
+/** The lexer adds these tokens, which are not in the text. */
+const MARKS: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
+
+function* tokens(text: string, from: number): Generator<{ type: string; start: number; end: number }> {
+  let [start, before] = [from, ''];
+  for (const token of new Lexer().lex(text.slice(from))) {
+    const end = start + (MARKS.includes(token) ? 0 : token.length);
+    yield { type: before === CST.SCALAR ? 'text' : (CST.tokenType(token) ?? ''), start, end };
+    [start, before] = [end, token];
+  }
+}
