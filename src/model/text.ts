@@ -25,6 +25,15 @@ export function withoutPasswords(text: string): string {
   return text.replaceAll(PASSWORD, '$1[redacted]@');
 }
 
+/** A key without its last line ends at the first character that no key has, so that it cannot hide the rest of a diff. An encrypted key has two headers. */
+const PRIVATE_KEY =
+  /-----BEGIN [A-Z ]*PRIVATE KEY-----(?:(?:[\s\w+/=\\#-]|Proc-Type: 4,|DEK-Info: [\w-]+,)*?-----END [A-Z ]*PRIVATE KEY-----|[\s\w+/=\\-]*)|AGE-SECRET-KEY-[A-Z0-9-]+/g;
+
+/** Hides private keys in PEM, and age identities. */
+export function withoutPrivateKeys(text: string): string {
+  return text.replace(PRIVATE_KEY, '[redacted]');
+}
+
 /** Returns a size as text: `1.5 GiB`, `300 MiB`. */
 export function size(bytes: number): string {
   const mebibytes = bytes / 2 ** 20;

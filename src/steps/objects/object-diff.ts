@@ -2,6 +2,7 @@ import { APPLIED } from '../../desired/network.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import { isMap } from '../../model/fields.ts';
 import { type KubeObject, withoutServerFields } from '../../model/kube-object.ts';
+import { withoutPrivateKeys } from '../../model/text.ts';
 import { yamlText } from '../../render/yaml.ts';
 import { diffLines } from '../lib/diff.ts';
 
@@ -21,11 +22,11 @@ export function objectDiff(live: KubeObject, would: KubeObject, sent: KubeObject
 
 const bare = (line: string): string => line.replace(/^[ -]+/, '');
 
-const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^"]*?-----END [A-Z ]*PRIVATE KEY-----/g;
-
 function textOf(object: KubeObject, live: KubeObject): string {
   const shown = object.kind === 'Secret' ? hidden(object, live) : withoutServerFields(object, BOOKKEEPING);
-  return yamlText(JSON.parse(canonicalJson(shown).replace(PRIVATE_KEY, '(hidden)')));
+  return yamlText(
+    JSON.parse(canonicalJson(shown), (_name, value) => (typeof value === 'string' ? withoutPrivateKeys(value) : value)),
+  );
 }
 
 /** Annotations are left out too, because tools keep copies of the data in them. */

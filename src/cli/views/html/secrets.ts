@@ -1,11 +1,8 @@
-import { withoutPasswords } from '../../../model/text.ts';
+import { withoutPasswords, withoutPrivateKeys } from '../../../model/text.ts';
 
 // Reports never contain the secrets that keelson keeps. They can contain those that people have written into a file or an argument, and pages are handed on.
 
 const HIDDEN = '[redacted]';
-/** A key without its last line ends at the first character that no key has, so that it cannot hide the rest of a diff. */
-const PRIVATE_KEY =
-  /-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[\s\w+/=\\-]*?-----END [A-Z ]*PRIVATE KEY-----|[\s\w+/=\\-]*)|AGE-SECRET-KEY-[A-Z0-9-]+/g;
 
 /** The endings of names whose values are secrets. */
 const NAME = '(?:password|passwd|secret|token|(?:secret|access|api)[-_]?key|key-data)';
@@ -19,7 +16,7 @@ const PAIR = new RegExp(String.raw`name: \S*${NAME}["']?(?:\n[-+ ]*value: .*)+`,
 
 /** Hides private keys, passwords in URLs, and arguments that are named like secrets. */
 export function withoutSecrets(text: string): string {
-  return withoutPasswords(text).replace(PRIVATE_KEY, HIDDEN).replace(ARGUMENT, `$1${HIDDEN}`);
+  return withoutPrivateKeys(withoutPasswords(text)).replace(ARGUMENT, `$1${HIDDEN}`);
 }
 
 /** Also hides settings that are named like secrets. This is for files and the output of programs: it would cut words out of sentences. */
