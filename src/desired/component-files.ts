@@ -82,11 +82,16 @@ export function withFiles(cluster: KubeadmCluster, config: FilesConfig, files: O
   };
 }
 
+/** Returns the size of each file of the audit log in MiB, and the number of rotated files. There are at least ten files, so a rotation deletes at most a tenth. */
+export function auditRotation(space: number): { maxSize: number; maxBackup: number } {
+  const mebibytes = Math.floor(space / 2 ** 20);
+  const maxSize = Math.min(100, Math.floor(mebibytes / 10));
+  return { maxSize, maxBackup: Math.floor(mebibytes / maxSize) - 1 };
+}
+
 function withAudit<T extends ControlPlaneComponent>(server: T, { spec: { audit } }: FilesConfig): T {
   if (audit === undefined) return server;
-  // The log consists of at least ten files, so that a rotation deletes at most a tenth of it.
-  const mebibytes = Math.floor(audit.space / 2 ** 20);
-  const each = Math.min(100, Math.floor(mebibytes / 10));
+  const { maxSize, maxBackup } = auditRotation(audit.space);
   const log = { ...AUDIT_VOLUME, hostPath: AUDIT_VOLUME.mountPath, readOnly: false, pathType: 'DirectoryOrCreate' };
   return {
     ...server,
@@ -94,8 +99,8 @@ function withAudit<T extends ControlPlaneComponent>(server: T, { spec: { audit }
       ...server.extraArgs,
       { name: 'audit-policy-file', value: `${FILES_VOLUME.mountPath}/${POLICY_FILE}` },
       { name: 'audit-log-path', value: `${AUDIT_VOLUME.mountPath}/audit.log` },
-      { name: 'audit-log-maxsize', value: String(each) },
-      { name: 'audit-log-maxbackup', value: String(Math.floor(mebibytes / each) - 1) },
+      { name: 'audit-log-maxsize', value: String(maxSize) },
+      { name: 'audit-log-maxbackup', value: String(maxBackup) },
     ],
     extraVolumes: [...server.extraVolumes, log],
   };

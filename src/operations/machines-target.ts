@@ -7,6 +7,7 @@ import { NO_HISTORY } from '../ports/history.ts';
 import { theftWork } from '../state/history.ts';
 import { revokedGrants } from '../state/revoked-rights.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
+import { findAuditSpace } from './audit-space.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { needsBackup } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
@@ -132,6 +133,7 @@ async function planIntent(
   const before = [
     ...found,
     ...(await findBeforeDrains(made, ports, signal)),
+    ...(await findAuditSpace(made, ports, signal)),
     ...(made.result.ok ? idleChoice(made.result.plan, view) : []),
     ...(kept.length === 0 ? [] : await findOtherBindings(view, ports.kube, signal)),
     ...(kept.length === 0 || result.ok ? [] : [rightsKept(kept)]),

@@ -1,12 +1,14 @@
 import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
 import { paths } from '../../desired/paths.ts';
 import { CONFIG_DIRECTORY, folderOf, KUBELET_DIRECTORY, RUNTIME_DIRECTORY } from '../../facts/preflight/disks.ts';
-import type { Finding } from '../../model/finding.ts';
+import type { DiskFact } from '../../facts/preflight/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
 import { size } from '../../model/text.ts';
 import { etcdQuota } from '../../state/etcd-space.ts';
 import { changeOn } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
-import { ofEachHost, ofEachKubelet, type Say, type Subject } from './types.ts';
+import { ofEachHost, ofEachKubelet, type Subject } from './types.ts';
 
 const MiB = 2 ** 20;
 
@@ -87,7 +89,7 @@ const THRESHOLDS = [
 const INODES_FREE = 0.05;
 
 export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
-  const { id, preflight } = subject;
+  const { id, view, node, preflight } = subject;
   const { disks } = preflight;
   if (disks === undefined) return [];
   const byMount = Map.groupBy(rooms(subject), (room) => disks.get(room.path)?.mount);
@@ -116,19 +118,20 @@ export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
       `${disk.mount} on ${id} has ${disk.freeInodes} of ${disk.inodes} inodes free`,
     );
   });
-  return [...tight, auditRoom(subject, say), ...full, ...inodes];
+  const { audit } = view.desired.config.spec;
+  const log = audit !== undefined && node?.role === 'control-plane' ? auditSpaceFinding(id, audit.space, disks) : null;
+  return [...tight, log, ...full, ...inodes];
 });
 
 /** Finds an audit log that may fill its disk. The log's present size is unknown, so only a limit near the disk's whole size is an error. */
-function auditRoom({ id, view, node, preflight }: Subject, say: Say): Finding | null {
-  const space = view.desired.config.spec.audit?.space;
-  const disk = preflight.disks?.get(AUDIT_VOLUME.mountPath);
-  if (space === undefined || disk === undefined || node?.role !== 'control-plane') return null;
-  if (space <= disk.availableBytes) return null;
-  return say(
+export function auditSpaceFinding(host: HostId, space: number, disks: ReadonlyMap<string, DiskFact>): Finding | null {
+  const disk = disks.get(AUDIT_VOLUME.mountPath);
+  if (disk === undefined || space <= disk.availableBytes) return null;
+  return finding(
+    'check.disk-space',
     space > (1 - THRESHOLDS[0].free) * disk.sizeBytes ? 'error' : 'warning',
-    `the audit log may grow to ${size(space)}, but ${disk.mount} on ${id} has ${size(disk.availableBytes)} of ${size(disk.sizeBytes)} free`,
-    `Lower spec.audit.space, or mount a larger disk at ${AUDIT_VOLUME.mountPath}.`,
+    `the audit log may grow to ${size(space)}, but ${disk.mount} on ${host} has ${size(disk.availableBytes)} of ${size(disk.sizeBytes)} free`,
+    { host, action: `Lower spec.audit.space, or mount a larger disk at ${AUDIT_VOLUME.mountPath}.` },
   );
 }
 

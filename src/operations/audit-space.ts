@@ -1,0 +1,36 @@
+import { auditSpaceFinding } from '../checks/preflight/disk.ts';
+import { AUDIT_VOLUME } from '../config/fields/component-files.ts';
+import type { Ports } from '../engine/types.ts';
+import { disksIn } from '../facts/preflight/disks.ts';
+import { asKeelsonError } from '../model/errors.ts';
+import { type Finding, finding } from '../model/finding.ts';
+import type { HostId } from '../model/ids.ts';
+import { ask } from '../ports/answer.ts';
+import { diskSpace } from '../ports/commands/preflight.ts';
+import { auditGrows } from '../state/audit-log.ts';
+import type { MadePlan } from './run.ts';
+
+/** Compares `spec.audit.space` with the control planes' disks, if the plan switches the audit log on or enlarges it. A renewal gets only warnings. */
+export async function findAuditSpace(
+  { result, view }: MadePlan,
+  { machines }: Pick<Ports, 'machines'>,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const { config, controlPlanes, renewal } = view.desired;
+  const space = config.spec.audit?.space;
+  if (space === undefined || !result.ok || result.plan.intent.kind !== 'apply' || !auditGrows(view)) return [];
+  const judge = async (host: HostId): Promise<Finding | null> => {
+    const machine = machines.get(host);
+    if (machine === undefined) return null;
+    try {
+      const { stdout } = await ask(machine.read, diskSpace([AUDIT_VOLUME.mountPath]), signal);
+      return auditSpaceFinding(host, space, disksIn(stdout));
+    } catch (error) {
+      signal.throwIfAborted();
+      const message = `the disk for the audit log on ${host} could not be read: ${asKeelsonError(error).message}`;
+      return finding('check.unknown', 'warning', message, { host });
+    }
+  };
+  const found = (await Promise.all([...controlPlanes.keys()].map(judge))).filter((one) => one !== null);
+  return renewal === undefined ? found : found.map((one) => ({ ...one, severity: 'warning' }));
+}
