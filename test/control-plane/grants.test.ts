@@ -1,11 +1,16 @@
 import { expect, it } from 'vitest';
 import { gatherGrants } from '../../src/facts/live-grants.ts';
 import { bindingText, subjectText } from '../../src/model/rbac.ts';
+import { findOtherBindings } from '../../src/operations/revocation-findings.ts';
 import { otherAdministrators } from '../../src/state/administrators.ts';
+import { rightsRevoked } from '../../src/steps/access/rights-revoked.ts';
+import { rightsGiven } from '../../src/steps/objects/rights-given.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';
 import { scene } from '../../src/testing/views/scene.ts';
 import { binding, clusterRole } from '../scenarios/sim/having.ts';
-import { useControlPlane } from './control-plane.ts';
+import { ok, useControlPlane } from './control-plane.ts';
+import { objectStep } from './object-steps.ts';
+import { patchAs } from './requests.ts';
 
 const plane = await useControlPlane();
 
@@ -29,4 +34,50 @@ it('Kubernetes’ own bindings make no further administrator, and other roles ar
   );
   // The controller manager gives the role `edit` its rules.
   await expect.poll(others).toEqual(['User guest (support)', 'User ci (kube-system/own)']);
+});
+
+/** Returns those of the users whom the API server's own authorizer allows to do this with pods. */
+async function allowed(users: readonly string[], verb: string, namespace: string): Promise<string[]> {
+  const may = async (user: string): Promise<boolean> => {
+    const spec = { user, resourceAttributes: { verb, namespace, resource: 'pods' } };
+    const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: { name: '' }, spec };
+    return (ok(await plane.api.create(plane.call, review)).object.status as { allowed: boolean }).allowed;
+  };
+  const answers = await Promise.all(users.map(may));
+  return users.filter((_user, n) => answers[n]);
+}
+
+it('revoking takes rights away and gives those that replace them, and the later step gives the rest', async () => {
+  const users = ['oncall', 'leaver', 'demoted', 'by-hand', 'old-ci', 'new-ci', 'newcomer'];
+  const before = {
+    access: { admins: ['oncall', 'leaver', 'demoted'] },
+    namespaces: [{ name: 'shop', editors: ['old-ci'] }],
+  };
+  await objectStep(plane, rightsGiven, before).apply();
+  const edited = binding('keelson:admins', 'cluster-admin', 'oncall', 'leaver', 'demoted', 'by-hand');
+  await patchAs(plane, 'kubectl-edit', edited, { subjects: edited.subjects });
+  await plane.create(binding('default/kept', 'view', 'leaver'));
+  await expect
+    .poll(() => allowed(users, 'delete', 'shop'))
+    .toEqual(['oncall', 'leaver', 'demoted', 'by-hand', 'old-ci']);
+
+  const after = {
+    access: { admins: ['oncall'], viewers: ['demoted', 'newcomer'] },
+    namespaces: [{ name: 'shop', editors: ['new-ci'] }],
+  };
+  const revoking = objectStep(plane, rightsRevoked, after);
+  expect(await findOtherBindings(await revoking.view(), plane.api, plane.call.signal)).toMatchObject([
+    { message: 'User leaver keeps the rights of other bindings: default/kept (view)' },
+  ]);
+  await revoking.apply();
+  await expect.poll(() => allowed(users, 'delete', 'shop')).toEqual(['oncall', 'new-ci']);
+  await expect.poll(() => allowed(users, 'get', 'shop')).toEqual(['oncall', 'demoted', 'new-ci']);
+
+  await objectStep(plane, rightsGiven, after).apply();
+  await expect.poll(() => allowed(users, 'get', 'shop')).toEqual(['oncall', 'demoted', 'new-ci', 'newcomer']);
+
+  // The last name of a binding goes, too.
+  await objectStep(plane, rightsRevoked, {}).apply();
+  await expect.poll(() => allowed(users, 'get', 'shop')).toEqual([]);
+  await objectStep(plane, rightsGiven, {}).apply();
 });
