@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { HostId } from '../model/ids.ts';
+import { OWN_USER, senderIn } from '../model/user-agent.ts';
 
 /** One request to an API server. A field is absent if the request has no such part. */
 export interface AuditEvent {
@@ -24,6 +25,10 @@ export interface AuditEvent {
   code?: number;
   sourceIPs: readonly string[];
   userAgent?: string;
+  /** The person and the computer that ran keelson: `dora@laptop`. The request states this itself, so it is read only for keelson's own user. */
+  operator?: string;
+  /** The id that `keelson runs` shows, if keelson sent the request during a run. */
+  run?: string;
 }
 
 const text = z.string().optional();
@@ -67,6 +72,7 @@ function eventOf(line: string, host: HostId): AuditEvent | null {
     name,
     code: logged.responseStatus?.code,
     userAgent: logged.userAgent,
+    ...(logged.user.username === OWN_USER ? senderIn(logged.userAgent ?? '') : {}),
   };
   return {
     at: logged.requestReceivedTimestamp,

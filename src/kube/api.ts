@@ -1,7 +1,8 @@
 import { isMap } from '../model/fields.ts';
-import type { HostId } from '../model/ids.ts';
+import type { HostId, RunId } from '../model/ids.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import { FIELD_MANAGER } from '../model/managed-fields.ts';
+import { userAgentOf } from '../model/user-agent.ts';
 import type { CallLimits } from '../net/deadline.ts';
 import type {
   KubeApi,
@@ -31,6 +32,8 @@ import { applyWhole, previewWhole } from './whole.ts';
 export interface KubeApiOptions extends LinksOptions, CallLimits {
   /** The maximum size of an answer's body. 64 MiB when absent. */
   maxAnswerBytes?: number;
+  /** The person and the computer that each request names in its User-Agent. */
+  operator?: string | undefined;
 }
 
 export interface OpenKubeApi extends KubeApi {
@@ -51,7 +54,8 @@ const pods: Resource = { plural: 'pods', namespaced: true };
 type Changed = Omit<Ask, 'maxBytes' | 'body'> & { body: Body };
 
 export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
-  const asking = createAsking(options);
+  let run: RunId | undefined;
+  const asking = createAsking(options, () => userAgentOf({ operator: options.operator, run }));
   const maxBytes = options.maxAnswerBytes ?? MAX_ANSWER_BYTES;
   const kinds = createKinds((call, request) => asking.ask(call, { ...request, repeatable: true }));
 
@@ -261,6 +265,9 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
 
     servedCertificate: asking.look,
     accepts: asking.accepts,
+    nameRun: (id) => {
+      run = id;
+    },
     renewCredentials: asking.renew,
 
     close: asking.close,

@@ -38,7 +38,7 @@ export interface Asking {
 /** The total time that one read waits for a busy server. It is short, because another API server may answer at once. */
 const RETRY_SECONDS = 10;
 
-export function createAsking(options: LinksOptions & CallLimits): Asking {
+export function createAsking(options: LinksOptions & CallLimits, userAgent: () => string): Asking {
   const links = createLinks(options);
   const closing = new AbortController();
 
@@ -46,7 +46,11 @@ export function createAsking(options: LinksOptions & CallLimits): Asking {
     // The loop terminates, because each retry closes one reused connection, and a request on a new connection is not retried.
     for (;;) {
       const link = await links.acquire(on, signal, reached);
-      const exchanged = await send(link, request, signal);
+      const exchanged = await send(
+        link,
+        { ...request, headers: { ...request.headers, 'user-agent': userAgent() } },
+        signal,
+      );
       if (exchanged.is === 'answer') {
         if (exchanged.answer.status !== 401) {
           link.release();

@@ -1,5 +1,6 @@
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { userAgentOf } from '../model/user-agent.ts';
 
 export interface Ask {
   method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
@@ -90,7 +91,7 @@ function exchange(agent: Agent, host: string, ask: Ask, signal: AbortSignal): Pr
     signal,
     headers: {
       accept: 'application/json, */*',
-      'user-agent': 'keelson',
+      'user-agent': userAgentOf({}),
       ...ask.headers,
       // Set explicitly, because Node sends the body of a DELETE without its length.
       ...(body === undefined ? {} : { 'content-type': body.type, 'content-length': Buffer.byteLength(body.text) }),

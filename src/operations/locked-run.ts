@@ -5,6 +5,7 @@ import type { RunEvent } from '../model/events.ts';
 import type { HostId, RunId } from '../model/ids.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { LockHolder, LockHost, RunningUnit } from '../ports/host.ts';
+import type { KubeApi } from '../ports/kube-api.ts';
 import type { Random } from '../ports/random.ts';
 import type { JournalWriter, RunStore } from '../ports/run-store.ts';
 import { openJournal } from './run-journal.ts';
@@ -39,7 +40,12 @@ export interface Held {
   engineBegins: () => void;
 }
 
-type Ports = { clock: Clock; random: Random; runStore: Pick<RunStore<RunEvent, unknown>, 'open'> };
+type Ports = {
+  clock: Clock;
+  random: Random;
+  runStore: Pick<RunStore<RunEvent, unknown>, 'open'>;
+  kube: Pick<KubeApi, 'nameRun'>;
+};
 
 /** Opens the journal, takes the lock, stops commands that earlier runs have left, does the work, and releases the lock. */
 export async function runLocked<T>(
@@ -54,6 +60,7 @@ export async function runLocked<T>(
   // The journal is opened before the lock is taken. So every process that dies while it holds the lock has a journal.
   const journal = await openJournal(ports, run, cluster, operator.owner);
   let engineBegan = false;
+  ports.kube.nameRun?.(run);
   try {
     const ran = await underLock();
     if (ran === 'nothing-to-do') await journal.endEarly('done');
@@ -64,6 +71,7 @@ export async function runLocked<T>(
     if (!engineBegan) await journal.endEarly(outcome, error).catch(() => undefined);
     throw error;
   } finally {
+    ports.kube.nameRun?.(undefined);
     // Every event is already on the disk, so an error here loses nothing.
     await journal.writer.close().catch(() => undefined);
   }

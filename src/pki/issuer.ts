@@ -4,6 +4,7 @@ import { parseIp } from '../model/ip.ts';
 import { writePem } from '../model/pem.ts';
 import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
+import { OWN_USER } from '../model/user-agent.ts';
 import type { KeyAlgorithm } from '../model/x509.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
@@ -114,7 +115,7 @@ export interface ClientSubject {
 /** keelson as a client of etcd. */
 export const etcdClient: ClientSubject = { commonName: 'keelson' };
 /** keelson as a client of the Kubernetes API. RBAC does not limit this group, so that keelson can also repair broken roles. */
-export const kubernetesClient: ClientSubject = { commonName: 'keelson', organizations: ['system:masters'] };
+export const kubernetesClient: ClientSubject = { commonName: OWN_USER, organizations: ['system:masters'] };
 
 /** Issues a client certificate that exists only in memory and expires after ten minutes. */
 export function ephemeralClientCertificate(

@@ -1,4 +1,4 @@
-import type { HostId } from '../model/ids.ts';
+import type { HostId, RunId } from '../model/ids.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import type { CertificatePair } from './issuer.ts';
 
@@ -252,4 +252,6 @@ export interface KubeApi {
   readonly tokenKeys: (call: KubeCall) => Promise<KubeTokenKeys>;
   /** Returns the certificate of this one server, in PEM, even when the certificate is expired or was signed by another CA. */
   readonly servedCertificate: (call: KubeCall) => Promise<string>;
+  /** Makes later requests name this run in their User-Agent, for the audit log. `undefined` ends that. */
+  readonly nameRun?: (run: RunId | undefined) => void;
 }

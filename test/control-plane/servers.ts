@@ -78,7 +78,7 @@ export async function startServers(processes: Processes, { flags = {}, seed }: O
     '--disable-admission-plugins=ServiceAccount',
     '--enable-admission-plugins=PodNodeSelector',
   );
-  const api = clientOf(port, ca, admin);
+  const api = clientOf({ port, ca, admin });
   const call = { on: hostId('cp-0'), signal: new AbortController().signal };
   for (const end = clock.monotonicMs() + START_MS; ; await clock.sleep(200)) {
     const answer = await api.readyz(call).catch((error: Error) => ({ is: 'failed' as const, error: error.message }));
@@ -100,14 +100,15 @@ export async function startServers(processes: Processes, { flags = {}, seed }: O
   return servers;
 }
 
-function clientOf(port: number, ca: CertificatePair, { certificate, key }: CertificatePair): OpenKubeApi {
+export function clientOf({ port, ca, admin }: Pick<Servers, 'port' | 'ca' | 'admin'>, operator?: string): OpenKubeApi {
   return createKubeApi({
+    operator,
     dial: async () => {
       const socket = connect({ port, host: '127.0.0.1', noDelay: true });
       await once(socket, 'connect');
       return socket;
     },
-    credentials: async () => ({ ca: ca.certificate, cert: certificate, key }),
+    credentials: async () => ({ ca: ca.certificate, cert: admin.certificate, key: admin.key }),
     clock,
     timeoutMs: 60_000,
     wayMs: 60_000,

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ClusterYaml, TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';
 
@@ -84,6 +85,25 @@ describe('a control plane with an audit log and an admission configuration', () 
       expect(await events(routine), routine).toEqual([]);
   });
 
+  it('keelson audit names the operator and the run of a grant', async () => {
+    cluster.editConfig(({ spec }) => {
+      spec.access = { viewers: ['auditor'] };
+    });
+    const { stdout } = await cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { env: { SUDO_USER: 'Jörg' } });
+    const grants = await events('--resource clusterrolebindings --user keelson');
+    const { operator, run } = grants.findLast(({ name }) => name === 'keelson:viewers');
+    expect(operator).toBe(`Jörg@${hostname()}`);
+    expect(stdout).toContain(`"${run}"`);
+  });
+
+  it('a space that the disk cannot spare is refused', async () => {
+    const give = (space: string) => cluster.editConfig(({ spec }) => Object.assign(spec.audit, { space }));
+    give('1Ti');
+    onTestFinished(() => give('100Mi'));
+    const { stdout, stderr } = await cluster.keelsonEnds(3, ['plan']);
+    expect(stdout + stderr).toContain('the audit log may grow to 1024 GiB');
+  });
+
   it('the log is rotated, and keelson audit reads the rotated files', async () => {
     // Roles are logged with their content, so each of these refused requests adds about 1 MB to the log.
     const resourceNames = Array.from({ length: 10_000 }, (_, n) => `${n}`.padEnd(100, 'x'));
@@ -140,6 +160,27 @@ describe('a control plane with an audit log and an admission configuration', () 
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
     const kept = readdirSync(cluster.vault, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
     expect(kept.filter((one) => readFileSync(join(one.parentPath, one.name), 'utf8').includes(TOKEN))).toEqual([]);
+  });
+
+  it('a policy that only older versions accepted stops neither a backup nor a restore', {
+    timeout: 500_000,
+  }, async () => {
+    const policy = (field: string): string =>
+      `{ apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{ level: None, ${field}: [a] }, { level: Metadata }] }`;
+    write('audit.yaml', policy('user'));
+    cluster.editConfig(({ spec }) => Object.assign(spec.audit, { policy: './audit.yaml' }));
+    await cluster.keelsonEnds(1, ['plan']);
+    const { cluster: name, findings } = await cluster.document(0, ['status']);
+    expect(findings).toContainEqual(
+      expect.objectContaining({ severity: 'warning', message: expect.stringContaining('did you mean users?') }),
+    );
+    const file = join(cluster.folder, 'old.backup');
+    await cluster.keelsonEnds(0, ['backup', 'create', '--out', file]);
+    await ask('create configmap later');
+    await cluster.keelsonEnds(0, ['restore', file, '--yes', '--confirm', name], { timeoutMs: 400_000 });
+    expect(await ask('get configmap later --ignore-not-found')).toBe('');
+    write('audit.yaml', policy('users'));
+    await cluster.keelsonEnds(0, ['validate']);
   });
 
   it('a reset removes the files and keeps the log', { timeout: 200_000 }, async () => {

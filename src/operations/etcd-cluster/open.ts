@@ -26,7 +26,7 @@ import type { Vault } from '../../ports/vault.ts';
 import { createRunStore } from '../../vault/run-store.ts';
 import type { Operator } from '../locked-run.ts';
 import { identityFileOf } from '../open/identity-file.ts';
-import { deadOwner, systemClock, systemRandom, thisOperator } from '../open/local.ts';
+import { deadOwner, operatorName, systemClock, systemRandom, thisOperator } from '../open/local.ts';
 import { journalFolder } from './folder.ts';
 import { mustHaveKubeconfig } from './kubeconfig-there.ts';
 import { openSetVault } from './vault.ts';
@@ -77,6 +77,7 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
   const kube = createKubeApi({
     dial: (_host, signal) => proxy.dialApi(signal),
     credentials: 'none',
+    operator: operatorName(),
     clock: systemClock,
     timeoutMs: TIMEOUT_MS,
     wayMs: WAY_MS,

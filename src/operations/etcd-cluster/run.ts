@@ -80,7 +80,7 @@ export async function applyEtcdCluster(
 ): Promise<Ran<SetView> | 'nothing-to-do'> {
   const { config, kube, runStore, etcd, pki, vault, clock, random } = context;
   const lock = lockOf(context);
-  const ports = { clock, random, runStore };
+  const ports = { clock, random, runStore, kube };
   const locking = {
     cluster: config.metadata.name,
     locks: [lock],

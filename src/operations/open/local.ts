@@ -30,7 +30,7 @@ export async function thisOperator(command: string): Promise<Omit<LockHolder, 'r
   const { host, machineId, bootId, pidNamespace, pid, pidStart } = thisProcess();
   return {
     command,
-    user: process.env.SUDO_USER ?? userName(),
+    user: userName(),
     operator: host,
     operatorMachineId: machineId,
     operatorBootId: bootId,
@@ -40,10 +40,15 @@ export async function thisOperator(command: string): Promise<Omit<LockHolder, 'r
   };
 }
 
+/** Returns the person and the computer that run keelson: `dora@laptop`. */
+export function operatorName(): string {
+  return `${userName()}@${thisProcess().host}`;
+}
+
 /** Returns the user's name, or the uid if the user has no name, as may happen in a container. */
 function userName(): string {
   try {
-    return userInfo().username;
+    return process.env.SUDO_USER ?? userInfo().username;
   } catch {
     return `uid ${process.geteuid?.()}`;
   }

@@ -18,7 +18,7 @@ import { createVault, type VaultOptions } from '../../vault/vault.ts';
 import type { Located } from './context.ts';
 import { dialMember } from './dial-member.ts';
 import { factCache } from './fact-cache.ts';
-import { localKubeadm, systemClock, systemRandom } from './local.ts';
+import { localKubeadm, operatorName, systemClock, systemRandom } from './local.ts';
 import { resolvePath } from './paths.ts';
 
 export function openVault(located: Located): Vault {
@@ -96,6 +96,7 @@ export async function openPorts(
       return { ca: certificate, cert: made.certificate, key: made.key };
     },
     clock,
+    operator: operatorName(),
     timeoutMs: KUBE_TIMEOUT_MS * answers,
     wayMs: WAY_MS * answers,
   });

@@ -1,17 +1,22 @@
-import { list, moment } from '../../../model/text.ts';
+import { list, moment, said } from '../../../model/text.ts';
 import type { AuditEvent, AuditReport, AuditRequest, AuditSource } from '../../../operations/audit.ts';
 import type { Style } from './style.ts';
 import { type Column, table } from './table.ts';
 
 const columns: readonly Column<AuditEvent>[] = [
   { head: 'TIME', cell: ({ at }) => moment(at) },
-  { head: 'USER', cell: ({ user, as }) => `${user || '-'}${as === undefined ? '' : ` as ${as}`}` },
+  { head: 'USER', cell: userText },
   { head: 'VERB', cell: ({ verb }) => verb },
   { head: 'NAMESPACE', cell: ({ namespace = '-' }) => namespace },
   { head: 'OBJECT', cell: ({ resource, name, uri }) => `${resource ?? uri} ${name ?? ''}`.trim() },
   { head: 'CODE', cell: ({ code = '-' }) => String(code) },
   { head: 'ON', cell: ({ host }) => host },
 ];
+
+function userText({ user, operator, as }: AuditEvent): string {
+  const name = operator === undefined ? user || '-' : `${user} (${said(operator)})`;
+  return as === undefined ? name : `${name} as ${as}`;
+}
 
 /** Returns one line for each event, however narrow the terminal is, so that grep finds whole events. */
 export function auditLines({ events }: AuditReport, style: Style): string[] {
