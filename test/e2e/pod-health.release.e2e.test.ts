@@ -42,6 +42,25 @@ it('a node that has lost its routes is named, and a new flannel pod restores the
   await isHealthy();
 });
 
+it('a firewall that drops the overlay’s packets is named with the port to open', LONG, async () => {
+  const rule = 'INPUT -p udp --dport 8472 -j DROP';
+  await isHealthy();
+  await sh('worker-0', `iptables -I ${rule}`);
+  expect((await reported(/ does not reach the pods on /)).action).toContain('allows UDP port 8472');
+  await sh('worker-0', `iptables -D ${rule}`);
+  await isHealthy();
+});
+
+it('check names a leased address until it is static', LONG, async () => {
+  const lease = (time: string) =>
+    sh('cp-0', `ip address change ${cluster.machine('cp-0').address}/24 dev host0 valid_lft ${time} preferred_lft ${time}`);
+  const said = async () => (await cluster.keelson(['check', '-o', 'json'])).stdout;
+  await lease('86400');
+  expect(await said()).toContain('cp-0 has only leased its address');
+  await lease('forever');
+  expect(await said()).not.toContain('has only leased');
+});
+
 it('a DNS address that nobody serves is named', LONG, async () => {
   await applyWith({ clusterDNS: ['10.96.0.3'] });
   const { action } = await reported(/their DNS address 10\.96\.0\.3 does not answer/);
@@ -56,6 +75,16 @@ it('a resolver file that is gone is named', LONG, async () => {
   expect(await reported(/resolvConf \/run\/resolv\.conf is missing/)).toMatchObject({ host: 'worker-0' });
   await applyWith({ resolvConf: '/etc/resolv.conf' });
   await isHealthy();
+});
+
+it('keelson can sign the serving certificates for which kubelets wait', LONG, async () => {
+  await applyWith({ serverTLSBootstrap: true });
+  expect((await reported(/kubectl logs and exec fail on worker-0/)).action).toContain('spec.pki.signKubelets to true');
+  cluster.editConfig(({ spec }) => Object.assign(spec, { pki: { ...spec.pki, signKubelets: true } }));
+  await applyWith({ serverTLSBootstrap: undefined });
+  await isHealthy();
+  cluster.editConfig(({ spec }) => Object.assign(spec.pki, { signKubelets: undefined }));
+  await cluster.keelsonEnds(0, ['apply', '--yes']);
 });
 
 it('kubelets that wait for their serving certificates are named', LONG, async () => {
@@ -117,6 +146,8 @@ it('two machines with each other’s address are named, and not offered for repl
     expect(said).toMatch(/address of (?:cp-0 shows the host key of worker-0|worker-0 shows the host key of cp-0)/);
     expect(said).not.toContain('--replace');
   }
+  writeFileSync(file, recorded);
+  await isHealthy();
 });
 
 it('a worker gets another address', LONG, async () => {
