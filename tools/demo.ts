@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { sweepAbandoned } from '../lab/cleanup.ts';
 import { describeError } from '../lab/errors.ts';
 import { ensureLab, installPrerequisites, type Lab, listLabs, removeLab } from '../lab/index.ts';
+import { cacheDirectory } from '../lab/paths.ts';
 import { locate } from '../src/operations/open/context.ts';
 import { chooseDemo, type Demo, demos } from './demo/demos.ts';
+import { spaceProblem } from './demo/disk-space.ts';
 import { makeEtcdSet } from './demo/etcd-set.ts';
 import { keelson } from './demo/keelson.ts';
 import { writeAndReadKeys } from './demo/keys.ts';
@@ -31,6 +33,12 @@ async function up(demo: Demo, software: Software, args: readonly string[]): Prom
   const debian =
     demo.content === 'etcd' ? 'nothing else' : 'haproxy and keepalived beside them, which nobody has configured';
   head(`What this computer needs for ${many} lab machines`);
+  const hasMachines = listLabs().some(({ name }) => name === demo.name);
+  const tooFull = spaceProblem({ demo, software, cache: cacheDirectory(), hasMachines });
+  if (tooFull !== null) {
+    say(tooFull);
+    return 1;
+  }
   const bundle = await bundleFor(demo, software, args);
   if (typeof bundle === 'number') return bundle;
   indented(`bundle: ${bundle}`);

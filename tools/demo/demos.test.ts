@@ -1,11 +1,12 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseConfig } from '../../src/config/parse.ts';
 import { locate } from '../../src/operations/open/context.ts';
 import { factCache } from '../../src/operations/open/fact-cache.ts';
 import { chooseDemo, demos } from './demos.ts';
+import { spaceProblem } from './disk-space.ts';
 import { copyExamples, placesOf, removePlaces } from './places.ts';
 import { chooseSoftware } from './software.ts';
 import { whatNext } from './what-next.ts';
@@ -18,6 +19,9 @@ describe.each(demos.map((demo) => ({ name: demo.name, demo })))('the demo $name'
     if (!parsed.ok) throw new Error('refused');
     const { spec } = parsed.config;
     expect(spec.hosts.map(({ name, address }) => ({ name, address }))).toEqual(demo.machines);
+    // The machines share this computer's disk, whose free share says nothing about the space that is left.
+    if (demo.content === 'cluster')
+      expect(spec.kubelet.evictionHard).toEqual({ 'nodefs.available': '1Gi', 'imagefs.available': '1Gi' });
     const places = placesOf(demo, '~');
     expect([spec.software.bundle, spec.ssh.identityFile]).toEqual([places.bundle, places.sshKey]);
   });
@@ -119,4 +123,24 @@ describe('what to try next', () => {
       expect(line.includes('backup create')).toBe(line.includes('--force'));
     }
   });
+});
+
+it('the demo needs disk space only for what it still has to make', () => {
+  const home = mkdtempSync(join(tmpdir(), 'keelson-demo-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  const chosen = chooseDemo('stacked');
+  if (chosen.is !== 'demo') throw new Error(chosen.why);
+  const start = { demo: chosen.demo, software: 'built', cache: join(home, 'cache'), hasMachines: false } as const;
+  const GiB = 2 ** 30;
+  expect(spaceProblem(start, 10 * GiB)).toBe(
+    `The demo needs about 17 GiB in ${start.cache}, but only 10 GiB are free. Free some disk space, and run it again.`,
+  );
+  expect(spaceProblem(start, 39 * GiB)).toBeNull();
+  expect(() => spaceProblem(start)).not.toThrow();
+  const bundle = join(start.cache, 'bundles/v1.36.3-amd64-cluster-0');
+  mkdirSync(bundle, { recursive: true });
+  writeFileSync(join(bundle, 'bundle.json'), '{}');
+  expect(spaceProblem(start, 10 * GiB)).toBeNull();
+  expect(spaceProblem(start, 2 * GiB)).toContain('about 9 GiB');
+  expect(spaceProblem({ ...start, hasMachines: true }, 2 * GiB)).toBeNull();
 });
