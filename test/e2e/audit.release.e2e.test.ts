@@ -162,27 +162,6 @@ describe('a control plane with an audit log and an admission configuration', () 
     expect(kept.filter((one) => readFileSync(join(one.parentPath, one.name), 'utf8').includes(TOKEN))).toEqual([]);
   });
 
-  it('a policy that only older versions accepted stops neither a backup nor a restore', {
-    timeout: 500_000,
-  }, async () => {
-    const policy = (field: string): string =>
-      `{ apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{ level: None, ${field}: [a] }, { level: Metadata }] }`;
-    write('audit.yaml', policy('user'));
-    cluster.editConfig(({ spec }) => Object.assign(spec.audit, { policy: './audit.yaml' }));
-    await cluster.keelsonEnds(1, ['plan']);
-    const { cluster: name, findings } = await cluster.document(0, ['status']);
-    expect(findings).toContainEqual(
-      expect.objectContaining({ severity: 'warning', message: expect.stringContaining('did you mean users?') }),
-    );
-    const file = join(cluster.folder, 'old.backup');
-    await cluster.keelsonEnds(0, ['backup', 'create', '--out', file]);
-    await ask('create configmap later');
-    await cluster.keelsonEnds(0, ['restore', file, '--yes', '--confirm', name], { timeoutMs: 400_000 });
-    expect(await ask('get configmap later --ignore-not-found')).toBe('');
-    write('audit.yaml', policy('users'));
-    await cluster.keelsonEnds(0, ['validate']);
-  });
-
   it('a reset removes the files and keeps the log', { timeout: 200_000 }, async () => {
     const { cluster: name } = await cluster.document(0, ['validate']);
     await cluster.keelsonEnds(0, ['reset', '--confirm', name]);

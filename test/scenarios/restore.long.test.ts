@@ -2,10 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunEvent } from '../../src/model/events.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { lastSaved } from '../../src/operations/backup/before-restore.ts';
-import type { SimCluster } from '../../src/testing/sim/cluster.ts';
+import type { Subject } from '../../src/operations/run.ts';
+import { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
 import { apply, codeOf, describeApplied, planOf } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
+import { applied as appliedWith, having } from './sim/having.ts';
 import {
   type Backups,
   backUp,
@@ -16,7 +18,7 @@ import {
   saveFirst,
   saveSurvivor,
 } from './sim/restore.ts';
-import { configOf, type Shape, shapeOf } from './sim/world.ts';
+import { configOf, newCluster, type Shape, shapeOf } from './sim/world.ts';
 
 const DATA = '/var/lib/etcd';
 
@@ -164,6 +166,35 @@ describe('when all machines are gone', () => {
     expect([checkMade(sim), sim.violations, sim.vault.identity?.seed]).toEqual([[], [], undefined]);
     expect(sim.etcd.serving()).toEqual(members);
     for (const host of members) expect(sim.etcd.data(host)?.log.map(({ key }) => key)).toContain('before');
+  });
+
+  it('the first run updates a pod network that has changed since the backup, although its plan could not see that', async () => {
+    const shape = shapeOf('external-1+1+1', 'preinstalled');
+    const withImage = (image: string): Subject => {
+      const own = having(shape, { network: { cni: { kind: 'manifest', manifests: ['./cni.yaml'] } } });
+      const spec = { template: { spec: { containers: [{ name: 'agent', image }] } } };
+      const metadata = { name: 'agent', namespace: 'kube-system' };
+      const object = { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec };
+      return { ...own, files: { manifests: [{ object, where: './cni.yaml:1' }], patches: {} } };
+    };
+    const sim = new SimCluster({ ...newCluster(shape, 1).options, config: withImage('agent:1').config });
+    expect(await appliedWith(sim, shape, withImage('agent:1'))).toBe('done');
+    sim.startClients();
+    const file = await backUp(sim, shape, own);
+    sim.ending = true;
+    sim.stopClients();
+    for (const host of sim.machines.keys()) {
+      sim.replace(host);
+      sim.powerOn(host);
+    }
+    await restoreAnew(sim, shape, file, own, withImage('agent:2'));
+    const events: RunEvent[] = [];
+    const request = { event: (event: RunEvent) => void events.push(event) };
+    expect(await appliedWith(sim, shape, withImage('agent:2'), { request })).toBe('done');
+    expect(JSON.stringify(events)).not.toContain('plan.stale');
+    const server = sim.kube.server(hostId('cp-0'));
+    if (server.is !== 'ready') throw new Error(`the API server is ${server.is}`);
+    expect(JSON.stringify(server.store.all('DaemonSet'))).toContain('agent:2');
   });
 
   it('each new machine must reach Services and DNS, although the backup has its Node', async () => {

@@ -97,7 +97,7 @@ function contextOf(sim: SimCluster, shape: Shape, { identityFile }: Backups) {
 }
 
 /** Lets simulated time pass until real work has ended. */
-async function meanwhile<T>(sim: SimCluster, work: Promise<T>): Promise<T> {
+export async function meanwhile<T>(sim: SimCluster, work: Promise<T>): Promise<T> {
   let isOver = false;
   const ended = work.finally(() => {
     isOver = true;
