@@ -270,7 +270,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'plan',
     summary: 'Show what apply would change, host by host',
     details:
-      'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before a founding it also shows what makes machines unfit, for which apply would refuse it: exit code 3.',
+      'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before a founding it also shows what makes machines unfit, for which apply would refuse it: exit code 3. The same holds for an audit log that a disk cannot hold.',
     options: [
       { flags: '--diff', description: 'show the differences of files, not only their sizes' },
       { flags: '--out <FILE>', description: 'also write the plan to a file, for keelson apply FILE', values: 'files' },

@@ -32,6 +32,7 @@ it('render asks no package repository, and says where the signing key will come 
   };
 
   expect(await render(`url: "${url}"`)).toContain(`.asc  (not here)  # fetched by apply from ${url}Release.key\n`);
+  expect((await run(['validate', '-f', file])).code).toBe(0);
   writeFileSync(join(folder, 'key.asc'), 'KEY');
   expect(await render(`url: "${url}", signingKey: ./key.asc`)).toContain('.asc\n');
   expect(asked).toEqual([]);

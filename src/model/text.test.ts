@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plainText, withoutPasswords } from './text.ts';
+import { plainText, withoutPasswords, withoutPrivateKeys } from './text.ts';
 
 describe('plainText', () => {
   test.each([
@@ -42,4 +42,18 @@ test('a password in a URL is taken out, whoever printed it', () => {
   expect(withoutPasswords(said)).toBe(
     "Failed to fetch http://[redacted]@mirror.example/deb/InRelease, proxy 'https://[redacted]@proxy.example:3128'",
   );
+});
+
+describe('withoutPrivateKeys', () => {
+  const [begin, end] = ['BEGIN', 'END'].map((word) => `-----${word} RSA PRIVATE KEY-----`);
+
+  test.each([
+    ['a key in a diff', `${begin}\n+ QUJD\n- REVG\n${end}`],
+    ['an encrypted key', `${begin}\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,0A1B\n\nQUJD\n${end}`],
+    ['a key in a comment', `${begin}\n# QUJD\n# ${end}`],
+    ['a key without its last line', `${begin}\nQUJD`],
+    ['an age identity', 'AGE-SECRET-KEY-1QQQ'],
+  ])('hides %s, and not the fields between two of them', (_what, key) => {
+    expect(withoutPrivateKeys(`a: "${key}"\nb: "${key}"`)).toBe('a: "[redacted]"\nb: "[redacted]"');
+  });
 });

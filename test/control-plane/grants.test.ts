@@ -8,9 +8,10 @@ import { rightsGiven } from '../../src/steps/objects/rights-given.ts';
 import { STACKED } from '../../src/testing/views/nodes.ts';
 import { scene } from '../../src/testing/views/scene.ts';
 import { binding, clusterRole } from '../scenarios/sim/having.ts';
-import { ok, useControlPlane } from './control-plane.ts';
+import { useControlPlane } from './control-plane.ts';
 import { objectStep } from './object-steps.ts';
 import { patchAs } from './requests.ts';
+import { clientOf, issue } from './servers.ts';
 
 const plane = await useControlPlane();
 
@@ -36,12 +37,13 @@ it('Kubernetes’ own bindings make no further administrator, and other roles ar
   await expect.poll(others).toEqual(['User guest (support)', 'User ci (kube-system/own)']);
 });
 
-/** Returns those of the users whom the API server's own authorizer allows to do this with pods. */
-async function allowed(users: readonly string[], verb: string, namespace: string): Promise<string[]> {
-  const may = async (user: string): Promise<boolean> => {
-    const spec = { user, resourceAttributes: { verb, namespace, resource: 'pods' } };
-    const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: { name: '' }, spec };
-    return (ok(await plane.api.create(plane.call, review)).object.status as { allowed: boolean }).allowed;
+/** Returns those of the users whom the API server lets read or delete ConfigMaps in the namespace. */
+async function allowed(users: readonly string[], verb: 'get' | 'delete', namespace: string): Promise<string[]> {
+  const ref = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: 'none' };
+  const may = async (commonName: string): Promise<boolean> => {
+    const api = clientOf({ ...plane, admin: await issue(plane.ca, { commonName, ekus: ['clientAuth'] }) });
+    const answer = await (verb === 'get' ? api.get(plane.call, ref) : api.remove(plane.call, ref)).finally(api.close);
+    return answer.is === 'absent';
   };
   const answers = await Promise.all(users.map(may));
   return users.filter((_user, n) => answers[n]);

@@ -170,6 +170,13 @@ describe('a GitOps program', () => {
     expect((await live(map('release', {}))).data).toEqual({ version: '2' });
   });
 
+  it('has not taken an object over by writing its results to other fields', async () => {
+    await addon(map('application', { version: '1' })).apply();
+    await patchAs(plane, 'argocd-application-controller', map('application', {}), { data: { health: 'good' } });
+    await addon(map('application', { version: '2' })).apply();
+    expect((await live(map('application', {}))).data).toEqual({ version: '2', health: 'good' });
+  });
+
   it.each([
     ['kustomize-controller', (object: KubeObject) => applyAs(plane, 'kustomize-controller', object)],
     [
@@ -279,6 +286,18 @@ describe('the plan', () => {
     const all = JSON.stringify(await addon(secret('next-word')).check());
     for (const text of ['the-user', 'first-word', 'next-word'])
       expect(all).not.toMatch(new RegExp(`${text}|${btoa(text)}`));
+  });
+
+  it('hides a private key in another kind', async () => {
+    const keyed = (line: string) =>
+      map('keyed', {
+        'a.key': `-----BEGIN EC PRIVATE KEY-----\n${line}\n-----END EC PRIVATE KEY-----\n`,
+        line: line[0],
+      });
+    await addon(keyed('first')).apply();
+    const check = JSON.stringify(await addon(keyed('second')).check());
+    expect(check).toContain('line: s');
+    expect(check).not.toMatch(/first|second/);
   });
 
   it('names who gets a role by a file, and what the API server refuses', async () => {

@@ -53,6 +53,10 @@ it('production counts the editors of the whole cluster as administrators', async
     next: expect.stringContaining('access.admins'),
   });
   expect((await demand(sim, subject, 'people.pod-security'))?.found).toMatch(/ in kube-system \(ci\)$/);
+
+  const named = having(small, { access: { admins: ['oncall', 'ci'], viewers: ['auditor'] } });
+  expect(await applied(sim, small, named)).toBe('done');
+  expect((await demand(sim, named, 'people.administrators'))?.is).toBe('met');
 });
 
 it('production judges roles by their rules, and knows the bindings of listed files', async () => {

@@ -104,6 +104,9 @@ it('a saved plan without the first step still runs, and names who has rights whe
   const approved = sealPlan(made.plan.intent, made.plan.basis, steps);
   expect(await applied(sim, small, subject, { approved })).toMatch(/^node\.not-ready.*in effect for leaver/s);
   expect(admins(sim)).toEqual(['oncall', 'leaver']);
+  // The advice is to apply without the saved plan.
+  expect(await applied(sim, small, subject)).not.toContain('leaver');
+  expect(admins(sim)).toEqual(['oncall']);
 });
 
 it('somebody who is promoted keeps his rights until he gets the greater ones', async () => {
@@ -119,6 +122,8 @@ it('the plan lists the other bindings of a name that goes', async () => {
   expect((await planned(sim, having(small, STAY))).said).toEqual([
     'User leaver keeps the rights of other bindings: default/mine (admin)',
   ]);
+  byHand(sim, binding('default/mine', 'admin', 'oncall'));
+  expect((await planned(sim, having(small, STAY))).said).toEqual([]);
 });
 
 it('a run that ends early gives the rights that replace the revoked ones, and no others', async () => {

@@ -535,3 +535,8 @@ describe('what else lies on a node', () => {
     else expect(said).toEqual([expect.stringMatching(says)]);
   });
 });
+
+it('a missing br_netfilter is named with the package that has it', () => {
+  const found = preflightFindings(scene(brings('worker-0', { missingModules: ['br_netfilter'] })));
+  expect(found.find(({ code }) => code === 'check.kernel')?.action).toContain('kernel-modules-extra');
+});
