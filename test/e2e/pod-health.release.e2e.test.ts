@@ -53,7 +53,10 @@ it('a firewall that drops the overlay’s packets is named with the port to open
 
 it('check names a leased address until it is static', LONG, async () => {
   const lease = (time: string) =>
-    sh('cp-0', `ip address change ${cluster.machine('cp-0').address}/24 dev host0 valid_lft ${time} preferred_lft ${time}`);
+    sh(
+      'cp-0',
+      `ip address change ${cluster.machine('cp-0').address}/24 dev host0 valid_lft ${time} preferred_lft ${time}`,
+    );
   const said = async () => (await cluster.keelson(['check', '-o', 'json'])).stdout;
   await lease('86400');
   expect(await said()).toContain('cp-0 has only leased its address');

@@ -362,6 +362,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
       },
     };
     const kube = portWith<KubeApi>('kube', {
+      nameRun: () => {},
       get: (_call, ref) => look(() => store.get(ref)),
       list: (_call, kind, query) => look(() => store.list(kind, query)),
       preview: (_call, object, options) => look(() => refusal(object) ?? preview(object, options)),
