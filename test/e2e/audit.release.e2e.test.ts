@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ClusterYaml, TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';
 
@@ -82,6 +83,25 @@ describe('a control plane with an audit log and an admission configuration', () 
     );
     for (const routine of ['--verb watch', '--resource leases --verb update', '--resource pods/status'])
       expect(await events(routine), routine).toEqual([]);
+  });
+
+  it('keelson audit names the operator and the run of a grant', async () => {
+    cluster.editConfig(({ spec }) => {
+      spec.access = { viewers: ['auditor'] };
+    });
+    const { stdout } = await cluster.keelsonEnds(0, ['apply', '--yes', '-o', 'json'], { env: { SUDO_USER: 'Jörg' } });
+    const grants = await events('--resource clusterrolebindings --user keelson');
+    const { operator, run } = grants.findLast(({ name }) => name === 'keelson:viewers');
+    expect(operator).toBe(`Jörg@${hostname()}`);
+    expect(stdout).toContain(`"${run}"`);
+  });
+
+  it('a space that the disk cannot spare is refused', async () => {
+    const give = (space: string) => cluster.editConfig(({ spec }) => Object.assign(spec.audit, { space }));
+    give('1Ti');
+    onTestFinished(() => give('100Mi'));
+    const { stdout, stderr } = await cluster.keelsonEnds(3, ['plan']);
+    expect(stdout + stderr).toContain('the audit log may grow to 1024 GiB');
   });
 
   it('the log is rotated, and keelson audit reads the rotated files', async () => {
