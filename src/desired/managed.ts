@@ -57,7 +57,7 @@ const common: ManagedPaths = {
     paths.upgradeSettled,
     ...ownTimers.flatMap(({ servicePath, timerPath }) => [servicePath, timerPath]),
   ],
-  plain: [paths.history],
+  plain: [paths.history, paths.cpuCheckpoint, paths.memoryCheckpoint],
   keys: [etcdCa.keyPath, ...certificateFiles.map((c) => c.keyPath)],
   folders: [
     paths.pkiDirectory,

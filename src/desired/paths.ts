@@ -18,6 +18,8 @@ export const paths = {
   kubeletConfig: '/etc/keelson/kubelet.yaml',
   /** The kubelet's configuration on a node, which kubeadm creates. */
   nodeKubeletConfig: '/var/lib/kubelet/config.yaml',
+  cpuCheckpoint: '/var/lib/kubelet/cpu_manager_state',
+  memoryCheckpoint: '/var/lib/kubelet/memory_manager_state',
   /** The kubelet's flags on a node, which kubeadm creates. */
   kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
   /** The kubeconfig with a node's join token. kubeadm creates it, and removes it after the join. */

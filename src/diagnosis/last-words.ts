@@ -21,6 +21,21 @@ export function lastWords(lines: readonly string[]): string {
   return bounded(fieldsOf(last) ?? last.replace(/^[IWEF]\d{4} \S+ +\d+ \S+\] /, ''));
 }
 
+/** Patterns for the log lines in which containerd, haproxy, keepalived and systemd report a failure, the most telling first. */
+const SERVICE_ERRORS = [
+  /^containerd: (.+)$/,
+  /level=fatal (.+)$/,
+  /^\[ALERT\][^:]*: (.+)$/,
+  /^(.*(?:error|cannot|can't|unable|n't exist|in use).*)$/i,
+  /^(.*(?:failed|exited).*)$/i,
+] as const;
+
+/** Returns the reason for a service's failure from its log since the restart. The first match counts, because later errors usually follow from it. */
+export function serviceError(lines: readonly string[]): string {
+  const reasons = SERVICE_ERRORS.flatMap((form) => lines.flatMap((line) => form.exec(line)?.[1] ?? []));
+  return bounded((reasons[0] ?? lines.at(-1) ?? '').trim().replace(/\.$/, ''));
+}
+
 /** Returns the message of a fatal log line in etcd's JSON format; undefined for any other line. */
 function fatal(line: string): string | undefined {
   return /"level":"(?:fatal|panic)"/.test(line) ? fieldsOf(line) : undefined;

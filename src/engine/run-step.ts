@@ -20,6 +20,7 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
   'host.key-changed',
   'host.key-unknown',
   'step.host-lost',
+  'service.ends',
   'drain.budget',
   'drain.late',
   'drain.alone',

@@ -45,6 +45,8 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
     podSubnets: new Set(found.get('podSubnet')),
     ...(found.has('cni') ? { cniFiles: new Set(found.get('cni')) } : {}),
     ...(found.has('proxied') ? { proxied: true } : {}),
+    ...(found.has('noProxy') ? { noProxy: new Map(found.get('noProxy')?.map(divided)) } : {}),
+    ...(found.has('address') ? { addresses: new Set(found.get('address')) } : {}),
     kubeadmPids: (found.get('kubeadm') ?? []).map(Number),
     componentArguments: argumentsIn(found.get('process') ?? [], found.get('arguments') ?? []),
     ...serverStart(found.get('server')?.at(-1)),

@@ -29,6 +29,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
     const dropIns: [unit: string, rest: string][] = [];
     const argvOf = new Map<string, string[]>();
     const formerOf = new Map<string, string>();
+    const workers: [pid: string, ticks: string][] = [];
     let [bootedAt, uptime] = [0, 0];
     for (const block of only(results).stdout.split(/\n\s*\n/)) {
       const values = keyValues(block);
@@ -43,9 +44,10 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
         argvOf.set(pid, decoded(base64));
       }
       for (const line of values.get('former') ?? []) formerOf.set(...divided(line));
+      workers.push(...(values.get('worker') ?? []).map(divided));
       if (first('Id') === '') continue;
       const started = Number(first('ExecMainStartTimestampMonotonic')) / 1e6;
-      const changed = Number(first('StateChangeTimestampMonotonic')) / 1e6;
+      const generation = generationOf(first, workers);
       const runs = Number(first('MainPID')) > 0;
       const former = formerOf.get(first('MainPID')) ?? '';
       const crashLoops = Number(first('NRestarts')) >= CRASH_LOOP.restarts && uptime - started < CRASH_LOOP.seconds;
@@ -61,13 +63,25 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
         argv: argvOf.get(first('MainPID')) ?? [],
         ...(former === '' ? {} : { former }),
         ...(crashLoops ? { crashLoops } : {}),
+        ...(first('Job') === '' ? {} : { hasJob: true }),
+        generation,
         startedAt: runs ? bootedAt + started : 0,
-        settledAt: runs && first('ActiveState') === 'active' && changed > 0 ? bootedAt + changed : 0,
+        settledAt: runs && first('ActiveState') === 'active' && generation > 0 ? bootedAt + generation : 0,
       });
     }
     return found;
   },
 });
+
+/**
+ * Returns when a unit last loaded its configuration, in seconds since boot; 0 after a failed reload. systemd takes a reload of haproxy for successful once the
+ * signal is sent. Only a new worker process shows that haproxy has loaded the file.
+ */
+function generationOf(property: (key: string) => string, workers: readonly (readonly [string, string])[]): number {
+  if (!['', 'success'].includes(property('ReloadResult'))) return 0;
+  const starts = workers.flatMap(([parent, ticks]) => (parent === property('MainPID') ? [Number(ticks) / 100] : []));
+  return starts.length > 0 ? Math.max(...starts) : Number(property('StateChangeTimestampMonotonic')) / 1e6;
+}
 
 function divided(line: string): [string, string] {
   const at = line.indexOf('|');

@@ -91,9 +91,13 @@ export interface UnitFacts {
   former?: string;
   /** Set when systemd restarts the service again and again. Such a service is `active` for a moment after each start. */
   crashLoops?: true;
+  /** Set while systemd has a start, stop or reload of the unit in its queue. */
+  hasJob?: true;
+  /** Changes with each start and each successful reload; 0 when systemd has seen the last reload fail. */
+  generation?: number;
   /** The start time of the main process in seconds since 1970, exact to about 20 ms; 0 when there is none. */
   startedAt: number;
-  /** The time when the unit last changed its state or was reloaded, in seconds since 1970; 0 when the unit is not active. */
+  /** The time when the unit last changed its state or was reloaded, in seconds since 1970; 0 when the unit is not active. A failed reload does not count. */
   settledAt: number;
 }
 
@@ -213,6 +217,10 @@ export interface NodeFact {
   cniFiles?: ReadonlySet<string>;
   /** Set when systemd would start the kubelet with proxy environment variables. */
   proxied?: true;
+  /** The NO_PROXY of each process that runs with HTTPS_PROXY, by the process's name. */
+  noProxy?: ReadonlyMap<string, string>;
+  /** The machine's IP addresses. */
+  addresses?: ReadonlySet<string>;
   /** For each control plane component, one SHA-256 per running process. The hash covers the process's arguments, each terminated by a null byte. */
   componentArguments: ReadonlyMap<Component, readonly string[]>;
   /** The start time of the API server in seconds since 1970, exact to about 20 ms. Absent when none runs. */

@@ -351,6 +351,12 @@ export const errorCodes = {
     when: 'keelson carried out a step of the plan, but the expected result did not appear in time.',
     action: 'Look at the machine that the message names, then run the same command again.',
   },
+  'service.ends': {
+    exit: 1,
+    when: 'containerd, haproxy, keepalived or a metrics socket does not stay up after a restart, or fails to reload. If it ran before, keelson restores its previous files.',
+    action:
+      'Correct what the message names, then run the same command again. journalctl -u with the name of the service shows more on the machine.',
+  },
   'step.host-lost': {
     exit: 1,
     when: 'A machine became unreachable during a step, and did not return within spec.timeouts.hostReturn.',
@@ -1094,7 +1100,7 @@ export const errorCodes = {
   },
   'check.proxy': {
     exit: 0,
-    when: 'A machine has a system-wide HTTP proxy, without exceptions for the cluster. Programs would also send requests for addresses inside the cluster to this proxy.',
+    when: 'A machine has a system-wide HTTP proxy, or a component runs with one, without exceptions for the cluster. Programs would also send requests for addresses inside the cluster to this proxy.',
     action:
       'Set the proxy in spec.proxy: keelson then adds the right exceptions. Or add the networks of machines, pods and Services to no_proxy on the machine.',
   },

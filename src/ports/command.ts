@@ -44,6 +44,7 @@ export type BuilderName =
   | 'other-holders'
   | 'certificates-in'
   | 'node-words'
+  | 'service-log'
   | 'founding-words'
   | 'audit-events'
   | 'package-lock'

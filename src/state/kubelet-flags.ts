@@ -43,15 +43,37 @@ export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
   );
 }
 
-/** Returns the address of a node at the last apply, if cluster.yaml has given the same machine another one. */
-export function formerAddress(view: View, on: HostId): string | null {
+const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
+
+/**
+ * Whether cluster.yaml has given a node's machine another address. The inventory tells that only until a run records the new address. After that, a worker
+ * has moved if its kubelet or flannel uses an address that the machine has lost. Any other address may be an administrator's choice, and stays.
+ */
+export function hasMoved(view: View, on: HostId): boolean {
+  const { address } = nodeOf(view, on);
   const before = inventoryIn(view)?.hosts.find(({ name, replaced }) => name === on && replaced !== true)?.address;
-  return before === undefined || before === nodeOf(view, on).address ? null : before;
+  if (before !== undefined && before !== address) return true;
+  const { files, units, node } = view.facts.hosts.get(on) ?? {};
+  if (view.desired.controlPlanes.has(on) || files?.is !== 'known' || units?.is !== 'known' || node?.is !== 'known')
+    return false;
+  const { addresses, kubeconfigs } = node.value ?? {};
+  if (addresses?.has(address) !== true || kubeconfigs?.has('kubelet') !== true) return false;
+  const flags = [files.value.text.get(paths.kubeletFlags), units.value.get(KUBELET)?.argv.join(' ')];
+  const used = [...flags.map((text = '') => NODE_IP.exec(text)?.[0]), flannelAddress(view, on)];
+  return used.some((one) => one !== undefined && !addresses.has(one));
+}
+
+/** Returns the address to which other nodes send a node's pod traffic, unless an administrator has overwritten it. flannel sets it only when it starts. */
+export function flannelAddress(view: View, on: HostId): string | undefined {
+  if (view.desired.config.spec.network.cni.kind !== 'flannel') return undefined;
+  const annotations = nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {};
+  const key = 'flannel.alpha.coreos.com/public-ip';
+  return `${key}-overwrite` in annotations ? undefined : annotations[key];
 }
 
 /** Returns the flags file with the address of cluster.yaml, if it has another one. The second address of a dual-stack node stays. */
 export function flagsWithAddress(view: View, on: HostId): FileSpec | null {
-  return changedFlags(view, on, (flags, { address }) => flags.replace(/(?<=--node-ip=)[^\s,]+/, address));
+  return changedFlags(view, on, (flags, { address }) => flags.replace(NODE_IP, address));
 }
 
 /** Returns the host name that the running kubelet has taken for its node's name, which it cannot register. Returns null in all other cases. */

@@ -523,6 +523,7 @@ export const contractCases = {
   'package-lock': { play: async (s) => (await s.run(packageLock())).stdout },
   'founding-words': { heldBy: 'src/steps/etcd/join-member.test.ts' },
   'audit-events': { heldBy: 'test/scenarios/audit.test.ts' },
+  'service-log': { heldBy: 'test/e2e/balancers.release.e2e.test.ts' },
   'node-words': { heldBy: 'src/ports/commands/node-words.test.ts' },
   'found-member': { heldBy: 'test/contract/etcd-starts.release.e2e.test.ts' },
   'exchange-component': {

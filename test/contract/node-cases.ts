@@ -43,7 +43,7 @@ async function bare(s: ContractSubject): Promise<void> {
 async function state(s: ContractSubject): Promise<unknown> {
   const fact = nodeIn(await s.run(nodeState(SYSCTLS)));
   // The values are left out: whether the kernel forwards is the machine's own affair, until it is set.
-  return { ...fact, sysctls: [...fact.sysctls.keys()] };
+  return { ...fact, sysctls: [...fact.sysctls.keys()], addresses: fact.addresses?.has(s.address) };
 }
 
 /** Returns those failed checks of kubeadm that look at what an earlier run left. The others look at the machine. */

@@ -190,6 +190,61 @@ describe('haproxy and keepalived on machines of their own', () => {
     await cluster.keelsonEnds(0, ['status']);
   });
 
+  /** Expects that `apply` fails and restores a file that was edited by hand, and that it succeeds after the `repair`. Returns the error's message. */
+  async function rolledBack(host: string, file: string, repair: string): Promise<string> {
+    const machine = cluster.machine(host);
+    const previous = await machine.readFile(file);
+    const { error } = await cluster.document(1, ['apply', '--yes']);
+    expect(error).toMatchObject({ code: 'service.ends', host });
+    expect(await machine.readFile(file)).toBe(previous);
+    await expect.poll(() => readyz(cluster.machine('cp-0'), `${address}:6443`), { timeout: 10_000 }).toBe('ok');
+    await expect.poll(() => holders(cluster.machines(), address), { timeout: 10_000 }).toHaveLength(1);
+    await machine.exec(['sh', '-euc', repair]);
+    await cluster.keelsonEnds(0, ['apply', '--yes']);
+    await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+    return error.message;
+  }
+
+  /** Gives a service a drop-in, and marks its present file as the only one with which it works. Returns the script that removes the drop-in. */
+  async function worksOnlyWith(host: string, name: string, file: string, lines: string): Promise<string> {
+    const [machine, folder] = [cluster.machine(host), `/etc/systemd/system/${name}.service.d`];
+    await machine.exec(['sh', '-euc', `mkdir -p ${folder}; echo '# previous' >>${file}`]);
+    await machine.writeFile(`${folder}/fault.conf`, `[Service]\n${lines}\n`);
+    await machine.exec(['systemctl', 'daemon-reload']);
+    return `rm ${folder}/fault.conf; systemctl daemon-reload`;
+  }
+
+  it('roll back a haproxy whose reload fails while the old process serves', { timeout: 180_000 }, async () => {
+    const file = '/etc/haproxy/haproxy.cfg';
+    // `haproxy -c` does not try to bind the socket.
+    await shell(
+      cluster.machine('lb-0'),
+      `sed -i '/stats socket/d' ${file}; systemctl restart haproxy; rm -r /run/haproxy`,
+    );
+    expect(await rolledBack('lb-0', file, 'mkdir /run/haproxy')).toMatch(
+      /^haproxy on lb-0 has failed to reload: .*keelson\.sock.*It runs again with its previous configuration/,
+    );
+  });
+
+  it('roll back a keepalived that exits at the reload', { timeout: 180_000 }, async () => {
+    const file = '/etc/keepalived/keepalived.conf';
+    const reload = `ExecReload=/bin/sh -c 'grep -q "^# previous" ${file} || kill $MAINPID'`;
+    const repair = await worksOnlyWith('lb-0', 'keepalived', file, reload);
+    expect(await rolledBack('lb-0', file, repair)).toMatch(
+      /^keepalived on lb-0 does not stay up: .*It runs again with its previous configuration/,
+    );
+  });
+
+  it('roll back a containerd that exits', { timeout: 180_000 }, async () => {
+    const file = '/etc/containerd/config.toml';
+    await cluster.machine('cp-0').writeFile('/run/broken.toml', 'version = [\n');
+    const start = `ExecStartPre=/bin/sh -c 'grep -q "^# previous" ${file} || containerd --config /run/broken.toml'`;
+    const repair = await worksOnlyWith('cp-0', 'containerd', file, start);
+    expect(await rolledBack('cp-0', file, repair)).toMatch(
+      /^containerd on cp-0 does not stay up: .*TOML.*It runs again with its previous configuration/,
+    );
+  });
+
   it('take the address over from each other, and a stopped one is started again', { timeout: 180_000 }, async () => {
     await cluster.machine('lb-0').powerOff();
     const since = Date.now();

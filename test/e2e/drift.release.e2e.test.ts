@@ -64,14 +64,17 @@ describe('drift on a cluster that a client writes to all the time', () => {
       const before = await ofAll(cluster.machines(), processesOf);
       const configs = () => ofAll(cluster.machines(), (machine) => machine.readFile('/etc/keelson/kubelet.yaml'));
       const former = await configs();
-      // The kubelet's checkpoint names another policy, which no validation of cluster.yaml can know.
-      const policy = { cpuManagerPolicy: 'static', reservedSystemCPUs: '0' };
       const { kubelet } = parse(readFileSync(cluster.configFile, 'utf8')).spec;
-      cluster.editConfig(({ spec }) => Object.assign(spec, { kubelet: { ...kubelet, ...policy } }));
+      const set = (fields: object) =>
+        cluster.editConfig(({ spec }) => Object.assign(spec, { kubelet: { ...kubelet, ...fields } }));
+      set({ cpuManagerPolicy: 'static', reservedSystemCPUs: '0' });
+      expect((await cluster.document(5, ['plan'])).refusals).toMatchObject([{ code: 'change.setting' }]);
+      // The machines have no such CPU, which no validation of cluster.yaml can know.
+      set({ reservedSystemCPUs: '999' });
       const { error } = await cluster.document(1, ['apply', '--yes']);
       cluster.editConfig(({ spec }) => Object.assign(spec, { kubelet }));
       expect(error.code).toBe('kubelet.ends');
-      expect(error.message).toMatch(/policy.*It runs again with its previous configuration/);
+      expect(error.message).toMatch(/online-cpus.*It runs again with its previous configuration/);
       expect(await configs()).toEqual(former);
       const after = await ofAll(cluster.machines(), processesOf);
       expect(names.filter((name) => !isDeepStrictEqual(after[name], before[name]))).toEqual([error.host]);

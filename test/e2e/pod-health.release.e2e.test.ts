@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { waitFor } from '../../lab/poll.ts';
 import type { Finding } from '../../src/model/finding.ts';
 import type { TestCluster } from './harness.ts';
@@ -154,13 +155,59 @@ it('kubelets that wait for their serving certificates are named', LONG, async ()
 });
 
 it('a kubelet that exits with a new setting gets its previous configuration back', LONG, async () => {
-  cluster.editConfig(({ spec }) =>
-    Object.assign(spec.kubelet, { cpuManagerPolicy: 'static', reservedSystemCPUs: '0' }),
-  );
+  cluster.editConfig(({ spec }) => Object.assign(spec.kubelet, { reservedSystemCPUs: '999' }));
   const { error } = await cluster.document(1, ['apply', '--yes']);
-  expect(error.message).toMatch(/policy.*It runs again with its previous configuration/);
-  await applyWith({ cpuManagerPolicy: undefined, reservedSystemCPUs: undefined });
+  expect(error.message).toMatch(/online-cpus.*It runs again with its previous configuration/);
+  await applyWith({ reservedSystemCPUs: undefined });
   await isHealthy();
+});
+
+it(
+  'new policies of the CPU and memory managers are refused until each node has been changed by hand',
+  LONG,
+  async () => {
+    const settings = {
+      cpuManagerPolicy: 'static',
+      memoryManagerPolicy: 'Static',
+      kubeReserved: { cpu: '100m', memory: '100Mi' },
+      reservedMemory: [{ numaNode: 0, limits: { memory: '100Mi' } }],
+    };
+    cluster.editConfig(({ spec }) => Object.assign(spec.kubelet, settings));
+    const left = ['cp-0', 'worker-0'];
+    for (const name of ['worker-0', 'cp-0']) {
+      const [{ message, action }] = (await cluster.document(5, ['plan'])).refusals;
+      expect(message).toContain(`the kubelet on ${left.join(', ')} would exit`);
+      const [, remove, file = '', edits = ''] =
+        /stop kubelet; (rm .*?); in (\S+) (.*); systemctl start/.exec(action) ?? [];
+      const fields = parse(`{ ${edits.replaceAll('set ', '')} }`);
+      await kubectl(cluster.machine('cp-0'), 'drain', '--ignore-daemonsets', name);
+      await sh(name, `systemctl stop kubelet; ${remove}`);
+      const machine = cluster.machine(name);
+      await machine.writeFile(file, stringify({ ...parse(await machine.readFile(file)), ...fields }));
+      await sh(name, 'systemctl start kubelet');
+      await kubectl(cluster.machine('cp-0'), 'uncordon', name);
+      left.pop();
+    }
+    await applyWith({});
+    await isHealthy();
+    for (const machine of cluster.machines())
+      expect(await machine.readFile('/var/lib/kubelet/cpu_manager_state')).toContain('"policyName":"static"');
+    await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  },
+);
+
+it('a kubelet that has got a proxy since the join is named', LONG, async () => {
+  const restartWith = (lines: string) =>
+    sh('worker-0', `printf '${lines}' >/etc/default/kubelet; systemctl daemon-reload; systemctl restart kubelet`);
+  const proxy = 'HTTPS_PROXY=http://user:hidden@127.0.0.1:9\\n';
+  const { address } = cluster.machine('cp-0');
+  await restartWith(`${proxy}NO_PROXY=localhost\\n`);
+  expect((await reported(/kubelet on worker-0 runs with HTTPS_PROXY/)).message).toContain(`lacks ${address}:`);
+  expect(JSON.stringify(await status())).not.toContain('hidden');
+  await restartWith(`${proxy}NO_PROXY=localhost,${address}/24\\n`);
+  await isHealthy();
+  expect(JSON.stringify(await status())).not.toContain('check.proxy');
+  await restartWith('');
 });
 
 it('nodes whose kubelets have taken a new host name come back, and keep their names from then on', LONG, async () => {
@@ -215,6 +262,7 @@ it('a worker gets another address', LONG, async () => {
   await cluster.keelsonEnds(0, ['hosts', 'trust', 'worker-0', '--yes']);
   await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 600_000 });
   expect(await kubectl(cluster.machine('cp-0'), 'get', 'node', 'worker-0', '-o', 'wide')).toContain(other);
+  expect(readFileSync(join(cluster.vault, 'known_hosts'), 'utf8')).not.toContain(`${address} `);
   await isHealthy();
   await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
 });

@@ -6,6 +6,7 @@ import { checkMade } from '../../src/testing/sim/invariants.ts';
 import { control, REFUSED, unitOf } from '../../src/testing/sim/systemd.ts';
 import { apply, describeApplied, planOf } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
+import { editFile, fileOn } from './sim/tuned.ts';
 import { configOf, type Shape, shapeOf, subjectOf } from './sim/world.ts';
 
 const KUBELET = 'kubelet.service';
@@ -148,4 +149,12 @@ it('a worker gets another address', async () => {
   expect([...sim.machines.values()].at(-1)?.files.get(paths.kubeletFlags)?.content).toContain('--node-ip=10.77.0.98 ');
   expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
   expect(await applied(sim, moved)).toBe('nothing-to-do');
+});
+
+it('a worker’s kubelet gets its new address although the vault has already recorded it', async () => {
+  const shape: Shape = { ...shapeOf('stacked-1+1', 'preinstalled'), changed: ['the address of worker-0'] };
+  const sim = await runningCluster(shape, 1);
+  editFile(sim, 'worker-0', paths.kubeletFlags, (text) => text.replace('10.77.0.98', '10.77.0.97'));
+  expect(await applied(sim, shape)).toBe('done');
+  expect(fileOn(sim, 'worker-0', paths.kubeletFlags)).toContain('--node-ip=10.77.0.98 ');
 });

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
-import { contains, overlap, parsePrefix } from '../../config/fields/prefix.ts';
+import { overlap, parsePrefix } from '../../config/fields/prefix.ts';
 import { nodeSysctls } from '../../desired/node-system.ts';
 import { paths } from '../../desired/paths.ts';
+import { bypassesProxy } from '../../desired/proxy.ts';
 import type { FitnessFact } from '../../facts/preflight/types.ts';
 import type { Severity } from '../../model/finding.ts';
-import { parseIp } from '../../model/ip.ts';
 import { foreignNetwork } from '../../state/foreign-networks.ts';
 import { said } from '../text.ts';
 import { hasJoined, ofEachHost, type Subject } from './types.ts';
@@ -83,7 +83,7 @@ export const proxies = ofEachHost('check.proxy', ({ id, machine, node, preflight
   const [first] = found;
   // If spec.proxy is set, keelson itself gives containerd the correct exceptions.
   if (node === null || first === undefined || view.desired.config.spec.proxy !== undefined) return [];
-  if (noProxy.split(',').some((one) => isNamed(machine.address, one.trim()))) return [];
+  if (bypassesProxy(machine.address, noProxy)) return [];
   return [
     say(
       'warning',
@@ -91,12 +91,6 @@ export const proxies = ofEachHost('check.proxy', ({ id, machine, node, preflight
     ),
   ];
 });
-
-/** Whether an entry of no_proxy covers the address: as the same address, or as a network that contains it. */
-function isNamed(address: string, entry: string): boolean {
-  const [network, ip] = [parsePrefix(entry), parseIp(address)];
-  return entry === '*' || entry === address || (network !== null && ip !== null && contains(network, ip));
-}
 
 /** Finds sysctl settings that override keelson's settings when the machine boots. */
 export const bootSettings = ofEachHost('check.sysctl', (subject, say) => {

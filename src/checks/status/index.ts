@@ -26,6 +26,7 @@ import {
   staticPods,
 } from './nodes.ts';
 import { podReach } from './pod-reach.ts';
+import { proxies } from './proxies.ts';
 import { reboots } from './reboots.ts';
 import { room } from './room.ts';
 import { rotations } from './rotations.ts';
@@ -72,6 +73,7 @@ const checks: readonly StatusCheck[] = [
   nodeDisks,
   nodeNetworks,
   podReach,
+  proxies,
   leases,
   workloads,
   kubernetesSkew,

@@ -79,12 +79,16 @@ done
 # The kernel truncates process names to 15 characters, hence `kube-controller`. Processes in another network namespace are skipped, because they belong to a
 # cluster in a container.
 components=
+environments=
 for process in /proc/[0-9]*; do
   read -r name <"$process/comm" || continue
   case $name in
-    kubeadm | kube-apiserver | kube-controller | kube-scheduler) [ "$process/ns/net" -ef /proc/self/ns/net ] || continue ;;
+    kubeadm | kube-apiserver | kube-controller | kube-scheduler | kubelet | containerd | kube-proxy) ;;
     *) continue ;;
   esac
+  [ "$process/ns/net" -ef /proc/self/ns/net ] || continue
+  environments="$environments $process/environ"
+  case $name in kubelet | containerd | kube-proxy) continue ;; esac
   if [ "$name" = kubeadm ]; then
     echo "kubeadm=${process#/proc/}"
   else
@@ -100,6 +104,15 @@ for process in /proc/[0-9]*; do
     fi
   fi
 done 2>/dev/null
+
+# The proxy's own URL is never printed, because it may contain a password. Go prefers the names in upper case.
+# shellcheck disable=SC2086
+grep -lsazE '^(HTTPS_PROXY|https_proxy)=.' $environments /dev/null | while read -r file; do
+  read -r name <"${file%/*}/comm" || continue
+  echo "noProxy=$name|$(grep -azE '^(NO_PROXY|no_proxy)=.' "$file" | tr '\n\0' ' \n' | LC_ALL=C sort | sed 's/^[^=]*=//;q')"
+done 2>/dev/null
+
+ip -o addr show scope global 2>/dev/null | sed -nE 's,.* inet6? ([0-9a-f.:]+).*,address=\1,p'
 
 # Prints the subnet from flannel's file and the subnet of the bridge cni0. They differ only if one of them is outdated.
 subnet_file=/run/flannel/subnet.env

@@ -2,7 +2,7 @@ import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../command.ts';
 
 const PROPERTIES =
-  'Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,MainPID,NRestarts,ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic,ExecStart,FragmentPath,DropInPaths';
+  'Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,Job,ReloadResult,MainPID,NRestarts,ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic,ExecStart,FragmentPath,DropInPaths';
 
 /**
  * Prints the state of systemd units, in this order:
@@ -11,6 +11,7 @@ const PROPERTIES =
  *   ExecStart, otherwise 0.
  * - `argv=PID|BASE64` with the arguments of each unit's main process
  * - `former=PID|VERSION` for a kubelet whose binary was replaced after its start
+ * - `worker=PID|TICKS` for each child of haproxy's main process, with the child's start in clock ticks since boot
  * - the output of `systemctl show`, with an empty line between the units
  */
 export function units(names: readonly string[]): ReadCommand {
@@ -18,8 +19,22 @@ export function units(names: readonly string[]): ReadCommand {
   return readCommand('units', script(text, [PROPERTIES, ...names]));
 }
 
+/** Prints the last lines that a unit, or systemd about it, has logged within `seconds`. */
+export function serviceLog(unit: string, seconds: number): ReadCommand {
+  const text = shellFile(import.meta.url, './service-log.sh');
+  return readCommand('service-log', script(text, [unit, String(seconds)]));
+}
+
 /** `reload-or-restart` also starts a unit that does not run. */
-export type SystemctlVerb = 'daemon-reload' | 'enable' | 'disable' | 'start' | 'restart' | 'reload-or-restart' | 'stop';
+export type SystemctlVerb =
+  | 'daemon-reload'
+  | 'enable'
+  | 'disable'
+  | 'start'
+  | 'restart'
+  | 'reload-or-restart'
+  | 'reset-failed'
+  | 'stop';
 
 /**
  * Runs systemctl. Starts and restarts use `--no-block`, so that a hanging unit never holds the machine's lock file; the step itself waits for the unit.

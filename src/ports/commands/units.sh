@@ -40,6 +40,10 @@ while IFS= read -r line; do
           version=$("/proc/$process/exe" --version | cut -d ' ' -f 3)
           printf 'former=%s|%s\n' "$process" "${version#v}"
           ;;
+        */haproxy | */haproxy' (deleted)')
+          # In /proc/PID/stat, the parent is the 2nd field after the name, and the start time the 20th.
+          cat /proc/[0-9]*/stat 2>/dev/null | sed -nE "s/^[0-9]+ \(haproxy\) . $process( [^ ]+){17} ([0-9]+) .*/worker=$process|\2/p"
+          ;;
       esac
       ;;
   esac

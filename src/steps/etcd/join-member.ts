@@ -18,8 +18,9 @@ import { formerDataDir } from '../../state/former-data-dir.ts';
 import { countsInVain, lossOf } from '../../state/lost-member.ts';
 import { hasManifest, memberHealth } from '../../state/member-health.ts';
 import { isMember } from '../../state/new-member.ts';
-import { refuseEndedKubelet } from '../kubernetes/kubelet/restart-kubelet.ts';
+import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { must } from '../lib/must.ts';
+import { refuseEndedService } from '../lib/service.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { whenConnected } from '../lib/when-connected.ts';
 import { exchangeAnew, exchangeMember, makeManifest, placeMember, startApart } from './etcd-member.ts';
@@ -157,7 +158,7 @@ async function refuseEnded({ world, on }: Joining): Promise<void> {
 }
 
 async function promote(joining: Joining, id: string): Promise<void> {
-  const { world, view, on, through } = joining;
+  const { world, view, through } = joining;
   const isPromoted = async (): Promise<string | null> => {
     const promoted = await world.etcd.memberPromote(through, id, world.signal);
     if (promoted.is === 'ok') return null;
@@ -166,7 +167,7 @@ async function promote(joining: Joining, id: string): Promise<void> {
     return now?.isLearner === false ? null : promoted.message;
   };
   // The kubelet runs the learner by now, and etcd's answer does not show that the kubelet has ended.
-  await until(joining, 'gets no vote', isPromoted, () => refuseEndedKubelet(world, view, on));
+  await until(joining, 'gets no vote', isPromoted, () => refuseEndedService(world, view, kubeletUnit));
 }
 
 /** Polls `look` until it returns null, and rejects after the timeout `memberHealthy`. Any other result of `look` is the reason why the wait continues. `explain` may reject with a better reason. */

@@ -20,11 +20,12 @@ import { factOf, isUp, newerThan } from '../../state/fact.ts';
 import { isOtherMinor } from '../../state/former-kubelet.ts';
 import { restartReplacesEtcd } from '../../state/pod-cgroup.ts';
 import { etcdReplaced } from '../kubernetes/kubelet/pods-replaced.ts';
-import { kubeletStays, withRollback } from '../kubernetes/kubelet/restart-kubelet.ts';
+import { kubeletUnit } from '../kubernetes/kubelet/restart-kubelet.ts';
 import { fileChanges, folderChanges, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { previousFiles, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { letAnotherLead } from './leadership.ts';
 
@@ -78,9 +79,9 @@ export const kubeletService = defineStep({
     await mustBeOurs(world, view, on);
     const endsEtcd = restartEndsEtcd(view, on);
     if (endsEtcd) await letAnotherLead(world, view, on);
-    await must(world, systemctl('restart', [KUBELET]));
-    if (needsWait(view))
-      await withRollback(world, view, on, { path: paths.kubeletConfig, restart: () => kubeletStays(world, view, on) });
+    const previous = previousFiles(view, on, kubeletFiles(view, on));
+    if (needsWait(view)) await restartService(world, view, kubeletUnit, { previous });
+    else await must(world, systemctl('restart', [KUBELET]));
     if (endsEtcd) await etcdReplaced(world, view, on);
   },
 });

@@ -3,6 +3,7 @@ import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { hostId } from '../../model/ids.ts';
 import { manualClock } from '../../testing/manual-clock.ts';
+import { withServices } from '../../testing/services.ts';
 import { balancerFact, filesFact } from '../../testing/views/facts.ts';
 import { openVault, unit } from '../../testing/views/scene.ts';
 import { nodesView, stackedConfig } from '../../testing/views/stacked.ts';
@@ -91,7 +92,9 @@ describe('a machine that has the virtual IP', () => {
       const has = looks <= 2 || looks >= 6;
       return [done(has ? `address=host0|${VIRTUAL}/24\n` : '')];
     };
-    const host = { id: hostId('lb-1'), run: async () => done(), putFiles: async () => [], runAll };
+    const ran: unknown[] = [];
+    const run = async (command: unknown) => done(String(ran.push(command)));
+    const host = { id: hostId('lb-1'), run, putFiles: async () => [], runAll: withServices(() => ran.length, runAll) };
     const world = worldWith({ host, clock });
     const step = loadBalancer.bind({}, hostId('lb-1'));
     await clock.drive(step.apply(world, viewOf({ on: 'lb-1', listed: ['lb-1'], peers: ['10.77.0.40'] })));

@@ -3,6 +3,7 @@ import { paths } from '../../desired/paths.ts';
 import type { BalancerFact, BalancerUse, UnitFacts, View } from '../../facts/types.ts';
 import { hostId } from '../../model/ids.ts';
 import { manualClock } from '../../testing/manual-clock.ts';
+import { withServices } from '../../testing/services.ts';
 import { balancerFact, filesFact, machineFacts, type Placed } from '../../testing/views/facts.ts';
 import { absentVault, openVault, unit } from '../../testing/views/scene.ts';
 import { nodesView, stackedConfig } from '../../testing/views/stacked.ts';
@@ -69,7 +70,10 @@ async function applied(view: View, refuses?: string, did: string[] = [], routers
     clock: manualClock(),
     host: {
       id: on,
-      runAll: async () => [done('refused\n')],
+      runAll: withServices(
+        () => did.length,
+        async () => [done('refused\n')],
+      ),
       run: async ({ builder, argv }) => {
         const words = builder === 'systemctl' ? argv.slice(1) : argv.slice(4);
         did.push([builder, ...words].join(' '));

@@ -22,6 +22,7 @@ import { fileChanges } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { optionalHosts } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { addPackages } from '../machine/package-manager.ts';
@@ -43,7 +44,8 @@ interface Params {
 
 /**
  * Runs haproxy and keepalived as services. A new configuration is used only after the program itself has accepted it on that machine. A running program reloads
- * its configuration, and is never stopped. keelson does not change a configuration that somebody else has written.
+ * its configuration, and is never stopped. If haproxy fails, keepalived stays as it is. keelson does not change a configuration that somebody else has
+ * written.
  */
 export const loadBalancer = defineStep<Params, { among?: string; dead?: string }>({
   kind: 'load-balancer',
@@ -117,10 +119,14 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
         await must(world, disableServers(HAPROXY_SOCKET, HAPROXY_BACKEND, gone));
       if (unit?.enabled !== true) await must(world, systemctl('enable', [UNIT[program]]));
       const asItIs = fileChanges(factOf(view, on, 'files'), config).length === 0 && lacking.length === 0;
-      if (unit?.active !== 'active' || !asItIs || stale(view, on, program, unit))
-        await must(world, systemctl('reload-or-restart', [UNIT[program]]));
+      if (unit?.active === 'active' && asItIs && !stale(view, on, program, unit)) continue;
+      const listens = program === 'keepalived' && unit?.active !== 'active';
+      const service = { ...serviceOf(UNIT[program]), reloads: true } as const;
+      await restartService(world, view, service, {
+        previous: previousFiles(view, on, [config, ...others]),
+        ...(listens ? { meanwhile: () => listenWhileItDoes(world, view, on) } : {}),
+      });
     }
-    if (factOf(view, on, 'units').get(KEEPALIVED)?.active !== 'active') await listenWhileItDoes(world, view, on);
     if (beginsAnew(view, on, group)) await addressIsBack(world, balancerOf(view));
   },
 });

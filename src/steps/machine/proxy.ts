@@ -2,19 +2,23 @@ import { paths } from '../../desired/paths.ts';
 import { withoutProxy } from '../../desired/proxy.ts';
 import { loginsOf, passwordName } from '../../desired/registries.ts';
 import { CONTAINERD } from '../../desired/units.ts';
+import { parseTexts } from '../../facts/files.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { closeFile, removePaths } from '../../ports/commands/files.ts';
+import { ask } from '../../ports/answer.ts';
+import { closeFile, readSecretFiles, removePaths } from '../../ports/commands/files.ts';
 import { sweepFolders } from '../../ports/commands/reset.ts';
 import { systemctl } from '../../ports/commands/services.ts';
+import type { World } from '../../ports/world.ts';
 import { proxyDropIn, proxyVariables } from '../../render/proxy.ts';
 import { factOf, isThere, newerThan } from '../../state/fact.ts';
 import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { containerdService, type PreviousFile, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { markOf, withoutPassword } from './passwords.ts';
 
@@ -54,6 +58,8 @@ export const machineProxy = defineStep({
       await must(world, closeFile(paths.proxyDropIn));
       return;
     }
+    const runs = factOf(view, on, 'units').get(CONTAINERD)?.active === 'active';
+    const previous = runs ? await presentFiles(world, view, on) : [];
     if (dropIn === null) {
       await must(world, removePaths([paths.proxyVariables, paths.proxyDropIn]));
       await must(world, sweepFolders([], [paths.containerdDropIns]));
@@ -70,10 +76,19 @@ export const machineProxy = defineStep({
       ]);
     }
     await must(world, systemctl('daemon-reload'));
-    if (factOf(view, on, 'units').get(CONTAINERD)?.active === 'active')
-      await must(world, systemctl('restart', [CONTAINERD]));
+    if (runs) await restartService(world, view, containerdService, { previous });
   },
 });
+
+/** Reads the proxy's files for a rollback. The facts lack the variables, because they may contain a password. */
+async function presentFiles(world: World, view: View, on: HostId): Promise<PreviousFile[]> {
+  const own = [paths.proxyVariables, paths.proxyDropIn];
+  const texts = parseTexts((await ask(world.host, readSecretFiles(own), world.signal)).stdout);
+  return own.map((path) => {
+    const [text, fact] = [texts.get(path), factOf(view, on, 'files').at.get(path)];
+    return text === undefined || fact?.is !== 'file' ? path : { path, mode: fact.mode, content: new Secret(text) };
+  });
+}
 
 function proxyLogins({ desired }: View) {
   return loginsOf({ proxy: desired.config.spec.proxy });

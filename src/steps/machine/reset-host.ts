@@ -24,6 +24,7 @@ import { type Remains, remainsOf } from '../../state/reset-inventory.ts';
 import { endTimers } from '../lib/end-timers.ts';
 import { must, mustTell } from '../lib/must.ts';
 import { wordParam } from '../lib/params.ts';
+import { containerdService, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from '../load-balancer/balancer-owner.ts';
 import { closeSockets } from '../monitoring/metrics-ports.ts';
@@ -80,7 +81,7 @@ export const resetHost = defineStep<Params, Params>({
     await (remains.node === null
       ? endMember(world, view, remains, clear)
       : endNode(world, view, remains, remains.node, clear));
-    await removeSoftware(world, remains, socketPath(view.desired.criSocket));
+    await removeSoftware(world, view, remains, socketPath(view.desired.criSocket));
     await must(world, sweepFolders(sweptFolders, ownFolders(remains)));
     await must(world, forgetMachine(paths.record, paths.stateDirectory, ['/var/lib', '/usr', remains.dataDir]));
     if (remains.foreign.length > 0) world.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`);
@@ -234,7 +235,7 @@ async function endMember(
  * Removes keelson's software. The unit files are removed only after the services and their state. After an interruption, the unit files show keelson that it
  * has installed these programs.
  */
-async function removeSoftware(world: World, remains: Remains, socket: string): Promise<void> {
+async function removeSoftware(world: World, view: View, remains: Remains, socket: string): Promise<void> {
   const { containerd, files, packages, pki } = remains;
   if (containerd !== null) {
     // This folder records that the reset has already checked for other users' containers. An interrupted reset needs this record, because the check is
@@ -260,7 +261,7 @@ async function removeSoftware(world: World, remains: Remains, socket: string): P
     });
   for (const path of told(placed, 'kept')) world.note(`left in place, changed since keelson placed it: ${path}`);
   // The package's own containerd takes over again.
-  if (containerd === null && files.includes(paths.runtimeDropIn)) await must(world, systemctl('restart', [CONTAINERD]));
+  if (containerd === null && files.includes(paths.runtimeDropIn)) await restartService(world, view, containerdService);
 }
 
 /** Returns the values of all output lines in the form `WORD|value`. */

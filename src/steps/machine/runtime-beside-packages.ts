@@ -22,6 +22,7 @@ import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { containerdService, restartService } from '../lib/service.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { artefactOf } from './software.ts';
@@ -69,7 +70,10 @@ export const runtimeBesidePackages = defineStep({
     for (const file of files) await world.host.putArtefact(artefactOf(bundleOf(view), file), world.signal);
     await placeFiles(world, view, on, [dropIn(view)]);
     await must(world, systemctl('daemon-reload'));
-    await must(world, systemctl('restart', [CONTAINERD]));
+    // A rollback to the package's containerd removes the bundle's programs, too, because it would find the newer shim first.
+    const isFirst = !isThere(factOf(view, on, 'files'), paths.runtimeDropIn);
+    const previous = isFirst ? [paths.runtimeDropIn, ...files.map(({ install }) => install)] : [];
+    await restartService(world, view, containerdService, { previous });
     await mustServe(world, view, on);
     await must(world, removePaths([paths.runtimeTrial]));
   },

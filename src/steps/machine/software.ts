@@ -22,6 +22,7 @@ import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { containerdService, previousFiles, restartService } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { foreignSoftware } from './foreign-software.ts';
 
@@ -129,11 +130,12 @@ export const containerRuntime = defineStep({
     return needed(changes, restartRisk(view, on));
   },
   apply: async (_params, world, view, on) => {
-    await placeFiles(world, view, on, runtimeFiles(view, on));
+    const files = runtimeFiles(view, on);
+    await placeFiles(world, view, on, files);
     if (factOf(view, on, 'units').get(CONTAINERD)?.enabled !== true)
       await must(world, systemctl('enable', [CONTAINERD]));
     await must(world, systemctl('daemon-reload'));
-    await must(world, systemctl('restart', [CONTAINERD]));
+    await restartService(world, view, containerdService, { previous: previousFiles(view, on, files) });
   },
 });
 

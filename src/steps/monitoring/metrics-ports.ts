@@ -14,6 +14,7 @@ import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
 /** Opens the metrics of a machine's programs at the machine's own address, or closes them. No other program restarts. */
@@ -57,7 +58,8 @@ export const metricsPorts = defineStep({
       await must(world, systemctl('enable', sockets));
     }
     await must(world, systemctl('daemon-reload'));
-    if (wrong.length > 0) await must(world, systemctl('start', sockets));
+    for (const port of wrong)
+      await restartService(world, view, serviceOf(port.socket), { previous: previousFiles(view, on, filesOf(port)) });
   },
 });
 

@@ -1,16 +1,14 @@
 import { paths } from '../../desired/paths.ts';
-import { CONTAINERD } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';
 import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { factOf } from '../../state/fact.ts';
 import { isMarked } from '../../state/node-remains.ts';
 import { fileChanges } from '../lib/compare.ts';
-import { must } from '../lib/must.ts';
 import { placeFiles } from '../lib/place-files.ts';
+import { containerdService, previousFiles, restartService } from '../lib/service.ts';
 import type { Change } from '../lib/types.ts';
 import { importImages, missingImages, runtimeFiles } from '../machine/software.ts';
 import { lookAgain } from '../reboot/leave-machine.ts';
@@ -34,7 +32,7 @@ export async function configureRuntime(world: World, view: View, on: HostId, to:
   const now = await lookAgain(world, view, on);
   if (missingImages(now, on, software.bundle).length > 0) await importImages(world, now, on, software.bundle);
   await placeFiles(world, view, on, files);
-  await must(world, systemctl('restart', [CONTAINERD]));
+  await restartService(world, view, containerdService, { previous: previousFiles(view, on, files) });
 }
 
 function nextConfig(view: View, on: HostId, to: string): readonly FileSpec[] {

@@ -73,11 +73,10 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     if (joining.length > 0) await world.vault.saveJoining(stillJoining(joining, wanted, gone));
     if (!keep && !skipsWorkers(view) && toldSince(view) !== null) await world.vault.saveTold(null);
     // The host keys are removed last, because keelson needs them to connect to machines that are still leaving.
-    const known = gone.flatMap(({ host, address }) => [
-      address,
-      ...beforeOf(view).flatMap(({ name, ssh }) => (name === host && ssh?.address !== undefined ? [ssh.address] : [])),
-    ]);
-    const forgotten = known.filter((address) => !isStillUsed(view, address));
+    const recordedNow = addressesOf(wanted.hosts);
+    const former = addressesOf(beforeOf(view)).filter((address) => !recordedNow.includes(address));
+    const known = new Set([...gone.map(({ address }) => address), ...former]);
+    const forgotten = [...known].filter((address) => !isStillUsed(view, address));
     if (forgotten.length > 0) await world.vault.forgetHostKeys(forgotten);
   },
 });
@@ -91,6 +90,10 @@ export function unlistedIn(view: View): readonly HostId[] {
   return joiningBefore(view)
     .map(({ name }) => name)
     .filter((name) => !view.desired.machines.some(({ id }) => id === name));
+}
+
+function addressesOf(hosts: readonly InventoryHost[]): readonly string[] {
+  return hosts.flatMap(({ address, ssh }) => (ssh?.address === undefined ? [address] : [address, ssh.address]));
 }
 
 /** Whether a machine in cluster.yaml has this address, or is reached through it. */

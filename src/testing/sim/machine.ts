@@ -88,6 +88,8 @@ export class SimMachine {
   up = true;
   files = new Map<string, SimFile>();
   units = new Map<string, SimUnit>();
+  /** A fault, by unit: the service fails while the file at `path` matches `text`, and `logs` why. */
+  readonly rejects = new Map<string, { path: string; text: RegExp; logs: string }>();
   images = new Set<string>();
   /** The packages on hold, which system updates do not change. */
   held = new Set<string>();

@@ -40,6 +40,7 @@ export const nodeHandlers = {
             .update(`${argv.join('\0')}\0`)
             .digest('hex')}`,
         ]),
+        `address=${m.address}`,
         ...(start === null ? [] : [`server=${start}|0|0`]),
       ]),
     );
@@ -60,6 +61,7 @@ export const nodeHandlers = {
       ]),
     );
   },
+  'service-log': (m, c) => ok(m.rejects.get(args(c)[0] ?? '')?.logs ?? ''),
   // Nothing to do, because the pod subnet of a simulated node never changes.
   'leave-former-subnet': () => ok(),
   'apply-sysctls': (m, c) => {

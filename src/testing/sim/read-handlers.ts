@@ -269,6 +269,8 @@ function unitBlock(m: SimMachine, name: string, uptime: number, world: HandlerWo
     `NeedDaemonReload=${needsReload(m, name) ? 'yes' : 'no'}`,
     `MainPID=${running ? unit.pid : 0}`,
     `ExecMainStartTimestampMonotonic=${running ? Math.round((unit.startedAt - seconds(world) + uptime) * 1e6) : 0}`,
+    // The value is rounded to 10 µs, so that floating-point errors do not look like a reload.
+    `StateChangeTimestampMonotonic=${running ? Math.round((unit.startedAt - seconds(world) + uptime) * 1e5) * 10 : 0}`,
     ...(exec === ''
       ? []
       : [

@@ -1,4 +1,5 @@
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
+import { paths } from '../../desired/paths.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { KEEPALIVED_CONFIG } from './keepalived.ts';
 import type { SimMachine } from './machine.ts';
@@ -121,7 +122,10 @@ export function control(machine: SimMachine, verb: string, name: string, wallMs:
   const isActive = unitOf(machine, name).state === 'active';
   if (verb === 'restart' || ((verb === 'start' || verb === 'reload-or-restart') && !isActive))
     start(machine, name, wallMs);
-  else if (verb === 'reload-or-restart') {
+  else if (verb === 'reload-or-restart' && isRejected(machine, name)) {
+    // After a failed reload, haproxy's old worker still serves. keepalived exits, and systemd does not restart it.
+    if (name === 'keepalived.service') control(machine, 'stop', name, wallMs);
+  } else if (verb === 'reload-or-restart') {
     // A reload makes the running service read its configuration files again.
     const unit = unitOf(machine, name);
     const readAtStart = new Map(
@@ -142,9 +146,12 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
   const refused = kubelet !== undefined && (isStranger(machine, wallMs) || isRefused(machine, kubelet, text ?? ''));
   const reads = !refused && (config === null || (text === undefined ? !config.needed : !REFUSED.test(text)));
   // A timer or socket has no program of its own, so it can always start.
-  const runs = (!name.endsWith('.service') || machine.files.has(program)) && reads;
+  const runs = (!name.endsWith('.service') || machine.files.has(program)) && reads && !isRejected(machine, name);
   if (runs && name === 'containerd.service' && !machine.files.has(CONTAINERD_DATABASE))
     machine.putFile(CONTAINERD_DATABASE, '', '644', wallMs / 1000);
+  if (runs && kubelet !== undefined)
+    for (const { path, content } of checkpointsOf(text ?? ''))
+      if (!machine.files.has(path)) machine.putFile(path, content, '600', wallMs / 1000);
   machine.units.set(name, {
     ...unit,
     loaded,
@@ -160,6 +167,20 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
   });
 }
 
+function isRejected(machine: SimMachine, name: string): boolean {
+  const { path = '', text } = machine.rejects.get(name) ?? {};
+  return text?.test(machine.files.get(path)?.content ?? '') === true;
+}
+
+/** Returns the checkpoints that a kubelet with this configuration writes. It exits if it finds one with another policy. */
+function checkpointsOf(config: string): { path: string; content: string }[] {
+  const policies = [
+    [paths.cpuCheckpoint, /^cpuManagerPolicy: (\w+)/m.exec(config)?.[1] ?? 'none'],
+    [paths.memoryCheckpoint, /^memoryManagerPolicy: (\w+)/m.exec(config)?.[1] ?? 'None'],
+  ] as const;
+  return policies.map(([path, policyName]) => ({ path, content: JSON.stringify({ policyName }) }));
+}
+
 function nameAtStart(machine: SimMachine): string {
   const flags = machine.files.get(KUBELET_FLAGS)?.content ?? '';
   return /--hostname-override=([^\s"]+)/.exec(flags)?.[1] ?? machine.hostname ?? machine.id;
@@ -173,6 +194,8 @@ function isStranger(machine: SimMachine, wallMs: number): boolean {
 
 /** Whether the kubelet refuses to start because of an unknown flag, which an older kubeadm or an administrator has set, or because of its configuration. */
 function isRefused(machine: SimMachine, version: string, config: string): boolean {
+  if (checkpointsOf(config).some(({ path, content }) => (machine.files.get(path)?.content ?? content) !== content))
+    return true;
   const flags = `${machine.files.get(KUBELET_FLAGS)?.content ?? ''} ${extraFlags(machine)}`;
   return refusedByKubelet(version, flags) !== null || refusedKubeletConfig(version, config) !== null;
 }

@@ -1,3 +1,4 @@
+import { paths } from '../../../src/desired/paths.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { planReset, type ResetRequest, runReset } from '../../../src/operations/reset.ts';
 import { refused, type Subject } from '../../../src/operations/run.ts';
@@ -62,6 +63,9 @@ function differences(before: SimMachine, now: SimMachine, { source }: Shape): st
     if (old === undefined && file.type === 'directory' && SYSTEM_FOLDERS.test(path)) continue;
     // Packages stay installed.
     if (old === undefined && source === 'packages' && /^\/(?:usr|var\/lib\/containerd)(?:\/|$)/.test(path)) continue;
+    // A preinstalled kubelet of an etcd machine keeps its own state, as reset.md says.
+    const keepsState = source === 'preinstalled' && now.id.startsWith('etcd');
+    if (keepsState && ['/var/lib/kubelet', paths.cpuCheckpoint, paths.memoryCheckpoint].includes(path)) continue;
     if (old === undefined) found.push(`${path} is left`);
     else if (old.content !== file.content || old.mode !== file.mode) found.push(`${path} is not as it was`);
   }

@@ -6,7 +6,7 @@ import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-run
 import { mendable } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { isThere } from '../../../state/fact.ts';
-import { flagsWithNodeName, formerAddress, wrongNodeName } from '../../../state/kubelet-flags.ts';
+import { flagsWithNodeName, hasMoved, wrongNodeName } from '../../../state/kubelet-flags.ts';
 import { machineFacts } from '../../../state/reboot.ts';
 import { changeOn, hasOldKubelet, isUnfinished, workersBehind } from '../../../state/workers-behind.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
@@ -130,8 +130,7 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
   const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
   const named = [own, ...keepNodeName(view, on, own, add)];
   const started = isHalfUpgraded ? named : [add(nodeKubelet, on, named, 'kubeadm configures and starts it')];
-  const kubelet =
-    formerAddress(view, on) === null ? started : [add(nodeAddress, on, started, 'cluster.yaml has moved it')];
+  const kubelet = hasMoved(view, on) ? [add(nodeAddress, on, started, 'cluster.yaml has moved it')] : started;
   const why = 'kubeadm reads them each time that it runs';
   const patched = concernPatches(view, on) ? [add(kubeadmPatches, on, kubelet, why)] : kubelet;
   return { software, ready: giveFiles(view, on, patched, add) };
@@ -145,7 +144,7 @@ function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly
   if (flagsWithNodeName(view, on) === null && wrongNodeName(view, on) === null) return [];
   const key = add(nodeName, on, [after], 'a host name can change at any boot');
   const isNamedRight = machineFacts(view, on)?.hostname.toLowerCase() === nodeOf(view, on).name;
-  return isNamedRight && changeOn(view, on) === null && formerAddress(view, on) === null ? [] : [key];
+  return isNamedRight && changeOn(view, on) === null && !hasMoved(view, on) ? [] : [key];
 }
 
 /** Configures containerd if it comes from a package. A containerd from a bundle is already configured. */

@@ -11,6 +11,7 @@ import { foreignNodes } from '../../refusals/foreign-nodes.ts';
 import { founding } from '../../refusals/founding.ts';
 import { foundingMembers } from '../../refusals/founding-members.ts';
 import { joiningData } from '../../refusals/joining-data.ts';
+import { kubeletCheckpoints } from '../../refusals/kubelet-checkpoints.ts';
 import { leaving } from '../../refusals/leaving.ts';
 import { lostData } from '../../refusals/lost-data.ts';
 import { lostQuorum } from '../../refusals/lost-quorum.ts';
@@ -62,5 +63,6 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   upgradeInRotation,
   settingChanges,
   unverifiedKubelets,
+  kubeletCheckpoints,
   encryptionChanges,
 ];

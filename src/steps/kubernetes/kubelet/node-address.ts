@@ -1,11 +1,12 @@
 import { paths } from '../../../desired/paths.ts';
 import { KUBELET } from '../../../desired/units.ts';
 import type { View } from '../../../facts/types.ts';
+import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { listAll } from '../../../ports/kube-list.ts';
-import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
+import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
-import { flagsWithAddress } from '../../../state/kubelet-flags.ts';
+import { flagsWithAddress, flannelAddress } from '../../../state/kubelet-flags.ts';
 import { fileChanges, needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
@@ -14,8 +15,6 @@ import { noApiServer } from '../control-plane/api-server.ts';
 import { runningConfig } from './node-kubelet.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
-/** The annotation with the address to which other nodes send this node's pod traffic. flannel sets it only when it starts. */
-const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
 const POD = { apiVersion: 'v1', kind: 'Pod' } as const;
 
 /** Gives a worker's kubelet, and then its flannel pod, the new address of the machine. kube-proxy follows the Node by itself. */
@@ -40,8 +39,9 @@ export const nodeAddress = defineStep({
   },
   apply: async (_params, world, view, on) => {
     const file = flagsWithAddress(view, on);
-    if (file !== null) await placeFiles(world, view, on, [file]);
-    if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on));
+    const written = file === null ? [] : [file];
+    if (file !== null) await placeFiles(world, view, on, written);
+    if (kubeletChanges(view, on).length > 0) await restartKubelet(world, view, on, runningConfig(view, on), written);
     if (!isFlannelBehind(view, on)) return;
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
@@ -49,8 +49,14 @@ export const nodeAddress = defineStep({
     const namespace = 'kube-flannel';
     const selection = { namespace, labels: 'app=flannel', fields: `spec.nodeName=${nodeOf(view, on).name}` };
     const pods = await listAll(world.kube, call, POD, selection);
-    for (const { metadata } of pods.is === 'ok' ? pods.objects : [])
-      await world.kube.remove(call, { ...POD, namespace, name: metadata.name });
+    const remove = (name: string) => world.kube.remove(call, { ...POD, namespace, name });
+    const answers =
+      pods.is === 'ok' ? await Promise.all(pods.objects.map(({ metadata }) => remove(metadata.name))) : [pods];
+    for (const answer of answers) {
+      if (!('message' in answer)) continue;
+      const message = `the API server refused to delete the flannel pod of ${on}: ${answer.message}`;
+      throw new KeelsonError('kube.refused', message, { host: on });
+    }
   },
 });
 
@@ -63,7 +69,6 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
 }
 
 function isFlannelBehind(view: View, on: HostId): boolean {
-  const { name, address } = nodeOf(view, on);
-  const published = nodeFactOf(view, name)?.annotations[FLANNEL_ADDRESS] ?? address;
-  return view.desired.config.spec.network.cni.kind === 'flannel' && published !== address;
+  const { address } = nodeOf(view, on);
+  return (flannelAddress(view, on) ?? address) !== address;
 }

@@ -15,13 +15,14 @@ import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
 import { fileChanges } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { POLL_MS, STARTS_MS } from '../../lib/service.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
-import { POLL_MS, restartKubelet, STARTS_MS, withRollback } from './restart-kubelet.ts';
+import { restartKubelet } from './restart-kubelet.ts';
 
 /**
  * Runs a node's kubelet with the settings of spec.kubelet, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
@@ -60,8 +61,7 @@ export const nodeKubeletConfig = defineStep({
     await othersStay(world, view, on);
     await recordTold(world, view);
     await placeFiles(world, view, on, [file]);
-    const restart = () => restartKubelet(world, view, on, file.content);
-    await withRollback(world, view, on, { path: file.path, restart });
+    await restartKubelet(world, view, on, file.content, [file]);
   },
 });
 

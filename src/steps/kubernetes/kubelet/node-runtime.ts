@@ -16,6 +16,7 @@ import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
+import { containerdService, previousFiles, restartService } from '../../lib/service.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 
 /**
@@ -61,10 +62,11 @@ export const nodeRuntime = defineStep({
     return needed(changes, restartRisk(view, on));
   },
   apply: async (_params, world, view, on) => {
-    if (!keepsContainerdConfig(view, on)) await placeFiles(world, view, on, [runtimeConfig(view, on)]);
+    const files = keepsContainerdConfig(view, on) ? [] : [runtimeConfig(view, on)];
+    if (files.length > 0) await placeFiles(world, view, on, files);
     if (factOf(view, on, 'units').get(CONTAINERD)?.enabled !== true)
       await must(world, systemctl('enable', [CONTAINERD]));
-    await must(world, systemctl('restart', [CONTAINERD]));
+    await restartService(world, view, containerdService, { previous: previousFiles(view, on, files) });
   },
 });
 

@@ -1,0 +1,193 @@
+import { patienceOf } from '../../config/patience.ts';
+import { CONTAINERD } from '../../desired/units.ts';
+import { serviceError } from '../../diagnosis/last-words.ts';
+import { askFact } from '../../facts/probe.ts';
+import { unitsProbe } from '../../facts/services.ts';
+import type { UnitFacts, View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { FileSpec } from '../../model/file.ts';
+import type { HostId } from '../../model/ids.ts';
+import { plainText } from '../../model/text.ts';
+import { ask, ifTold } from '../../ports/answer.ts';
+import { removePaths } from '../../ports/commands/files.ts';
+import { serviceLog, systemctl } from '../../ports/commands/services.ts';
+import { isFounded } from '../../ports/vault.ts';
+import type { World } from '../../ports/world.ts';
+import { factOf, isThere, isUp } from '../../state/fact.ts';
+import { must } from './must.ts';
+import { placeFiles } from './place-files.ts';
+import { waitUntil } from './wait.ts';
+
+/** A systemd unit that a step restarts. */
+export interface Service {
+  unit: string;
+  /** The service's name in messages. */
+  name: string;
+  code: 'kubelet.ends' | 'service.ends';
+  /** Set if a running service is reloaded instead of restarted. */
+  reloads?: true;
+  /** How long the service must run to count as started. */
+  staysMs: (view: View) => number;
+  /** Reads why the service has failed within the last `seconds`. */
+  log: (world: World, seconds: number) => Promise<{ reason: string; output?: string }>;
+}
+
+/**
+ * Describes a service that tells systemd when it is ready, so that a short wait is enough. A bootstrap saves even that wait, because nothing depends on the
+ * service yet, and the next steps use it.
+ */
+export function serviceOf(unit: string): Service {
+  return {
+    unit,
+    name: unit.replace(/\.service$/, ''),
+    code: 'service.ends',
+    staysMs: ({ desired }) => (isFounded(desired.cluster.phase) && unit.endsWith('.service') ? 2_000 : 0),
+    log: async (world, seconds) => {
+      const answer = await ifTold(ask(world.host, serviceLog(unit, seconds), world.signal));
+      const output = plainText(answer?.stdout.trim() ?? '', 16_000);
+      return { reason: serviceError(output.split('\n')), ...(output === '' ? {} : { output }) };
+    },
+  };
+}
+
+export const containerdService = serviceOf(CONTAINERD);
+
+/** A file as it was before a step changed it. A path alone stands for a file that did not exist. */
+export type PreviousFile = FileSpec | string;
+
+/** Returns the previous state of those `files` that the step changes. The facts must hold their content. */
+export function previousFiles(view: View, on: HostId, files: readonly FileSpec[]): PreviousFile[] {
+  const found = factOf(view, on, 'files');
+  return files.flatMap(({ path, content: next }): PreviousFile[] => {
+    const [content, fact] = [found.text.get(path), found.at.get(path)];
+    if (!isThere(found, path)) return [path];
+    return content === undefined || content === next || fact?.is !== 'file' ? [] : [{ path, content, mode: fact.mode }];
+  });
+}
+
+interface Restart {
+  /** The files to restore if the service ran before, and fails now. */
+  previous?: readonly PreviousFile[];
+  /** Runs while the service starts. */
+  meanwhile?: () => Promise<void>;
+}
+
+/**
+ * Restarts or reloads a service, and waits until it stays up. If it does not, the function restores the previous files, restarts the service with them, and
+ * rejects with the service's last log lines.
+ */
+export async function restartService(
+  world: World,
+  view: View,
+  service: Service,
+  { previous = [], meanwhile }: Restart = {},
+): Promise<void> {
+  const on = world.host.id;
+  const begun = world.clock.monotonicMs();
+  const before = await restart(world, view, service);
+  await meanwhile?.();
+  const problem = await problemOf(world, view, service, before);
+  if (problem === null) return;
+  const error = await failure(world, service, problem, begun);
+  if (previous.length === 0 || !isUp(factOf(view, on, 'units').get(service.unit))) throw error;
+  await restore(world, view, previous);
+  const left = await problemOf(world, view, service, await restart(world, view, service));
+  throw new KeelsonError(error.code, `${error.message}. ${AFTER_ROLLBACK[left ?? 'none']}`, error.details);
+}
+
+/** Rejects if the service is known to be down, and does not come back. */
+export async function refuseEndedService(world: World, view: View, service: Service): Promise<void> {
+  const begun = world.clock.monotonicMs();
+  const unit = await ifTold(unitOf(world, view, service));
+  if (unit === null || unit === undefined || isUp(unit)) return;
+  const problem = await problemOf(world, view, service, undefined);
+  if (problem !== null) throw await failure(world, service, problem, begun);
+}
+
+/** `unloaded` means that a reload has failed, and the old process still serves. */
+type Problem = 'exits' | 'unloaded';
+
+const PROBLEMS = { exits: 'does not stay up', unloaded: 'has failed to reload' } as const;
+const AFTER_ROLLBACK = {
+  none: 'It runs again with its previous configuration',
+  exits: 'It exits with its previous configuration, too',
+  unloaded: 'Its previous configuration is restored, and the old process still runs',
+} as const;
+
+async function failure(world: World, service: Service, problem: Problem, begun: number): Promise<KeelsonError> {
+  const host = world.host.id;
+  const { reason, ...details } = await service.log(world, Math.ceil((world.clock.monotonicMs() - begun) / 1000) + 1);
+  const message = `${service.name} on ${host} ${PROBLEMS[problem]}`;
+  return new KeelsonError(service.code, reason === '' ? message : `${message}: ${reason}`, { host, ...details });
+}
+
+async function restore(world: World, view: View, previous: readonly PreviousFile[]): Promise<void> {
+  const added = previous.filter((file) => typeof file === 'string');
+  const changed = previous.filter((file) => typeof file !== 'string');
+  world.note(`rolling back ${[...changed.map(({ path }) => path), ...added].join(', ')}`);
+  if (changed.length > 0) await placeFiles(world, view, world.host.id, changed);
+  if (added.length > 0) await must(world, removePaths(added));
+  await must(world, systemctl('daemon-reload'));
+}
+
+async function unitOf(world: World, view: View, { unit }: Service): Promise<UnitFacts | undefined> {
+  return (await askFact(world.host, unitsProbe, view.desired, world.signal)).get(unit);
+}
+
+/** Returns the unit's state before the restart. The step's facts may be outdated, because a package that the step has installed starts its service. */
+async function restart(world: World, view: View, service: Service): Promise<UnitFacts | undefined> {
+  const before = (await ifTold(unitOf(world, view, service))) ?? factOf(view, world.host.id, 'units').get(service.unit);
+  // systemd refuses to start a unit that has reached its start limit.
+  if (before?.active === 'failed') await must(world, systemctl('reset-failed', [service.unit]));
+  await must(world, systemctl(service.reloads ? 'reload-or-restart' : 'restart', [service.unit]));
+  return before;
+}
+
+export const STARTS_MS = 60_000;
+export const POLL_MS = 500;
+/** haproxy tries for about two seconds to bind its ports, and then gives the reload up. */
+const RELOADS_MS = 15_000;
+/** After this many exits the wait ends early, so that a rollback comes before Kubernetes marks the node as NotReady. */
+const EXITS = 3;
+
+/**
+ * Waits until a new process, or a reloaded one, stays up. A successful `systemctl` proves nothing: a crash-looping service looks healthy for a moment after
+ * each start, and a service stays active after a failed reload.
+ */
+async function problemOf(
+  world: World,
+  view: View,
+  service: Service,
+  before: UnitFacts | undefined,
+): Promise<Problem | null> {
+  const instanceOf = (unit: UnitFacts | undefined): string | null =>
+    unit?.active === 'active' ? `${unit.mainPid} ${service.reloads ? unit.generation : ''}` : null;
+  const old = instanceOf(before);
+  const isReload = service.reloads === true && old !== null;
+  const staysMs = service.staysMs(view) * patienceOf(view.desired.config).starts;
+  let runs = { instance: old, since: 0 };
+  let exits = { count: 0, isDown: false };
+  let stays = false;
+  world.note(`waiting for ${service.name}`);
+  const wait = { withinMs: isReload ? RELOADS_MS : STARTS_MS, everyMs: { from: 100, to: POLL_MS }, mayStop: false };
+  await waitUntil(world, wait, async () => {
+    const unit = await ifTold(unitOf(world, view, service));
+    if (unit === null) return 'its state is unknown';
+    const [instance, now] = [instanceOf(unit), world.clock.monotonicMs()];
+    const isDown = unit?.sub === 'auto-restart';
+    exits = { count: exits.count + Number(isDown && !exits.isDown), isDown };
+    if (instance !== runs.instance) runs = { instance, since: now };
+    // A failed reload sets the generation to 0.
+    stays = instance !== null && instance !== old && unit?.generation !== 0 && now - runs.since >= staysMs;
+    return stays || exits.count >= EXITS || hasEnded(unit) ? null : 'it does not stay up';
+  });
+  if (stays) return null;
+  // This read rejects if the state is still unknown, so that no rollback rests on a guess.
+  const last = await unitOf(world, view, service);
+  return isReload && last?.active === 'active' && last.mainPid === before?.mainPid ? 'unloaded' : 'exits';
+}
+
+/** Whether the unit is down, and systemd will not start it again. keepalived's unit has no `Restart=`. */
+function hasEnded(unit: UnitFacts | undefined): boolean {
+  return (unit?.active === 'failed' || unit?.active === 'inactive') && unit.hasJob !== true;
+}
