@@ -25,7 +25,7 @@ export interface AptRepository {
   readonly url: string;
   /** The public key, armoured. */
   readonly signingKey: string;
-  /** The folder that is served. */
+  /** The directory that is served. */
   readonly directory: string;
   /** One line for each request so far: status and path. */
   readonly requests: () => string[];

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 
-// apt-repository.ts starts this program. It serves the files of one folder under /deb/ at one address, writes its port to a file, and writes a line for each
+// apt-repository.ts starts this program. It serves the files of one directory under /deb/ at one address, writes its port to a file, and writes a line for each
 // request to standard output.
 const [directory = '', address = '', portFile = ''] = process.argv.slice(2);
 
@@ -32,7 +32,7 @@ function answer(request: IncomingMessage, response: ServerResponse): number {
   return 200;
 }
 
-/** The folder is flat, so a plain name is the only path there is. */
+/** The directory is flat, so a plain name is the only path there is. */
 function fileOf(url: string): string | undefined {
   try {
     const name = /^\/deb\/(?:\.\/)?([A-Za-z0-9][\w.+~-]*)$/.exec(decodeURIComponent(url))?.[1];

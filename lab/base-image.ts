@@ -101,7 +101,7 @@ export const suites = { 12: 'bookworm', 13: 'trixie' } as const;
 
 export type DebianRelease = keyof typeof suites;
 
-/** Returns the folder of a release's base file system, which may not be built yet. */
+/** Returns the directory of a release's base file system, which may not be built yet. */
 export function baseDirectory(release: DebianRelease = 12): string {
   const suite = suites[release];
   const recipe = { revision: 2, suite, packages, masked, disabled, disabledTimers, labUnit, earlyScript };
@@ -112,7 +112,7 @@ export function baseDirectory(release: DebianRelease = 12): string {
   return join(cacheDirectory(), 'base', digest);
 }
 
-/** Returns the folder of the base file system, and builds it first where it is missing (about a minute). */
+/** Returns the directory of the base file system, and builds it first where it is missing (about a minute). */
 export async function ensureBase(progress: (line: string) => void, release: DebianRelease = 12): Promise<string> {
   return ensureFileSystem({ directory: baseDirectory(release), release, packages, adapt: forContainers }, progress);
 }

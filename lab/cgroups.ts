@@ -86,7 +86,7 @@ export function makeGroups(trees: CgroupTrees, lab: string, group: string): void
 }
 
 /**
- * The share of the processors that all machines have together, as many times that of one session of this computer. With the default, ten machines would get as
+ * The share of the CPUs that all machines have together, as many times that of one session of this computer. With the default, ten machines would get as
  * little as a single compiler beside them, and their etcd would lose its leader.
  */
 const SHARE = 4;
@@ -96,7 +96,7 @@ function makeVersion1(directory: string): void {
   const shares = join(directory, 'cpu.shares');
   if (directory.endsWith(`/${top}`) && existsSync(shares)) writeFileSync(shares, String(SHARE * 1024));
   if (!existsSync(join(directory, 'cpuset.cpus'))) return;
-  // A new cpuset has no processors, and nothing can join it.
+  // A new cpuset has no CPUs, and nothing can join it.
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     writeFileSync(join(directory, file), readFileSync(join(dirname(directory), file), 'utf8'));
   }
@@ -204,7 +204,7 @@ export async function removeGroups(trees: CgroupTrees, lab: string, group?: stri
     try {
       rmdirSync(join(tree, top)); // only the last lab's removal succeeds
     } catch {
-      // another lab exists, or the folder never did
+      // another lab exists, or the directory never did
     }
   }
 }

@@ -84,7 +84,7 @@ function removeContainerLocks(directory: string): void {
   }
 }
 
-/** Removes the folders that a killed systemd-nspawn leaves. */
+/** Removes the directories that a killed systemd-nspawn leaves. */
 function removePropagationFolders(lab: string): void {
   const parent = '/run/systemd/nspawn/propagate';
   const { namespacePrefix } = kernelNames(lab);
@@ -129,6 +129,6 @@ async function lockSoon(lab: string): Promise<FileLock | undefined> {
 
 function isAbandoned(lab: string): boolean {
   const state = readState(lab);
-  if (state === undefined) return existsSync(labPaths(lab).directory); // a folder without a state: its removal was interrupted
+  if (state === undefined) return existsSync(labPaths(lab).directory); // a directory without a state: its removal was interrupted
   return state.owner !== undefined && !isAlive(state.owner);
 }

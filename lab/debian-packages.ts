@@ -40,7 +40,7 @@ ${reloadUnits}if [ -d /run/systemd/system ]; then deb-systemd-invoke start conta
 
 /**
  * Returns the packages of the Kubernetes repository and of containerd, with contents, dependencies and modes as in the real ones. kubeadm's drop-in belongs to
- * kubeadm, the kubelet's unit has mode 0600 and is not enabled, and hidden files keep empty folders alive. kubectl is included when the bundle has
+ * kubeadm, the kubelet's unit has mode 0600 and is not enabled, and hidden files keep empty directories alive. kubectl is included when the bundle has
  * it.
  */
 export function packagesOf(bundle: Bundle): DebianPackage[] {
@@ -113,7 +113,7 @@ const revision = 1;
 /** The source of the machines' containerd: the bundle, or the package of this computer's Debian or of Debian 13, with everything in it. */
 export type ContainerdFrom = 'bundle' | 'debian' | 'debian-13';
 
-/** Returns a folder with the packages and their index (`Packages`), which are made once for each bundle. */
+/** Returns a directory with the packages and their index (`Packages`), which are made once for each bundle. */
 export async function ensureDebianPackages(
   bundleDirectory: string,
   containerd: ContainerdFrom,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 interface ForLab {
   identityFile: string;
-  /** The folder of the bundle; null when there is none yet. */
+  /** The directory of the bundle; null when there is none yet. */
   bundle: string | null;
   machines: readonly { name: string; address: string }[];
   software: 'bare' | 'images' | 'preinstalled';

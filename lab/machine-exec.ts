@@ -8,7 +8,7 @@ export interface ExecOptions extends Pick<CommandOptions, 'stdin' | 'timeoutMs'>
   readonly allowFailure?: boolean;
 }
 
-/** Arguments: the file, its mode, its folder. */
+/** Arguments: the file, its mode, its directory. */
 export const writeFileScript =
   'mkdir -p -- "$3" && umask 077 && cat >"$1.new" && chmod "$2" "$1.new" && mv -fT -- "$1.new" "$1"';
 const machineEnvironment = { HOME: '/root', LANG: 'C.UTF-8', LOGNAME: 'root', USER: 'root' };

@@ -59,7 +59,7 @@ export interface Machine {
   /** Runs a command in the machine as root, and needs SSH only for a machine with its own kernel. While the machine is off, the command has the machine's disk as root directory. */
   readonly exec: (argv: readonly [string, ...string[]], options?: ExecOptions) => Promise<CommandOutput>;
   readonly readFile: (path: string) => Promise<string>;
-  /** Writes a file, and the folders above it. */
+  /** Writes a file, and the directories above it. */
   readonly writeFile: (path: string, content: string | Uint8Array, mode?: number) => Promise<void>;
   readonly addUser: (user: NewUser) => Promise<void>;
 }

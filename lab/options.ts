@@ -18,10 +18,10 @@ export interface LabOptions {
   readonly machines: readonly MachineSpec[];
   /**
    * `bare`: Debian with systemd and sshd (default). `images`: also the images of `bundle` in containerd's store, as if
-   * they had been pulled, but no program. `preinstalled`: both programs and images.
+   * they had been pulled, but no program. `preinstalled`: both binaries and images.
    */
   readonly software?: Software['kind'];
-  /** The folder of a bundle; needed for all but `bare`. */
+  /** The directory of a bundle; needed for all but `bare`. */
   readonly bundle?: string;
   /** The lab's network, such as 10.77.0.0/24. By default it is that of the first given address, or else a free one. */
   readonly subnet?: string;

@@ -2,13 +2,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { LabError } from './errors.ts';
 import { kernelNames, labPaths } from './paths.ts';
 
-// A lab's kernel objects are named after the lab alone, but each user's cache has its own labs. So the bridge has the lab's folder as its alias, which shows
+// A lab's kernel objects are named after the lab alone, but each user's cache has its own labs. So the bridge has the lab's directory as its alias, which shows
 // the cache that the lab belongs to. The bridge is made first and removed with the rest.
 
-/** Returns the folder of the lab that runs under this name from another cache, or undefined where there is none. */
+/** Returns the directory of the lab that runs under this name from another cache, or undefined where there is none. */
 export function foreignFolder(lab: string, alias: (bridge: string) => string = readAlias): string | undefined {
   const folder = alias(kernelNames(lab).bridge);
-  // When that folder is gone, no other cache can remove the rest of the lab.
+  // When that directory is gone, no other cache can remove the rest of the lab.
   return folder === '' || folder === labPaths(lab).directory || !existsSync(folder) ? undefined : folder;
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** Returns the folder for everything that the lab builds and runs. It is outside of any checkout. */
+/** Returns the directory for everything that the lab builds and runs. It is outside of any checkout. */
 export function cacheDirectory(env: NodeJS.ProcessEnv = process.env): string {
   const chosen = env.KEELSON_CACHE;
   return chosen === undefined || chosen === '' ? join(homedir(), '.cache', 'keelson') : resolve(chosen);
@@ -43,7 +43,7 @@ export function labPaths(lab: string, cache = cacheDirectory()): LabPaths {
   return {
     directory,
     stateFile: join(directory, 'lab.json'),
-    // The lock is beside the folder, not in it, so that a process can remove the folder and still hold the lock.
+    // The lock is beside the directory, not in it, so that a process can remove the directory and still hold the lock.
     lockFile: join(labsDirectory(cache), `.${lab}.lock`),
     identityFile: join(directory, 'id_ed25519'),
     knownHosts: join(directory, 'known_hosts'),

@@ -45,7 +45,7 @@ describe('preinstalled machines', () => {
 
   const machines = ['plain', 'etcd-disk', 'root-disk'];
 
-  it.each(machines)('%s has the programs of the bundle, and containerd runs with its images', async (name) => {
+  it.each(machines)('%s has the binaries of the bundle, and containerd runs with its images', async (name) => {
     const machine = lab.machine(name);
     const version = await machine.exec(['kubeadm', 'version', '-o', 'short']);
     expect(version.stdout.trim()).toBe(bundle.kubernetesVersion);

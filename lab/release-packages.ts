@@ -4,7 +4,7 @@ import { debianMirror } from './apt-sources.ts';
 import { type DebianRelease, ensureBase, suites } from './base-image.ts';
 import { run } from './command.ts';
 
-/** Downloads a package of a Debian release into a folder and returns its path. */
+/** Downloads a package of a Debian release into a directory and returns its path. */
 export async function downloadFromRelease(release: DebianRelease, name: string, folder: string): Promise<string> {
   const apt = await aptOf(release, folder);
   await apt('download', name);
@@ -13,7 +13,7 @@ export async function downloadFromRelease(release: DebianRelease, name: string, 
   return archive;
 }
 
-/** Downloads packages, and all that they need and a machine of this release does not have, into a folder. Returns their paths. */
+/** Downloads packages, and all that they need and a machine of this release does not have, into a directory. Returns their paths. */
 export async function downloadWithNeeds(
   release: DebianRelease,
   names: readonly string[],
@@ -31,7 +31,7 @@ function archivesIn(folder: string): string[] {
     .map((file) => join(folder, file));
 }
 
-/** Returns this computer's apt with its mirror. It gets lists and settings of its own in the folder, because the computer itself may be another release. */
+/** Returns this computer's apt with its mirror. It gets lists and settings of its own in the directory, because the computer itself may be another release. */
 async function aptOf(release: DebianRelease, folder: string): Promise<(...args: string[]) => Promise<string>> {
   const { uri } = await debianMirror(suites[release]);
   const base = await ensureBase(() => undefined, release);

@@ -68,7 +68,7 @@ export async function ensureSoftwareLayer(
   return { layer, containerdStore };
 }
 
-/** Returns the folder of the bundle's containerd store. A bundle that was built into the cache has its store there already, under the same name. */
+/** Returns the directory of the bundle's containerd store. A bundle that was built into the cache has its store there already, under the same name. */
 function storeOf(bundleDirectory: string, digest: string): string {
   const cache = cacheDirectory();
   const own = dirname(bundleDirectory) === join(cache, 'bundles');
@@ -99,7 +99,7 @@ function buildLayer(root: string, bundleDirectory: string, bundle: Bundle): void
     write('/usr/lib/systemd/system/kubelet.service', kubeletUnit(kubelet));
     write('/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf', kubeadmDropIn(kubelet));
     write('/etc/default/kubelet', 'KUBELET_EXTRA_ARGS=\n');
-    write('/etc/kubernetes/manifests/.kubelet-keep', ''); // keeps the folder alive, as the packages do
+    write('/etc/kubernetes/manifests/.kubelet-keep', ''); // keeps the directory alive, as the packages do
   }
   const containerd = program('containerd');
   if (containerd === undefined) return;
@@ -113,12 +113,12 @@ function buildLayer(root: string, bundleDirectory: string, bundle: Bundle): void
   symlinkSync('/usr/lib/systemd/system/containerd.service', join(root, wants, 'containerd.service'));
 }
 
-/** Debian's /bin, /sbin and /lib are links into /usr; a folder of that name in a layer would hide them. */
+/** Debian's /bin, /sbin and /lib are links into /usr; a directory of that name in a layer would hide them. */
 function mergedPath(path: string): string {
   return /^\/(bin|sbin|lib)\//.test(path) ? `/usr${path}` : path;
 }
 
-/** Makes a folder and its parents with the modes that Debian gives them: in an overlay the uppermost layer decides. */
+/** Makes a directory and its parents with the modes that Debian gives them: in an overlay the uppermost layer decides. */
 function makeFolder(root: string, path: string): void {
   const parts = path.split('/').filter((part) => part !== '');
   for (let depth = 0; depth <= parts.length; depth += 1) {

@@ -60,7 +60,7 @@ export function writeState(state: LabState): void {
   renameSync(`${stateFile}.new`, stateFile);
 }
 
-/** Returns the names of all labs with a folder, also of those that were never finished. */
+/** Returns the names of all labs with a directory, also of those that were never finished. */
 export function labNames(): string[] {
   try {
     const entries = readdirSync(labsDirectory(), { withFileTypes: true });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { run } from './command.ts';
 import { cacheDirectory } from './paths.ts';
 
-/** Returns a folder with the files of these Debian packages, which this computer does not get installed. The folder is made once; `finish` completes it. */
+/** Returns a directory with the files of these Debian packages, which this computer does not get installed. The directory is made once; `finish` completes it. */
 export async function ensureUnpacked(
   name: string,
   packages: readonly string[],

@@ -1,4 +1,4 @@
-// Shell scripts that take the place of the programs that the backup job calls. They keep their state in the folder $STAND.
+// Shell scripts that take the place of the programs that the backup job calls. They keep their state in the directory $STAND.
 
 /** An etcd whose only key is a file. It answers nobody while $ETCD_IS_DOWN is set. */
 const etcdctl = `#!/bin/sh
@@ -26,7 +26,7 @@ export const machinePrograms = {
   age: '#!/bin/sh\nexec cat >"$4"\n',
   /** Shows the time $NOW, or the true time, plus $AHEAD seconds. */
   date: '#!/bin/sh\nexec /bin/date -d "@$((${NOW:-$(/bin/date +%s)} + ${AHEAD:-0}))" "$@"\n',
-  /** Shows what is mounted by a list of folders, and other used space at each call. */
+  /** Shows what is mounted by a list of directories, and other used space at each call. */
   df: `#!/bin/sh
 for path; do :; done
 mount=/

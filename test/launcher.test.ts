@@ -58,7 +58,7 @@ function fakeNode(path: string, version: string): void {
   chmodSync(put(path, `#!/bin/sh\n[ "$1" = --version ] && echo ${version} || echo "fake ${version}"\n`, folder), 0o755);
 }
 
-/** Moves the checkout into npm's folder of packages, and returns its new place. */
+/** Moves the checkout into npm's directory of packages, and returns its new place. */
 function install(): string {
   const installed = join(folder, 'node_modules/keelson');
   mkdirSync(dirname(installed));

@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 import { tmpdir } from 'node:os';
 
-/** The folder for a test's files. It is in memory, where a sync waits for no disk, or the usual temporary folder where that is impossible. */
+/** The directory for a test's files. It is in memory, where a sync waits for no disk, or the usual temporary directory where that is impossible. */
 export const memoryFolder = isWritable('/dev/shm') ? '/dev/shm' : tmpdir();
 
 function isWritable(path: string): boolean {

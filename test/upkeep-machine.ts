@@ -29,7 +29,7 @@ export function standIn(path: string, text: string): void {
   chmodSync(path, 0o755);
 }
 
-/** Makes the folders of a machine below a scratch folder, and the job with its paths there. */
+/** Makes the directories of a machine below a scratch folder, and the job with its paths there. */
 export function machine(folder: string, settings: Partial<UpkeepSettings> = {}) {
   const at = (path: string): string => join(folder, path);
   for (const path of ['etc/next/etcd', 'var/upkeep', 'run', 'kubernetes/pki/etcd', 'kubernetes/manifests'])

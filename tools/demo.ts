@@ -76,7 +76,7 @@ async function up(demo: Demo, software: Software, args: readonly string[]): Prom
   return 0;
 }
 
-/** Makes this computer fit for lab machines, and returns the folder of their bundle, or the exit code. */
+/** Makes this computer fit for lab machines, and returns the directory of their bundle, or the exit code. */
 async function bundleFor(demo: Demo, software: Software, args: readonly string[]): Promise<string | number> {
   const fromReleases = software === 'releases';
   const missing = fromReleases ? await installPrerequisites(indented) : [];
@@ -103,7 +103,7 @@ async function machines(demo: Demo): Promise<Lab> {
   const isThere = listLabs().some(({ name }) => name === demo.name);
   if (isThere) copyExamples(root, demo);
   if (!isThere || !existsSync(vault)) {
-    if (isThere) indented('its vault is gone, so the machines are made anew');
+    if (isThere) indented('its vault is gone, so the machines are created again');
     await removeLab(demo.name);
     removePlaces(demo);
     copyExamples(root, demo);

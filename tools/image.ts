@@ -90,7 +90,7 @@ interface Layer {
   size: number;
 }
 
-/** Packs a folder. Equal content gives an equal digest. */
+/** Packs a directory. Equal content gives an equal digest. */
 async function layer(name: string, folder: string): Promise<Layer> {
   const file = join(work, `${name}.tar`);
   const constant = ['--sort=name', '--mtime=@0', '--numeric-owner', '--owner=+0', '--group=+0'];

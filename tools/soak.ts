@@ -44,7 +44,7 @@ function* seeds(): Generator<number> {
   for (let seed = first; seed < first + count && goesOn(); seed += 1) yield seed;
 }
 
-/** Returns the work of one processor. All processors share the seeds. */
+/** Returns the work of one processor. All CPUs share the seeds. */
 async function playing(): Promise<() => Promise<void>> {
   const [fault, ...others] = given.words.length === 0 ? [] : await faults();
   if (others.length > 0) end(`Several faults have these words:\n  ${[fault, ...others].join('\n  ')}`, 2);
@@ -69,7 +69,7 @@ async function faults(): Promise<readonly string[]> {
   return named.length > 0 ? named : end(`No fault has the words "${given.words.join(' ')}". --list shows all.`, 2);
 }
 
-/** Returns the work of one processor. All processors share the faults. */
+/** Returns the work of one processor. All CPUs share the faults. */
 async function hunting(within: number): Promise<() => Promise<void>> {
   const left = (await faults()).values();
   return async () => {

@@ -56,7 +56,7 @@ async function runWithoutMachines(name: string, how: Pick<VitestRun, 'projects' 
 const runFast = (): Promise<Tally> =>
   runWithoutMachines('tests without machines', { projects: values.fast ? ['fast*'] : ['fast*', 'slow'] });
 
-/** Runs the long tests beside the end-to-end tests, on processors that these leave idle. */
+/** Runs the long tests beside the end-to-end tests, on CPUs that these leave idle. */
 const runLong = (): Promise<Tally> =>
   runWithoutMachines('long tests without machines', { projects: ['long'], yields: true });
 
@@ -69,7 +69,7 @@ async function runControlPlane(project: 'control-plane' | 'control-plane-release
   return tally;
 }
 
-/** Stages and tests run side by side, because neither keeps all processors busy. The build comes first, because it changes the program that tests start. */
+/** Stages and tests run side by side, because neither keeps all CPUs busy. The build comes first, because it changes the program that tests start. */
 async function runChecks(): Promise<Tally[]> {
   const built = values.fast ? [] : [await runStage(build)];
   return [...built, ...(await Promise.all([runStages(), runFast()]))];

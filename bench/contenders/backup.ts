@@ -10,7 +10,7 @@ export interface BackupContender {
 }
 
 export interface BackedUp extends Pick<Site, 'folder' | 'home'> {
-  /** The environment for etcdctl, with the folders of etcdctl and age in its PATH. */
+  /** The environment for etcdctl, with the directories of etcdctl and age in its PATH. */
   readonly env: Readonly<Record<string, string>>;
 }
 

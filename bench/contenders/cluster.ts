@@ -84,7 +84,7 @@ function withSpec(site: Site, kubernetesVersion: string, more: object) {
   };
 }
 
-/** `bundle` is the folder from which keelson installs; without it the machines have their software. */
+/** `bundle` is the directory from which keelson installs; without it the machines have their software. */
 export function configOf(site: Site, topology: Topology, kubernetesVersion: string, bundle?: string) {
   const virtualIP = virtualOf(site);
   const role = (name: string): string =>
@@ -108,7 +108,7 @@ function virtualOf(site: Site): string {
   return site.lab.gateway.replace(/\d+$/, '250');
 }
 
-/** Writes the files that a person who follows the page would have ready, and returns their folder. */
+/** Writes the files that a person who follows the page would have ready, and returns their directory. */
 function writeFiles(site: Site, topology: Topology, kubernetesVersion: string): string {
   const { controlPlanes, etcd } = parts[topology];
   const named = (names: readonly string[]) => site.machines.filter(({ name }) => names.includes(name));

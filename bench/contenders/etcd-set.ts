@@ -18,7 +18,7 @@ export interface SetContender {
 }
 
 export interface Kubectl {
-  /** The folder of the program. */
+  /** The directory of the program. */
   readonly folder: string;
   readonly kubeconfig: string;
 }

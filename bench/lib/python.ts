@@ -6,7 +6,7 @@ import { ensureUnpacked } from '../../lab/unpacked-packages.ts';
 /** The packages of Python, which Ansible needs on the machines. Their other dependencies are in every machine already. */
 const packages = ['python3.11-minimal', 'libpython3.11-minimal', 'libpython3.11-stdlib'];
 
-/** Returns a folder with Debian 12's Python and its compiled modules, as the packages would have left them. The folder is made once. */
+/** Returns a directory with Debian 12's Python and its compiled modules, as the packages would have left them. The directory is made once. */
 export async function ensurePython(): Promise<string> {
   return ensureUnpacked('python', packages, async (unpacked) => {
     symlinkSync('python3.11', join(unpacked, 'usr/bin/python3'));

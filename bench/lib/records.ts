@@ -21,9 +21,9 @@ export interface RunRecord {
 export interface Quietness {
   readonly loadBefore: number;
   readonly loadAfter: number;
-  /** The number of processors that were busy with anything but the case, the machines and the observer. */
+  /** The number of CPUs that were busy with anything but the case, the machines and the observer. */
   readonly foreign: number;
-  /** Share of the processors' time that the hypervisor gave to others. */
+  /** Share of the CPUs' time that the hypervisor gave to others. */
   readonly stolen: number;
   readonly disturbed: boolean;
 }

@@ -7,7 +7,7 @@ import { machinesCpuSeconds } from './cgroup.ts';
 import { installPython } from './python.ts';
 import { countSshd, parseCounters, type SshdCounts, sumSshd } from './sshd-log.ts';
 
-/** Fresh machines, and a folder from which a case works on them. */
+/** Fresh machines, and a directory from which a case works on them. */
 export interface Site extends AsyncDisposable {
   readonly lab: Lab;
   readonly machines: readonly Machine[];

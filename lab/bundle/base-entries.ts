@@ -5,7 +5,7 @@ import { run } from './command.ts';
 import type { Architecture } from './manifest.ts';
 import type { BaseFiles } from './recipe.ts';
 
-/** Debian's folder of libraries, and the place where programs look for the dynamic loader. */
+/** Debian's directory of libraries, and the place where programs look for the dynamic loader. */
 const layouts = {
   amd64: { libraries: 'usr/lib/x86_64-linux-gnu', loader: 'ld-linux-x86-64.so.2', loaderFolder: 'lib64' },
   arm64: { libraries: 'usr/lib/aarch64-linux-gnu', loader: 'ld-linux-aarch64.so.1', loaderFolder: 'lib' },

@@ -16,7 +16,7 @@ import { imageReference, versionOfReference } from './recipe.ts';
 import { systemEntries } from './system-entries.ts';
 
 export interface BuildRequest extends BuildsRequest {
-  /** The folder that appears once the bundle is complete. */
+  /** The directory that appears once the bundle is complete. */
   readonly dir: string;
   /** Makes the base file system. It is called only when an image takes programs from there. */
   readonly base: () => Promise<string>;
@@ -24,7 +24,7 @@ export interface BuildRequest extends BuildsRequest {
 
 const programMode = 0o755;
 
-/** Builds a bundle in a folder of another name and renames it: a bundle that can be seen is complete. */
+/** Builds a bundle in a directory of another name and renames it: a bundle that can be seen is complete. */
 export async function buildBundle(request: BuildRequest): Promise<Bundle> {
   await requireGo();
   if (Object.values(request.recipe.goModules).some((module) => module.cgo === true)) {

@@ -22,7 +22,7 @@ export interface BuildsRequest {
   /** The version of Kubernetes' module. It differs from `kubernetesVersion` where a release candidate stands in. */
   readonly release: string;
   readonly architecture: Architecture;
-  /** The folder that keeps single programs between builds. */
+  /** The directory that keeps single programs between builds. */
   readonly programsDir: string;
   readonly progress: (line: string) => void;
 }
@@ -35,7 +35,7 @@ export interface Builds {
   readonly stop: () => Promise<void>;
 }
 
-/** A Go build uses all processors while it compiles and one while it links: two at a time leave none idle. */
+/** A Go build uses all CPUs while it compiles and one while it links: two at a time leave none idle. */
 const buildsAtATime = 2;
 
 /** Starts every build. The etcd programs wait for kubeadm, which alone knows which etcd belongs to it. */

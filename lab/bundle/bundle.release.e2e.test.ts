@@ -23,7 +23,7 @@ afterAll(async () => rm(temp, { recursive: true, force: true }));
 
 const program = (name: string) => join(bundle.dir, 'files', name);
 
-/** Unpacks an image's only layer and returns the folder. */
+/** Unpacks an image's only layer and returns the directory. */
 async function unpacked(name: string): Promise<string> {
   const dir = join(temp, name);
   await mkdir(dir, { recursive: true });

@@ -41,7 +41,7 @@ async function main(): Promise<void> {
   process.stdout.write(`${values.out === undefined ? dir : await copyBundle(dir, resolve(values.out))}\n`);
 }
 
-/** Copies to a folder of another name first, so that DIR is never half a bundle. */
+/** Copies to a directory of another name first, so that DIR is never half a bundle. */
 async function copyBundle(from: string, to: string): Promise<string> {
   const replaced = await readFinished(to);
   const unfinished = `${to}.unfinished`;

@@ -154,7 +154,7 @@ export const clusterRecipe = {
   images,
 } satisfies Recipe;
 
-/** The image of one of Kubernetes' own programs. The program is in a folder of PATH, because kubeadm's manifests start it by its name. */
+/** The image of one of Kubernetes' own programs. The program is in a directory of PATH, because kubeadm's manifests start it by its name. */
 function controlPlane(name: (typeof kubernetesPrograms)[number]): ImageRecipe {
   const path = `/usr/local/bin/${name}`;
   return { name, programs: { [name]: path }, entrypoint: [path], system: true };

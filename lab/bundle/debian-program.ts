@@ -2,7 +2,7 @@ import { copyFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from './command.ts';
 
-/** Downloads a Debian package with this computer's own apt into an empty folder, and returns its path. */
+/** Downloads a Debian package with this computer's own apt into an empty directory, and returns its path. */
 export async function downloadDebian(debianPackage: string, directory: string): Promise<string> {
   try {
     await run(['apt-get', 'download', debianPackage], { cwd: directory });

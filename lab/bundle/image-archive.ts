@@ -22,7 +22,7 @@ const noTime = '1970-01-01T00:00:00Z';
 
 /**
  * Writes a docker-archive (what `docker save` writes and `ctr images import` reads) to a new file. Nothing is compressed:
- * hosts of a lab share the processors with the computer, and unpacking would cost each of them more than copying.
+ * hosts of a lab share the CPUs with the computer, and unpacking would cost each of them more than copying.
  */
 export async function writeImageArchive(path: string, spec: ImageSpec): Promise<FileDigest> {
   const layerPath = `${path}.layer`;

@@ -32,7 +32,7 @@ export interface BundleRequest {
 }
 
 export interface ReadyBundle {
-  /** The folder with `bundle.json`. Its files are shared with the cache: copy, never change them. */
+  /** The directory with `bundle.json`. Its files are shared with the cache: copy, never change them. */
   readonly dir: string;
   readonly manifest: Bundle;
 }

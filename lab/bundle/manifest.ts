@@ -27,7 +27,7 @@ export interface BundleImage extends BundleItem {}
 interface BundleItem {
   readonly name: string;
   readonly version: string;
-  /** Relative to the folder of `bundle.json`. */
+  /** Relative to the directory of `bundle.json`. */
   readonly path: string;
   readonly sha256: string;
   readonly sizeBytes: number;
@@ -43,7 +43,7 @@ export async function writeManifest(dir: string, bundle: Bundle): Promise<void> 
 
 /**
  * Returns the manifest of a finished bundle, or undefined when there is none or when a file of it is missing or has another size. It does not check digests:
- * each start of a lab calls this, and the folder was complete when it got its name.
+ * each start of a lab calls this, and the directory was complete when it got its name.
  */
 export async function readFinished(dir: string): Promise<Bundle | undefined> {
   let bundle: Bundle;

@@ -44,7 +44,7 @@ export async function cachedProgram(
   return { path, version, seconds: (performance.now() - started) / 1000, reused: false };
 }
 
-/** The prefix of folders with unfinished work. The process that holds the lock may remove them. */
+/** The prefix of directories with unfinished work. The process that holds the lock may remove them. */
 export const unfinished = '.unfinished-';
 
 const versionFile = 'version';

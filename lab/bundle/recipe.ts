@@ -89,7 +89,7 @@ export interface ImageRecipe {
   readonly programs: Readonly<Record<string, string>>;
   readonly entrypoint: readonly string[];
   readonly user?: string;
-  /** The empty folders and small files that a program expects of a system. */
+  /** The empty directories and small files that a program expects of a system. */
   readonly system?: true;
   /** Files from the lab's base file system, which come with all their libraries. */
   readonly base?: BaseFiles;
@@ -98,7 +98,7 @@ export interface ImageRecipe {
 export interface BaseFiles {
   /** Absolute paths, which are the same in the image. */
   readonly programs: readonly string[];
-  /** Folders of plug-ins below the folder of the libraries: programs load these when they need them. */
+  /** Directories of plug-ins below the directory of the libraries: programs load these when they need them. */
   readonly plugins: readonly string[];
   /** Symbolic links: the absolute path of each, and its target. */
   readonly links: Readonly<Record<string, string>>;

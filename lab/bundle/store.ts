@@ -19,7 +19,7 @@ const format = 2;
 /** The names under which Debian's containerd 1.6 and 1.7 ask for the sandbox image. Both get the bundle's pause image. */
 export const sandboxNames = ['registry.k8s.io/pause:3.6', 'registry.k8s.io/pause:3.8'];
 
-/** Returns the folder of the store for the bundle with this id. */
+/** Returns the directory of the store for the bundle with this id. */
 export function storeDirectory(cache: string, id: string): string {
   return join(cache, 'stores', `${id}-${format}`);
 }
@@ -33,7 +33,7 @@ export async function hasStore(storeDir: string): Promise<boolean> {
 }
 
 /**
- * Imports a bundle's images once, with the bundle's own containerd. The folder can be the /var/lib/containerd of any number of machines: `cp -al` and then a
+ * Imports a bundle's images once, with the bundle's own containerd. The directory can be the /var/lib/containerd of any number of machines: `cp -al` and then a
  * real copy of each `*.db`. This needs root, because an import unpacks by mounting.
  */
 export async function makeStore(bundleDir: string, bundle: Bundle, storeDir: string): Promise<void> {

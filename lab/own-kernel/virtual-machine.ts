@@ -84,7 +84,7 @@ function qemuCommand(base: string, diskImage: string): string[] {
     'systemd.default_timeout_start_sec=600 systemd.default_device_timeout_sec=600 systemd.service_watchdogs=0',
     'systemd.ssh_auto=0 systemd.getty_auto=0',
   ];
-  // Two emulated processors spend much of their time waiting for each other.
+  // Two emulated CPUs spend much of their time waiting for each other.
   const processors = hasHardwareVirtualisation()
     ? '-accel kvm -cpu host -smp 2'
     : '-accel tcg,tb-size=1024 -cpu qemu64 -smp 1';

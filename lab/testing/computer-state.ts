@@ -44,7 +44,7 @@ export async function computerState(exceptLab: string): Promise<string[]> {
       .map((name) => `folder ${name}`),
   ];
   const marks = [...before, ...marksOfOthers(exceptLab)];
-  // The groups of the other labs are gone a moment before the folder that holds them all, which the last lab removes.
+  // The groups of the other labs are gone a moment before the directory that holds them all, which the last lab removes.
   const isShared = (line: string): boolean => marks.length > 0 && /^cgroup .*\/keelson$/.test(line);
   return lines.filter((line) => !isShared(line) && !marks.some((mark) => line.includes(mark))).sort();
 }
@@ -58,7 +58,7 @@ function isRunningMachine(line: string): boolean {
 }
 
 /**
- * Returns whether a name is that of a lock. Locks are no traces: a lab has its lock before its folder and a little longer, and a process that looks for a
+ * Returns whether a name is that of a lock. Locks are no traces: a lab has its lock before its directory and a little longer, and a process that looks for a
  * network holds another one.
  */
 function isLock(name: string): boolean {

@@ -64,7 +64,7 @@ it('with --from tells of each bundle on the way, and how to use them', async () 
     'the bundle of Kubernetes v1.36.3',
   ]);
   expect(said).toMatch(
-    /bundle\/way\/v1\.35\.6 is whole: .*\n.*bundle is whole: .*\nnext: write v1\.36\.3 into spec\.kubernetesVersion, and this last folder into spec\.software\.bundle\n$/,
+    /bundle\/way\/v1\.35\.6 is whole: .*\n.*bundle is whole: .*\nnext: write v1\.36\.3 into spec\.kubernetesVersion, and this last directory into spec\.software\.bundle\n$/,
   );
 });
 

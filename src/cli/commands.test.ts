@@ -202,7 +202,7 @@ describe('plan', () => {
     expect(document.refusals).toEqual([unfit]);
     expect(document.steps).toHaveLength(full.steps.length);
     const shown = (await keelson(['plan'])).out;
-    expect(shown).toMatch(/keelson apply refuses this plan until these are mended\n {2}✖ etcd-1: swap is on/);
+    expect(shown).toMatch(/keelson apply refuses this plan until these are fixed\n {2}✖ etcd-1: swap is on/);
   });
   it('has everything in its document', async () => {
     const { out } = await keelson(['plan', '-o', 'json']);
@@ -560,7 +560,7 @@ describe('--html', () => {
     const own = emptyFolder();
     const file = join(own, 'page.html');
     const { out } = await keelson(line.split(' '));
-    const err = line.includes('json') ? '' : `The page is written to ${file}.\n`;
+    const err = line.includes('json') ? '' : `The HTML report is written to ${file}.\n`;
     // The second time, the page replaces the first one.
     for (const _time of [1, 2]) expect(await keelson([...line.split(' '), '--html', file])).toEqual({ code, out, err });
     expect(readFileSync(file, 'utf8')).toContain(`<title>${title}: Cluster lab,`);
@@ -589,11 +589,11 @@ describe('--html', () => {
     const config = join(own, 'cluster.yaml');
     writeFileSync(config, 'kind: Cluster\n');
     const cases = [
-      [[join(own, 'missing/page.html')], 'a folder on its path does not exist'],
+      [[join(own, 'missing/page.html')], 'a directory on its path does not exist'],
       [[own], 'it is a directory'],
-      [[join(own, 'new/')], 'names a folder'],
+      [[join(own, 'new/')], 'names a directory'],
       [[join(config, 'page.html')], 'a part of its path is a file'],
-      [[config], 'is not a page of keelson'],
+      [[config], 'is not a report of keelson'],
       [['-'], 'needs the name of a file'],
       [[join(own, 'x'), '--out', join(own, 'x')], '--out and --html both name'],
     ] as const;
@@ -607,7 +607,7 @@ describe('--html', () => {
     expect(readFileSync(config, 'utf8')).toBe('kind: Cluster\n');
   });
 
-  it('still prints the result when the folder has gone meanwhile', async () => {
+  it('still prints the result when the directory has gone meanwhile', async () => {
     const own = emptyFolder();
     const { out } = await keelson(['status']);
     fake.opened = async () => {
@@ -690,7 +690,9 @@ describe('machines that leave the cluster', () => {
         )
       ).code,
     ).toBe(0);
-    expect(asked).toEqual(['Type worker-9 to apply this plan, and to take that machine out of the cluster for good']);
+    expect(asked).toEqual([
+      'Type worker-9 to apply this plan, and to take that machine out of the cluster permanently',
+    ]);
     fake.approved.length = 0;
     expect(
       (
@@ -706,7 +708,7 @@ describe('machines that leave the cluster', () => {
     leaves('worker-8' as HostId);
     const { err } = await keelson(['apply', '--yes']);
     expect(err).toMatch(
-      /^Plan for cluster lab: .*\n\nTaken out of the cluster for good\n {2}- worker-8 10\.0\.0\.9, worker \[destructive\]/,
+      /^Plan for cluster lab: .*\n\nTaken out of the cluster permanently\n {2}- worker-8 10\.0\.0\.9, worker \[destructive\]/,
     );
     expect(JSON.parse((await keelson(['plan', '-o', 'json'])).out).leaving).toEqual([
       { host: 'worker-8', address: '10.0.0.9', role: 'worker', answers: true, replaced: false },

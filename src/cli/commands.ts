@@ -14,7 +14,7 @@ export const globalOptions: readonly OptionSpec[] = [
   },
   {
     flags: '--vault <DIR>',
-    description: 'folder of the cluster’s vault (default: .keelson/CLUSTER beside the configuration)',
+    description: 'directory of the cluster’s vault (default: .keelson/CLUSTER beside the configuration)',
     values: 'folders',
   },
   {
@@ -105,7 +105,7 @@ const except: OptionSpec = {
 
 const html: OptionSpec = {
   flags: '--html <FILE>',
-  description: 'also write a page for a browser or for paper: one file, for readers without keelson',
+  description: 'also write an HTML report: one file, for readers without keelson',
   values: 'files',
 };
 
@@ -164,10 +164,10 @@ export const commands: readonly CommandSpec[] = [
       { flags: '--user <NAME>', description: 'SSH login name (default: root)' },
       {
         flags: '--source <SOURCE>',
-        description: 'where programs come from',
+        description: 'where the software comes from',
         choices: ['packages', 'bundle', 'preinstalled'],
       },
-      { flags: '--bundle <DIR>', description: 'folder of the bundle, with --source bundle', values: 'folders' },
+      { flags: '--bundle <DIR>', description: 'directory of the bundle, with --source bundle', values: 'folders' },
       { flags: '--full', description: 'also show every other field in a comment, with its default' },
       { flags: '--force', description: 'overwrite an existing file' },
     ],
@@ -197,7 +197,7 @@ export const commands: readonly CommandSpec[] = [
       'For an editor, a hook or a CI: it asks no machine, needs neither vault nor bundle, and writes nothing. Exit code 0 when all is right, 1 when something is wrong; each problem has its line.',
     examples: [
       { says: 'Before a commit', line: 'keelson validate' },
-      { says: 'What comes over a pipe', line: 'cat cluster.yaml | keelson validate -f -' },
+      { says: 'From standard input', line: 'cat cluster.yaml | keelson validate -f -' },
     ],
     load: async () => (await import('./commands/validate.ts')).validate,
   },
@@ -228,14 +228,14 @@ export const commands: readonly CommandSpec[] = [
           {
             flags: '--replace <NAME>',
             description:
-              'another machine has taken the place of the one that had this name, which is gone for good: its key is recorded, and the next apply takes the old one out of the cluster and the new one in; repeatable',
+              'another machine has taken the place of the one that had this name, which is permanently lost: its key is recorded, and the next apply takes the old one out of the cluster and the new one in; repeatable',
             parse: collect,
             values: 'hosts',
           },
           {
             flags: '--replace-all',
             description:
-              'all machines are gone for good, and others have come in their place: keelson restore then makes the cluster on them',
+              'all machines are permanently lost, and others have come in their place: keelson restore then makes the cluster on them',
           },
         ],
         examples: [
@@ -256,7 +256,7 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'check',
-    summary: 'Look whether the machines are fit, all findings at once',
+    summary: 'Run the preflight checks on all machines',
     details: 'Writes nothing. Exit code 3 when a finding is an error.',
     examples: [
       { says: 'Before the first apply', line: 'keelson check' },
@@ -271,14 +271,14 @@ export const commands: readonly CommandSpec[] = [
     name: 'plan',
     summary: 'Show what apply would change, host by host',
     details:
-      'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before a founding it also shows what makes machines unfit, for which apply would refuse it: exit code 3. The same holds for an audit log that a disk cannot hold.',
+      'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before the bootstrap it also shows the failed preflight checks, for which apply would refuse it: exit code 3. The same holds for an audit log that a disk cannot hold.',
     options: [
       { flags: '--diff', description: 'show the differences of files, not only their sizes' },
       { flags: '--out <FILE>', description: 'also write the plan to a file, for keelson apply FILE', values: 'files' },
       html,
       { flags: '--detailed-exitcode', description: 'exit code 2 when there are changes, 0 when there are none' },
       ...choice('upgrade'),
-      { flags: '--restart-founding', description: 'plan to start a founding over that never had a quorum' },
+      { flags: '--restart-founding', description: 'plan to restart a bootstrap that never had a quorum' },
     ],
     examples: [
       { says: 'What would change', line: 'keelson plan' },
@@ -287,14 +287,14 @@ export const commands: readonly CommandSpec[] = [
         says: 'Save it, have it read by somebody else, then run just that',
         line: 'keelson plan --out change.plan && keelson apply change.plan',
       },
-      { says: 'With a page for the change request', line: 'keelson plan --out change.plan --html change.html' },
+      { says: 'With an HTML report for the change request', line: 'keelson plan --out change.plan --html change.html' },
       { says: 'In CI: fail when machines have drifted', line: 'keelson plan --detailed-exitcode' },
     ],
     load: async () => (await import('./commands/plan.ts')).plan,
   },
   {
     name: 'apply',
-    summary: 'Make it so: show the plan, ask, run it, verify',
+    summary: 'Create or update the cluster: show the plan, ask, run it, verify',
     details:
       'May be interrupted and run again at any moment: it looks at the machines and goes on. The first Ctrl-C finishes the nodes in progress, and the second stops at once. --only and --except choose the nodes that get another version of Kubernetes; other changes go to all machines. With PLANFILE it plans again, and refuses when the configuration differs or a step is needed that the file does not hold; what is already done is skipped. Without one, a plan that turns out not to be enough is made again, shown and asked about. With -o json the result is one document on standard output, and events are JSON lines on standard error.',
     arguments: [{ name: '[PLANFILE]', description: 'a plan written by keelson plan --out', values: 'files' }],
@@ -315,7 +315,7 @@ export const commands: readonly CommandSpec[] = [
       ...choice('upgrade'),
       until,
       { flags: '--skip-backup', description: 'do not save the data of etcd before an upgrade of Kubernetes or etcd' },
-      { flags: '--restart-founding', description: 'start a founding over, with a new token, that never had a quorum' },
+      { flags: '--restart-founding', description: 'restart a bootstrap that never had a quorum, with a new token' },
     ],
     examples: [
       { says: 'See the plan, say yes', line: 'keelson apply' },
@@ -343,10 +343,10 @@ export const commands: readonly CommandSpec[] = [
       html,
     ],
     examples: [
-      { says: 'How is it', line: 'keelson status' },
+      { says: 'Is the cluster healthy', line: 'keelson status' },
       { says: 'While a machine comes back', line: 'keelson status --watch' },
       { says: 'Every certificate and member id', line: 'keelson status -v' },
-      { says: 'A page with the machines by zone and a time line', line: 'keelson status --html status.html' },
+      { says: 'An HTML report with the machines by zone and a time line', line: 'keelson status --html status.html' },
       { says: 'How many failures it tolerates now', line: 'keelson status -o json | jq .etcd.quorum.tolerates' },
       {
         says: 'Nodes that are not Ready, where there are nodes',
@@ -371,11 +371,11 @@ export const commands: readonly CommandSpec[] = [
     name: 'production',
     summary: 'Compare the cluster with the Kubernetes page “Production environment”',
     details:
-      'Shows each demand of the page: met; missing, with the lines for cluster.yaml; or yours to judge. Changes nothing, and ends with exit code 0 whatever it finds.',
+      'Shows each requirement of that page: met; missing, with the lines for cluster.yaml; or yours to judge. Changes nothing, and ends with exit code 0 whatever it finds.',
     options: [html],
     examples: [
       { says: 'What is missing for production', line: 'keelson production' },
-      { says: 'A page for an audit', line: 'keelson production --html production.html' },
+      { says: 'An HTML report for an audit', line: 'keelson production --html production.html' },
       {
         says: 'Only what is missing, for a ticket',
         line: 'keelson production -o json | jq -r \'.demands[] | select(.is == "missing") | .demand + ": " + .found\'',
@@ -415,7 +415,7 @@ export const commands: readonly CommandSpec[] = [
     options: [
       {
         flags: '--out <FILE>',
-        description: 'where to write; - is standard output (default: CLUSTER.kubeconfig in this folder)',
+        description: 'where to write; - is standard output (default: CLUSTER.kubeconfig in this directory)',
         values: 'files',
       },
       {
@@ -452,24 +452,27 @@ export const commands: readonly CommandSpec[] = [
         says: 'For a colleague, for a day',
         line: 'keelson kubeconfig --user alice --validity 24h --out alice.kubeconfig',
       },
-      { says: 'For everybody who has a company login', line: 'keelson kubeconfig --login --out shop.kubeconfig' },
+      { says: 'For everybody who logs in with OIDC', line: 'keelson kubeconfig --login --out shop.kubeconfig' },
     ],
     load: async () => (await import('./commands/kubeconfig.ts')).kubeconfig,
   },
   {
     name: 'render',
-    summary: 'Write every file of every host into a folder, without touching a host',
+    summary: 'Write every file of every host into a directory, without touching a host',
     details:
       'Private keys are never written. What only a machine can make is named in its place, and so is a signing key that apply downloads. Of an EtcdCluster it writes the manifests and a kustomization.yaml, for kubectl apply -k and for GitOps.',
-    arguments: [{ name: '<DIR>', description: 'an empty or new folder', values: 'folders' }],
+    arguments: [{ name: '<DIR>', description: 'an empty or new directory', values: 'folders' }],
     options: [
-      { flags: '--force', description: 'write into a folder that holds something' },
+      { flags: '--force', description: 'write into a directory that holds something' },
       {
         flags: '--founded',
         description:
-          'of an EtcdCluster that is there: no member can start without data, and none can found a second cluster',
+          'of an EtcdCluster that is there: no member can start without data, and none can bootstrap a second cluster',
       },
-      { flags: '--rbac', description: 'of an EtcdCluster: also the Role with the rights that keelson needs for it' },
+      {
+        flags: '--rbac',
+        description: 'of an EtcdCluster: also the Role with the permissions that keelson needs for it',
+      },
       { flags: '--monitoring', description: 'write only the scrape configuration, alert rules and Grafana dashboards' },
     ],
     examples: [
@@ -481,14 +484,14 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'bundle',
-    summary: 'Work with the folder of programs and images for machines without internet',
+    summary: 'Work with bundles: binaries and images for air-gapped machines',
     examples: [],
     commands: [
       {
         name: 'create',
         summary: 'Make a bundle from the release files and images of Kubernetes, containerd and the others',
         details:
-          'On a computer with internet, or with a mirror. Each file is checked against the checksum that its project publishes. Interrupted, the same command goes on from what is there; the folder is a bundle when bundle.json is in it. HTTPS_PROXY, HTTP_PROXY and NO_PROXY count, and NODE_EXTRA_CA_CERTS for a CA of your own.',
+          'On a computer with internet, or with a mirror. Each file is checked against the checksum that its project publishes. Interrupted, the same command resumes from what is there; the directory is a bundle when bundle.json is in it. HTTPS_PROXY, HTTP_PROXY and NO_PROXY count, and NODE_EXTRA_CA_CERTS for a CA of your own.',
         options: [
           {
             flags: '--kubernetes <VERSION>',
@@ -497,7 +500,7 @@ export const commands: readonly CommandSpec[] = [
           {
             flags: '--from <VERSION>',
             description:
-              'the version that a cluster has now: also makes a bundle for each minor version on the way, in the folder way',
+              'the version that a cluster has now: also makes a bundle for each minor version on the way, in the directory way',
           },
           {
             flags: '--through <VERSION>',
@@ -513,11 +516,11 @@ export const commands: readonly CommandSpec[] = [
           },
           {
             flags: '--arch <ARCHITECTURE>',
-            description: 'the machines’ processors',
+            description: 'the machines’ CPUs',
             choices: ['amd64', 'arm64'],
             fallback: 'amd64',
           },
-          { flags: '--out <DIR>', description: 'folder of the bundle', values: 'folders', fallback: 'bundle' },
+          { flags: '--out <DIR>', description: 'directory of the bundle', values: 'folders', fallback: 'bundle' },
           {
             flags: '--image <IMAGE>',
             description: 'a further image, as of a load balancer that runs as pods; repeatable',
@@ -555,12 +558,12 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'backup',
-    summary: 'Save the data of etcd to an encrypted file, and check such a file',
+    summary: 'Create, list and verify backups of etcd',
     examples: [],
     commands: [
       {
         name: 'create',
-        summary: 'Save everything that etcd holds to a file on this computer',
+        summary: 'Back up etcd to an encrypted file on this computer',
         details:
           'A healthy member gives its data, if possible one that does not lead, and goes on meanwhile. The file is encrypted: only the vault’s identities open it. It appears under its name when all of it is there and its checksum is right.',
         options: [
@@ -680,7 +683,7 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'restore',
-    summary: 'Bring etcd back to the data of a backup',
+    summary: 'Restore etcd from a backup',
     details:
       'For a cluster that has lost its quorum or all its disks, or in which somebody has deleted too much. The machines themselves have to stand. The whole backup is checked first. What the cluster holds now is saved to the working directory, if a member answers. Then etcd and the API servers end everywhere, one member begins with the backup’s data, and an apply puts back the rest. Confirmed by typing the cluster’s name, or by --confirm NAME; off a terminal --yes is needed as well. If it is interrupted before it says that the data is there, give the same command again; after that, keelson apply.',
     arguments: [
@@ -694,7 +697,8 @@ export const commands: readonly CommandSpec[] = [
       { flags: '--confirm <NAME>', description: 'the cluster’s name; needed off a terminal' },
       {
         flags: '--undo',
-        description: 'go back to what was there before the last restore; what was written since that has ended is lost',
+        description:
+          'roll back to what was there before the last restore; what was written since that has ended is lost',
       },
       {
         flags: '--from-member',
@@ -724,13 +728,13 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'certificates',
-    summary: 'List the certificates on all machines: when they end, who uses and who renews them',
+    summary: 'List the certificates on all machines: when they expire, who uses and who renews them',
     details:
       'The first to end comes first. keelson apply renews those that end within spec.pki.renewBefore (60 days by default).',
     examples: [
       { says: 'All of them', line: 'keelson certificates' },
       {
-        says: 'Those that end within 30 days',
+        says: 'Those that expire within 30 days',
         line: `keelson certificates -o json | jq -r '.certificates[] | select(.daysLeft < 30) | "\\(.host) \\(.path)"'`,
       },
     ],
@@ -738,7 +742,7 @@ export const commands: readonly CommandSpec[] = [
     commands: [
       {
         name: 'renew',
-        summary: 'Renew certificates now, however long they last',
+        summary: 'Renew certificates now, whenever they expire',
         details:
           'An apply that renews every leaf that keelson and kubeadm have issued, but for those of the last hour: one machine after the other, with a plan and a question before. The CAs stay, and so do the kubelets’ own certificates, which renew themselves.',
         arguments: [
@@ -754,12 +758,13 @@ export const commands: readonly CommandSpec[] = [
         name: 'client',
         summary: 'Issue a certificate for a client of etcd, and print the environment for etcdctl',
         details:
-          'From etcd’s CA in the vault, without asking a machine. Such a client may do everything in etcd, until the certificate ends or keelson rotate etcd-ca replaces the CA. The API servers need none: they have their own.',
+          'From etcd’s CA in the vault, without asking a machine. Such a client may do everything in etcd, until the certificate expires or keelson rotate etcd-ca replaces the CA. The API servers need none: they have their own.',
         arguments: [{ name: '<NAME>', description: 'the client’s name, for example that of the program' }],
         options: [
           {
             flags: '--out <DIR>',
-            description: 'the folder for the certificate, its key and the CA (default: CLUSTER-etcd in this folder)',
+            description:
+              'the directory for the certificate, its key and the CA (default: CLUSTER-etcd in this directory)',
             values: 'folders',
           },
           {
@@ -786,12 +791,12 @@ export const commands: readonly CommandSpec[] = [
         name: 'recover',
         summary: 'Make a new vault for a running cluster, when the old one or its identity is lost',
         details:
-          'Takes the CAs, keys and settings from the machines, over SSH. It compares the keys of all control planes first, and refuses machines of another cluster. It changes nothing on the machines, and works with expired certificates, too. What is left of the old vault is kept in a folder beside the new files. The key of an external etcd’s CA is on no machine, unless spec.pki.caKeyPlacement is first-host.',
+          'Takes the CAs, keys and settings from the machines, over SSH. It compares the keys of all control planes first, and refuses machines of another cluster. It changes nothing on the machines, and works with expired certificates, too. What is left of the old vault is kept in a directory beside the new files. The key of an external etcd’s CA is on no machine, unless spec.pki.caKeyPlacement is first-host.',
         options: [except],
         examples: [
           { says: 'See what would be written, say yes', line: 'keelson vault recover' },
           {
-            says: 'When the vault folder is gone, and with it the host keys',
+            says: 'When the vault directory is gone, and with it the host keys',
             line: 'keelson hosts trust && keelson vault recover',
           },
           { says: 'While cp-2 is broken', line: 'keelson vault recover --except cp-2' },
@@ -802,9 +807,9 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'rotate',
-    summary: 'Replace certificate authorities and keys while the cluster works',
+    summary: 'Rotate certificate authorities and keys while the cluster works',
     details:
-      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the former one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and lose the former one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
+      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the old one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and lose the old one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
     arguments: [
       {
         name: '[NAME...]',
@@ -822,7 +827,7 @@ export const commands: readonly CommandSpec[] = [
     ],
     options: [
       { flags: '--status', description: 'show how far a rotation has come, and what the next pass does' },
-      { flags: '--undo', description: 'turn back to the former keys' },
+      { flags: '--undo', description: 'roll back to the old keys' },
       { flags: '--stolen', description: 'somebody else has the present keys: wait for no client and no pod' },
       { flags: '--dry-run', description: 'show what the next pass would do; change nothing' },
     ],
@@ -830,10 +835,10 @@ export const commands: readonly CommandSpec[] = [
       { says: 'What the next pass restarts', line: 'keelson rotate kubernetes-ca --dry-run' },
       { says: 'Pass by pass, with a question before each', line: 'keelson rotate etcd-ca' },
       { says: 'How far it has come', line: 'keelson rotate --status' },
-      { says: 'Back to the former CA', line: 'keelson rotate etcd-ca --undo' },
+      { says: 'Back to the old CA', line: 'keelson rotate etcd-ca --undo' },
       { says: 'Encrypt Secrets with a new key', line: 'keelson rotate encryption-key' },
       { says: 'Somebody has copied the keys of a control plane', line: 'keelson rotate all --stolen' },
-      { says: 'Seal the vault with fresh keys', line: 'keelson rotate vault' },
+      { says: 'Encrypt the vault with fresh keys', line: 'keelson rotate vault' },
     ],
     load: async () => (await import('./commands/rotate.ts')).rotate,
   },
@@ -863,7 +868,7 @@ export const commands: readonly CommandSpec[] = [
         options: [html],
         examples: [
           { says: 'The newest run, with notes and outputs', line: 'keelson runs show last -v' },
-          { says: 'A page that shows how a change went', line: 'keelson runs show last --html run.html' },
+          { says: 'An HTML report of a run', line: 'keelson runs show last --html run.html' },
           { says: 'One of the list', line: 'keelson runs show 20261121t101500z-3f9a1c' },
         ],
         load: async () => (await import('./commands/runs.ts')).runsShow,
@@ -873,12 +878,12 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'lock',
     summary: 'Show who holds the cluster’s lock, on each machine',
-    examples: [{ says: 'Who is at work', line: 'keelson lock' }],
+    examples: [{ says: 'Who holds the lock', line: 'keelson lock' }],
     load: async () => (await import('./commands/lock.ts')).lock,
   },
   {
     name: 'unlock',
-    summary: 'Take the lock away from a run whose operator is gone for good',
+    summary: 'Release the lock of a run whose process has died',
     details:
       'Needs the id of the run that keelson lock shows. It raises the fencing number on all machines, so that the old run can write nothing more, and ends its running commands. Refused while a machine cannot be reached, unless it is left out by --except.',
     arguments: [{ name: '<ID>', description: 'id of the run that holds the lock' }],
@@ -891,7 +896,7 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'reset',
-    summary: 'Remove what keelson made on machines: data, keys and all',
+    summary: 'Delete the cluster, or clear a machine that has left it',
     details:
       'All machines of the cluster, or those named when they are no longer members: a current member alone is refused (exit code 5), and so is a machine of another cluster. Confirmed by typing the cluster’s name, or by --confirm NAME.',
     arguments: [
@@ -906,7 +911,7 @@ export const commands: readonly CommandSpec[] = [
       { flags: '--confirm <NAME>', description: 'the cluster’s name; needed off a terminal' },
       {
         flags: '--except <HOST>',
-        description: 'a machine that is left as it is, for example because it is gone for good; repeatable',
+        description: 'a machine that is left as it is, for example because it is permanently lost; repeatable',
         values: 'hosts',
         parse: collect,
       },
@@ -920,9 +925,9 @@ export const commands: readonly CommandSpec[] = [
   },
   {
     name: 'reboot',
-    summary: 'Reboot machines one by one, after their pods have moved away',
+    summary: 'Drain and reboot machines, one at a time',
     details:
-      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command goes on, and a machine reboots twice only if it needs another reboot.',
+      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command resumes, and a machine reboots twice only if it needs another reboot.',
     arguments: [{ name: '[HOST...]', description: 'machines (default: those that ask for a reboot)', values: 'hosts' }],
     options: [
       { flags: '--all', description: 'every machine of the cluster' },
@@ -964,8 +969,8 @@ export const commands: readonly CommandSpec[] = [
     arguments: [{ name: '<SHELL>', description: 'bash, zsh or fish', choices: ['bash', 'zsh', 'fish'] }],
     examples: [
       { says: 'bash, in this shell', line: 'source <(keelson completion bash)' },
-      { says: 'zsh, for good', line: 'keelson completion zsh > "${fpath[1]}/_keelson"' },
-      { says: 'fish, for good', line: 'keelson completion fish > ~/.config/fish/completions/keelson.fish' },
+      { says: 'zsh, permanently', line: 'keelson completion zsh > "${fpath[1]}/_keelson"' },
+      { says: 'fish, permanently', line: 'keelson completion fish > ~/.config/fish/completions/keelson.fish' },
     ],
     load: async () => (await import('./commands/completion.ts')).completion,
   },

@@ -329,7 +329,7 @@ describe('init', () => {
     expect(code).toBe(0);
     expect(out).toContain('endpoint: 10.0.0.9:443');
   });
-  it('takes a bundle by its folder alone', async () => {
+  it('takes a bundle by its directory alone', async () => {
     const { out } = await run(['init', '-f', '-', ...machines, '--bundle', './b']);
     expect(out).toContain('source: bundle');
     expect(out).toContain('bundle: ./b');

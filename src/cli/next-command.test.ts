@@ -13,10 +13,10 @@ it.each([
 ])('a command for the same cluster as %j', (options, line) => expect(nextCommand(options, 'status')).toBe(line));
 
 it('a text that names a run’s command is for the same cluster', () => {
-  const text = 'wait for it to end; if it is gone for good: keelson unlock 20261121t101500z-3f9a1c, or ask';
+  const text = 'wait for it to end; if it is permanently lost: keelson unlock 20261121t101500z-3f9a1c, or ask';
   const argv = ['apply', '--vault=/srv/vault', '-f', 'lab.yaml'];
   expect(forSameCluster(text, clusterFlags(argv))).toBe(
-    'wait for it to end; if it is gone for good: keelson unlock 20261121t101500z-3f9a1c -f lab.yaml --vault /srv/vault, or ask',
+    'wait for it to end; if it is permanently lost: keelson unlock 20261121t101500z-3f9a1c -f lab.yaml --vault /srv/vault, or ask',
   );
   expect(forSameCluster(text, clusterFlags(['apply']))).toBe(text);
 });

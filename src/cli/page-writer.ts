@@ -17,6 +17,6 @@ export async function pageWriter(
   return async (draw) => {
     await writePageFile(file, draw(await import('./views/html/index.ts')));
     // `status --watch` writes the page after each look, and owns the screen meanwhile.
-    if (watch !== true) session.tell(`The page is written to ${file}.`);
+    if (watch !== true) session.tell(`The HTML report is written to ${file}.`);
   };
 }

@@ -8,7 +8,7 @@ const rootExamples: readonly Example[] = [
     says: 'From three bare machines to a healthy etcd',
     line: 'keelson init && keelson hosts trust && keelson check && keelson apply',
   },
-  { says: 'How is it', line: 'keelson status' },
+  { says: 'Is the cluster healthy', line: 'keelson status' },
 ];
 
 export interface ProgramOutput {

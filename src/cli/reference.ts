@@ -30,7 +30,7 @@ const EXIT_CODES = `## Exit codes
 | 0 | ok |
 | 1 | error |
 | 2 | changes pending (\`plan --detailed-exitcode\`) |
-| 3 | unhealthy, or a machine is not fit (\`status\`, \`check\`; before a cluster is made also \`plan\` and \`apply\`); a control plane did not answer (\`audit\`) |
+| 3 | unhealthy, or a preflight check fails (\`status\`, \`check\`; before a cluster is made also \`plan\` and \`apply\`); a control plane did not answer (\`audit\`) |
 | 4 | lock held |
 | 5 | refused by a safety rule |
 | 130 | interrupted |`;

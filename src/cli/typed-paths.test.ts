@@ -79,7 +79,7 @@ function bash(command: string | undefined): void {
 const withRun = { code: 0, out: expect.stringContaining(RUN), err: '' };
 
 describe('a ~ that the shell has left', () => {
-  it('is the home folder in every option and argument that is a path', async () => {
+  it('is the home directory in every option and argument that is a path', async () => {
     let seen = 0;
     const program = buildProgram(
       async (_load, args, command) => {
@@ -100,12 +100,12 @@ describe('a ~ that the shell has left', () => {
     expect(seen).toBe(16);
   });
 
-  it('is the home folder for a file that is written, and makes no folder of that name', async () => {
+  it('is the home directory for a file that is written, and makes no directory of that name', async () => {
     expect(await makeConfig('~/cluster.yaml')).toMatchObject({ code: 0, err: '' });
     expect([readdirSync(home), readdirSync(work)]).toEqual([['cluster.yaml'], []]);
   });
 
-  it('is the home folder of a vault, and relative paths start at the working folder', async () => {
+  it('is the home directory of a vault, and relative paths start at the working folder', async () => {
     await makeConfig();
     makeVault(join(home, 'vaults/lab'));
     makeVault(join(work, 'here'));
@@ -114,7 +114,7 @@ describe('a ~ that the shell has left', () => {
     expect(existsSync(join(work, '~'))).toBe(false);
   });
 
-  it('is the home folder of an identity, and for the library', async () => {
+  it('is the home directory of an identity, and for the library', async () => {
     await makeConfig();
     const found = await locate({ file: 'cluster.yaml', vault: '~/v', identity: '~/id.txt' });
     expect(found).toMatchObject({ vaultFolder: join(home, 'v'), identityFile: join(home, 'id.txt') });
@@ -126,7 +126,7 @@ describe('a ~ that the shell has left', () => {
   });
 });
 
-describe('a vault in a folder named ~', () => {
+describe('a vault in a directory named ~', () => {
   it('goes on being used, until the command that is shown has moved it', async () => {
     await makeConfig();
     makeVault(join(work, "~/it's/lab"));
@@ -137,7 +137,7 @@ describe('a vault in a folder named ~', () => {
     expect(await keelson('runs', "--vault=~/it's/lab")).toMatchObject(withRun);
   });
 
-  it('is used also where there is one in the home folder, as before, and keelson says so', async () => {
+  it('is used also where there is one in the home directory, as before, and keelson says so', async () => {
     await makeConfig();
     makeVault(join(work, '~/lab'));
     mkdirSync(join(home, 'lab'));
@@ -149,17 +149,17 @@ describe('a vault in a folder named ~', () => {
   });
 });
 
-it('does not guess the home folder of somebody else, and makes no folder for it', async () => {
+it('does not guess the home directory of somebody else, and makes no directory for it', async () => {
   await makeConfig();
   const { code, err } = await keelson('runs', '--vault=~nobody-here/lab');
-  expect([code, err]).toEqual([1, expect.stringContaining('only the shell knows the home folder of ~nobody-here')]);
+  expect([code, err]).toEqual([1, expect.stringContaining('only the shell knows the home directory of ~nobody-here')]);
   makeVault(join(work, '~nobody-here/lab'));
   expect(await keelson('runs', '--vault=~nobody-here/lab')).toMatchObject(withRun);
   renameSync(join(work, 'cluster.yaml'), join(work, '~cluster.yaml'));
   expect(await keelson('runs', '--file=~cluster.yaml')).toMatchObject({ code: 0, err: '' });
 });
 
-it('takes the home folder that the system knows where HOME is not set', async () => {
+it('takes the home directory that the system knows where HOME is not set', async () => {
   delete process.env.HOME;
   expect((await keelson('runs', '--file=~/no/such.yaml')).err).toMatch(/ \/[^~]*\/no\/such\.yaml does not exist/);
 });

@@ -12,12 +12,12 @@ interface Typed {
   notes: readonly string[];
 }
 
-/** For these options, a path with `~` may refer to a folder that is literally named `~`. Earlier versions of keelson created such folders. */
+/** For these options, a path with `~` may refer to a directory that is literally named `~`. Earlier versions of keelson created such folders. */
 const KEPT = ['file', 'vault', 'identity'];
 /** The path in `--bundle` is not expanded, because it is written to cluster.yaml, where `~` is allowed. */
 const AS_TYPED = 'bundle';
 
-/** Returns the arguments and options, with a leading `~` in paths expanded to the home folder. */
+/** Returns the arguments and options, with a leading `~` in paths expanded to the home directory. */
 export async function typedPaths(
   command: Command,
   args: readonly unknown[],

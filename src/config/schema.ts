@@ -108,11 +108,11 @@ const Software = z
       .default('packages')
       .meta({
         description:
-          'Where the programs come from: `packages` installs packages from a repository, with apt or dnf; `bundle` copies a folder of programs and images with checksums, for sites without internet; `preinstalled` installs nothing and checks what is there.',
+          'Where the software comes from: `packages` installs packages from a repository, with apt or dnf; `bundle` copies a directory of binaries and images with checksums, for sites without internet; `preinstalled` installs nothing and checks what is there.',
         examples: ['bundle'],
       }),
     bundle: operatorPath.optional().meta({
-      description: 'Folder of the bundle, relative to this file. Needed with `source: bundle`, and refused without.',
+      description: 'Directory of the bundle, relative to this file. Needed with `source: bundle`, and refused without.',
       examples: ['./bundle'],
     }),
     repository: z
@@ -132,11 +132,11 @@ const Software = z
       .meta({ description: 'The package repository, with `source: packages` alone.' }),
     containerdFrom: operatorPath.optional().meta({
       description:
-        'Folder of a bundle of any version. Its containerd and runc run instead of those of the distribution. With `source: packages` alone.',
+        'Directory of a bundle of any version. Its containerd and runc run instead of those of the distribution. With `source: packages` alone.',
       examples: ['./bundle'],
     }),
   })
-  .meta({ description: 'Where Kubernetes’ programs come from.' });
+  .meta({ description: 'Where Kubernetes’ binaries come from.' });
 
 const Kubelet = kubeletFields.meta({
   description:
@@ -282,12 +282,12 @@ const Pki = z
         examples: ['rsa-2048'],
       }),
     leafValidity: validity.default(defaults.leafValidity).meta({
-      description: 'How long leaf certificates are valid; they end with their CA at the latest.',
+      description: 'How long leaf certificates are valid; they expire with their CA at the latest.',
       examples: ['8760h'],
     }),
     renewBefore: validity.optional().meta({
       description:
-        'How long before its end `apply` renews a certificate: 60 days (`1440h`) unless it says otherwise, and at most a third of its validity.',
+        'How long before it expires `apply` renews a certificate: 60 days (`1440h`) unless it says otherwise, and at most a third of its validity.',
       examples: ['720h'],
     }),
     autoRenew: z
@@ -332,7 +332,7 @@ const Pki = z
       .optional()
       .meta({
         description:
-          'A CA of your own for etcd; it may be an intermediate one. By default keelson makes one. Another one can take its place until the cluster is founded.',
+          'A CA of your own for etcd; it may be an intermediate one. By default keelson makes one. Another one can take its place until the cluster is bootstrapped.',
       }),
   })
   .meta({ description: 'Certificates.' });
@@ -348,7 +348,7 @@ const Vault = z
         examples: [['age1365tafg53anr5cy58ejc3rsw39whmxu0mk53mn88gvlj6tyzpezqga6clm']],
       }),
   })
-  .meta({ description: 'The folder that keeps keys and identity of the cluster, sealed.' });
+  .meta({ description: 'The directory that keeps keys and identity of the cluster, sealed.' });
 
 const wait = duration({ min: '1s', max: '24h' });
 
@@ -414,7 +414,7 @@ const Kubeadm = z
       }),
     patches: operatorPath.optional().meta({
       description:
-        'Folder with patches of what kubeadm makes, for all nodes, as `kubeadm --patches` takes them (`kube-apiserver0+merge.yaml`); relative to this file.',
+        'Directory with patches of what kubeadm makes, for all nodes, as `kubeadm --patches` takes them (`kube-apiserver0+merge.yaml`); relative to this file.',
       examples: ['./patches'],
     }),
   })
@@ -459,7 +459,7 @@ const Host = z.strictObject({
   }),
   patches: operatorPath.optional().meta({
     description:
-      'Folder with patches of what kubeadm makes on this machine, besides those of `spec.kubeadm.patches`: a file takes the place of another of its name.',
+      'Directory with patches of what kubeadm makes on this machine, besides those of `spec.kubeadm.patches`: a file takes the place of another of its name.',
     examples: ['./patches/cp-0'],
   }),
   ssh: HostSsh.prefault({}),
@@ -530,7 +530,7 @@ export const ClusterFile = z
     kind: z.literal('Cluster').meta({ description: 'Always `Cluster`.', examples: ['Cluster'] }),
     metadata: z
       .strictObject({
-        name: dnsLabel.meta({ description: 'Name of the cluster and of its vault’s folder.', examples: ['lab'] }),
+        name: dnsLabel.meta({ description: 'Name of the cluster and of its vault’s directory.', examples: ['lab'] }),
       })
       .meta({ description: 'What the cluster is called.' }),
     spec: Spec,
@@ -571,7 +571,7 @@ function publicRepository(version: string): string {
   return `https://pkgs.k8s.io/core:/stable:/${version.split('.').slice(0, 2).join('.')}/deb/`;
 }
 
-/** Adds a slash to the end of a URL, because a flat Debian repository is a folder. */
+/** Adds a slash to the end of a URL, because a flat Debian repository is a directory. */
 function withSlash(url: string): string {
   return url.endsWith('/') ? url : `${url}/`;
 }

@@ -22,7 +22,7 @@ export interface ClusterAnswers {
   identityFile?: string;
   proxyJump?: string;
   source: 'packages' | 'bundle' | 'preinstalled';
-  /** The folder of the bundle. Used only with `source: bundle`. */
+  /** The directory of the bundle. Used only with `source: bundle`. */
   bundle?: string;
   /** Whether the file shows every other field in a comment. */
   full?: boolean;

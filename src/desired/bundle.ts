@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
-// A path inside the bundle's folder. The pattern excludes paths that lead out of it.
+// A path inside the bundle's directory. The pattern excludes paths that lead out of it.
 const relativePath = z.string().regex(/^(?!.*(?:^|\/)\.\.(?:\/|$))[A-Za-z0-9][A-Za-z0-9._/+-]*$/);
 const absolutePath = z.string().regex(/^(?:\/(?!\.\.?(?:\/|$))[A-Za-z0-9._+-]+)+$/);
 
@@ -13,7 +13,7 @@ const content = {
   sizeBytes: z.number().int().nonnegative(),
 };
 
-/** `bundle.json`: the content of a folder with software for machines without internet. */
+/** `bundle.json`: the content of a directory with software for machines without internet. */
 export const BundleManifest = z.strictObject({
   apiVersion: z.literal('keelson.dev/v1alpha1'),
   kind: z.literal('Bundle'),

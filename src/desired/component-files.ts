@@ -15,7 +15,7 @@ import { paths } from './paths.ts';
 export const POLICY_FILE = 'keelson-audit-policy.yaml';
 
 /**
- * The files of one component. The folder's name contains a digest of the files. So a changed file changes the component's manifest, and the running component
+ * The files of one component. The directory's name contains a digest of the files. So a changed file changes the component's manifest, and the running component
  * never sees it. That matters, because an API server reloads some files by itself.
  */
 export interface FileSet {

@@ -1,7 +1,7 @@
 import { memberRole } from '../config/members.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { InventoryHost, VaultState } from '../ports/vault.ts';
-import { isFounded, recordedHosts } from '../ports/vault.ts';
+import { isBootstrapped, recordedHosts } from '../ports/vault.ts';
 import { memberUrls } from './members.ts';
 import type { Leaving } from './types.ts';
 
@@ -10,7 +10,7 @@ import type { Leaving } from './types.ts';
  * completed. No machine leaves during the first apply. That apply keeps the machines with which it began, and the next apply removes the unlisted ones.
  */
 export function leavingOf(config: ClusterConfig, vault: VaultState): readonly Leaving[] {
-  if (vault.is !== 'open' || vault.inventory === undefined || !isFounded(vault.identity.etcd.phase)) return [];
+  if (vault.is !== 'open' || vault.inventory === undefined || !isBootstrapped(vault.identity.etcd.phase)) return [];
   const applied = vault.inventory.hosts;
   const listed = new Set<string>(config.spec.hosts.map(({ name }) => name));
   return recordedHosts(vault).flatMap((recorded): Leaving[] => {

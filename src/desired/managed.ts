@@ -150,7 +150,7 @@ function upkeepPaths(desired: Parameters<typeof dutiesOf>[0], on: HostId): reado
 }
 
 /**
- * Returns the paths of the file with the encryption keys for Secrets, and of its folder. Only their metadata is inspected. The content is read only when
+ * Returns the paths of the file with the encryption keys for Secrets, and of its directory. Only their metadata is inspected. The content is read only when
  * keelson makes an encrypted copy of the file.
  */
 function secretKeysPaths({
@@ -252,7 +252,7 @@ function patchPaths({ files }: Pick<Desired, 'files'>, on: HostId): ManagedPaths
   return { text: patches.map(({ name }) => `${paths.patchDirectory}/${name}`), plain: [], keys: [], folders: [] };
 }
 
-/** Folders in which keelson lists all files, to find files that are not its own. */
+/** Directories in which keelson lists all files, to find files that are not its own. */
 export const ownFolders: readonly string[] = [
   paths.pkiDirectory,
   paths.manifestDirectory,

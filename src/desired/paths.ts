@@ -4,9 +4,9 @@ import { PROXY_VARIABLES } from '../ports/commands/proxy.ts';
 export const paths = {
   record: '/etc/keelson/host.json',
   kubeadmConfig: '/etc/keelson/kubeadmcfg.yaml',
-  /** The folder that keelson passes to kubeadm as `patches.directory`. */
+  /** The directory that keelson passes to kubeadm as `patches.directory`. */
   patchDirectory: '/etc/keelson/patches',
-  /** Contains a folder with the files of each control plane component that has any. */
+  /** Contains a directory with the files of each control plane component that has any. */
   componentFiles: '/etc/keelson/files',
   /** The path where etcd's new manifest is stored until it replaces the old one. */
   preparedManifest: '/etc/keelson/etcd.yaml',
@@ -30,7 +30,7 @@ export const paths = {
   kubeletUnit: '/etc/systemd/system/kubelet.service',
   containerdUnit: '/etc/systemd/system/containerd.service',
   containerdConfig: '/etc/containerd/config.toml',
-  /** containerd's folder for registry settings, with a subfolder for each registry. */
+  /** containerd's directory for registry settings, with a subfolder for each registry. */
   registryFolder: '/etc/containerd/certs.d',
   /** keelson's record of the files in `registryFolder`. It is a copy of their content without the passwords. */
   registries: '/etc/keelson/registries',
@@ -40,7 +40,7 @@ export const paths = {
   proxyDropIn: '/etc/systemd/system/containerd.service.d/keelson-proxy.conf',
   /** Starts the containerd of `spec.software.containerdFrom` instead of the package's. */
   runtimeDropIn: '/etc/systemd/system/containerd.service.d/keelson-runtime.conf',
-  /** The folder in which that containerd is tried. It exists until the new containerd has served the kubelet's API. */
+  /** The directory in which that containerd is tried. It exists until the new containerd has served the kubelet's API. */
   runtimeTrial: '/var/lib/keelson/next-containerd',
   /** containerd's images, containers and volumes, including those of other programs. */
   containerdState: '/var/lib/containerd',
@@ -87,7 +87,7 @@ export const paths = {
   /** The sealed copy of the vault that each backup includes, and the keys that it has. */
   backupVault: '/etc/keelson/backup/vault.age',
   backupKeys: '/etc/keelson/backup/keys.json',
-  /** The folder with the keys and credentials for the backup targets. */
+  /** The directory with the keys and credentials for the backup targets. */
   backupAccess: '/etc/keelson/backup/access',
   /** The previous SSH key. It is kept because some targets may not accept the new key yet. */
   backupSshKeyBefore: '/etc/keelson/backup/access/ssh-before',
@@ -106,11 +106,11 @@ export const paths = {
   upkeepSettings: '/etc/keelson/upkeep/settings',
   /** The configuration with which a control plane's kubeadm renews certificates. */
   upkeepKubeadm: '/etc/keelson/upkeep/kubeadm.yaml',
-  /** The folder with certificates that were issued in advance. They replace the current certificates before those expire. */
+  /** The directory with certificates that were issued in advance. They replace the current certificates before those expire. */
   nextCertificates: '/etc/keelson/upkeep/next',
   maintenanceFailed: '/var/lib/keelson/upkeep/maintenance-failed.json',
   renewalFailed: '/var/lib/keelson/upkeep/renewal-failed.json',
-  /** Contains a folder for each version to which the machine will be upgraded. */
+  /** Contains a directory for each version to which the machine will be upgraded. */
   upgradeFolder: '/var/lib/keelson/upgrade',
   /** A file with the version of a prepared upgrade, and a digest of the settings that the new programs have accepted. */
   upgradePrepared: '/var/lib/keelson/upgrade/prepared',

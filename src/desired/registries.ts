@@ -26,7 +26,7 @@ export function hostIn(url: string): string {
 
 /** containerd's settings for one registry. */
 export interface Registry {
-  /** The folder with containerd's settings for this registry. */
+  /** The directory with containerd's settings for this registry. */
   folder: string;
   /** The certificate of the registry's CA, as PEM text. */
   ca: string | null;
@@ -61,6 +61,6 @@ function folderOf(name: string): string {
   return `${paths.registryFolder}/${name === '*' ? '_default' : name}`;
 }
 
-/** The names of the files in a registry's folder. */
+/** The names of the files in a registry's directory. */
 export const HOSTS = 'hosts.toml';
 export const CA = 'ca.crt';

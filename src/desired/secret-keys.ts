@@ -11,7 +11,7 @@ export function secretKeysFile({ spec }: { spec: Pick<ClusterConfig['spec'], 'co
   const { extraArgs = [], extraVolumes = [] } = spec.controlPlane?.apiServer ?? {};
   const inside = extraArgs.findLast(({ name }) => name === 'encryption-provider-config')?.value;
   if (inside === undefined) return null;
-  // kubeadm mounts this folder into the API server's pod.
+  // kubeadm mounts this directory into the API server's pod.
   const mounts = [{ mountPath: '/etc/kubernetes/pki', hostPath: '/etc/kubernetes/pki' }, ...extraVolumes];
   const [mount] = mounts
     .filter(({ mountPath }) => inside === mountPath || inside.startsWith(`${mountPath}/`))

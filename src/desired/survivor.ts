@@ -1,4 +1,4 @@
-/** The folder with a copy of a member's data, inside its data directory. A temporary etcd runs with this copy, so that keelson can read the data. */
+/** The directory with a copy of a member's data, inside its data directory. A temporary etcd runs with this copy, so that keelson can read the data. */
 export const SURVIVOR_COPY = '.etcd-survivor';
 /** The port of the temporary etcd on the loopback address. */
 export const SURVIVOR_PORT = 23_790;

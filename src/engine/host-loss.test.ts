@@ -249,7 +249,7 @@ describe('a machine that returns while the run is being interrupted', () => {
   });
 });
 
-describe('a machine that is away before a step that is not safe', () => {
+describe('a machine that is down before a step that is not safe', () => {
   const finding: Finding = { code: 'safety.others-unhealthy', severity: 'error', message: 'h3 is ill', action: 'wait' };
   const h3Known: SafetyRule = (_step, view) =>
     view.facts.hosts.get(hostId('h3'))?.files.is === 'known' ? [] : [finding];

@@ -322,7 +322,7 @@ export function describeHolder(holder: LockHolder): string {
 
 function heldBy(holder: LockHolder): KeelsonError {
   return new KeelsonError('lock.held', `the cluster is locked: ${describeHolder(holder)}`, {
-    action: `Wait until that run has ended. If it is gone for good, run keelson unlock ${holder.run}`,
+    action: `Wait until that run has ended. If it has died, run keelson unlock ${holder.run}`,
   });
 }
 

@@ -151,7 +151,7 @@ function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: firs
 
 /** Whether this run bootstraps the cluster and has not handed it over yet. If so, the run may restart the members, because nobody uses the cluster yet. */
 function foundingRun<V>(ctx: RunContext<V>, view: V): boolean {
-  return ctx.deps.views.isFounding(ctx.deps.view, view);
+  return ctx.deps.views.isBootstrapping(ctx.deps.view, view);
 }
 
 /** Whether any machine became unreachable during this run, or was rebooted since the plan was made. If so, its etcd member needs time to start. */

@@ -14,7 +14,7 @@ export const setViews: Views<SetView> = {
     kube.is === 'known' ? null : refusal(kube.code ?? 'safety.unknown-fact', kube.because),
   suspects: () => new Set(),
   inUse: ({ desired }) => desired.founded,
-  isFounding: (first) => !first.desired.founded,
+  isBootstrapping: (first) => !first.desired.founded,
   isRebooted: () => false,
   seesCluster: ({ facts }) => facts.kube.is === 'known',
 };

@@ -2,7 +2,7 @@ import type { ClusterFacts, FactRef, HostFacts, View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { factProblem } from '../plan/facts.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 import { isControlPlane } from '../state/control-plane.ts';
 import { suspects } from './connection.ts';
@@ -21,7 +21,7 @@ export interface Views<V> {
   /** Whether the cluster may already be in use. */
   readonly inUse: (view: V) => boolean;
   /** Whether the run that began with the view `first` bootstraps the cluster, and has not handed it over yet. If so, nobody uses the cluster yet. */
-  readonly isFounding: (first: V, now: V) => boolean;
+  readonly isBootstrapping: (first: V, now: V) => boolean;
   /** Whether a machine was rebooted between the two views. */
   readonly isRebooted: (first: V, now: V) => boolean;
   /** Whether an API server has reported the state of the cluster. */
@@ -39,7 +39,8 @@ export const machineViews: Views<View> = {
   problem: factProblem,
   suspects,
   inUse: ({ desired }) => desired.cluster.phase === 'handed-over',
-  isFounding: (first, now) => !isFounded(first.desired.cluster.phase) && now.desired.cluster.phase !== 'handed-over',
+  isBootstrapping: (first, now) =>
+    !isBootstrapped(first.desired.cluster.phase) && now.desired.cluster.phase !== 'handed-over',
   isRebooted: (first, now) =>
     [...first.facts.hosts].some(([id, { machine }]) => {
       const fact = now.facts.hosts.get(id)?.machine;

@@ -25,7 +25,7 @@ it('finds nobody in a service as Debian brings it', () => {
   expect(used('keepalived', keepalived)).toEqual({ link: null, packaged: false, besides: [] });
 });
 
-it('finds nobody in a service as Red Hat’s family brings it, which also reads an empty folder', () => {
+it('finds nobody in a service as Red Hat’s family brings it, which also reads an empty directory', () => {
   const lines = [
     'Environment=CONFIG=/etc/haproxy/haproxy.cfg PIDFILE=/run/haproxy.pid CFGDIR=/etc/haproxy/conf.d',
     starts('/usr/sbin/haproxy -Ws -f $CONFIG -f $CFGDIR -p $PIDFILE $OPTIONS'),
@@ -43,7 +43,7 @@ it.each<[string, string, readonly string[], readonly string[]]>([
   ],
   ['another file by CONFIG', 'haproxy', [ENVIRONMENT, DEBIAN, "set=CONFIG='/srv/web.cfg'"], ['/srv/web.cfg']],
   [
-    'a folder by a drop-in',
+    'a directory by a drop-in',
     'haproxy',
     [
       starts('/usr/sbin/haproxy -f /etc/haproxy -- /srv/last.cfg'),
@@ -54,7 +54,7 @@ it.each<[string, string, readonly string[], readonly string[]]>([
     ['/etc/haproxy/web.cfg', '/srv/last.cfg'],
   ],
   [
-    'a folder that is empty',
+    'a directory that is empty',
     'haproxy',
     [starts('/usr/sbin/haproxy -f /etc/haproxy/haproxy.cfg -f /etc/haproxy/conf.d'), 'seen=/etc/haproxy/conf.d'],
     [],

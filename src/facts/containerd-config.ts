@@ -13,9 +13,9 @@ export interface ContainerdConfig {
   cgroupDriver: 'systemd' | 'cgroupfs';
   sandboxImage: string;
   restrictsOomScore: boolean;
-  /** Folders of CNI plug-ins; empty when the text has no such setting. */
+  /** Directories of CNI plug-ins; empty when the text has no such setting. */
   cniPlugins: readonly string[];
-  /** Folders with settings of registries; empty when the text has no such setting. */
+  /** Directories with settings of registries; empty when the text has no such setting. */
   registryFolders: readonly string[];
   /** Whether pods get their images through the transfer service. That service takes a list of registry folders for one path. Known only in a dump. */
   pullsByTransfer: boolean;

@@ -1,6 +1,6 @@
 import { isMap, parseJson } from '../model/fields.ts';
 
-/** What etcd's data says about its own encryption. A restore brings back the note of the backup's time. */
+/** A marker in etcd that records how its objects are encrypted. A restore brings back the backup's marker. */
 export interface EncryptionNote {
   /** The serial and the wanted key of the vault's state that wrote the note. */
   serial: number;

@@ -16,7 +16,7 @@ import type { KubeWorkloadFact } from './types.ts';
 export interface KubeAddonsFact {
   /** For each existing object of `spec.addons`, the digest of the version that keelson applied last. */
   applied: ReadonlyMap<string, string>;
-  /** The field manager of each object that a GitOps program has taken over. */
+  /** The field manager of each object that a GitOps tool has taken over. */
   takenOver: ReadonlyMap<string, string>;
   /** The API server's message for each object that it has refused to return. Such an object may exist, and may be taken over. */
   unread: ReadonlyMap<string, string>;

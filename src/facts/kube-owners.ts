@@ -6,7 +6,7 @@ import type { Applied } from './kube-applied.ts';
 
 // These functions say whose an existing object is, according to its `managedFields`.
 
-/** The field managers of GitOps programs and of Helm. Their controllers match too, which add finalizers and write results to their own kinds. */
+/** The field managers of GitOps tools and of Helm. Their controllers match too, which add finalizers and write results to their own kinds. */
 const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsync\.)/;
 
 /** The labels and annotations with which tools mark the objects that they apply. After a client-side apply of equal values, a tool owns nothing else. */
@@ -40,7 +40,7 @@ function isTool(owner: FieldOwner): boolean {
   return owner.operation === 'Apply' || TOOLS.test(owner.manager) || GITOPS.test(owner.manager) || hasMarked(owner);
 }
 
-/** Returns the GitOps program that applies the object in keelson's place. */
+/** Returns the GitOps tool that applies the object in keelson's place. */
 export function gitOpsManager(one: Applied): string | undefined {
   const owners = isKeelsons(one.found) ? claimants(one) : othersOf(one.found);
   return owners.find(({ manager }) => GITOPS.test(manager))?.manager;

@@ -16,7 +16,7 @@ import type { KubeClusterFact, KubeRightFact } from './types.ts';
 
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
-/** Bindings are queried by name, not by label. Otherwise a user could keep their rights by removing the label from a binding. */
+/** Bindings are queried by name, not by label. Otherwise a user could keep their permissions by removing the label from a binding. */
 const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
   ...['Namespace', 'ResourceQuota'].map((kind) => ({
     kind: { apiVersion: 'v1', kind },

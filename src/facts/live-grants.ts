@@ -4,7 +4,7 @@ import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
 
 /**
- * A role's power says how far its rules can lead to all rights.
+ * A role's power says how far its rules can lead to all permissions.
  * - `everything`: every verb on every resource.
  * - `escalates`: to give oneself any role, or to act as anybody.
  * - `runs-pods`: to create or enter pods, or to act as a ServiceAccount.

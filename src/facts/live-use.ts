@@ -20,7 +20,7 @@ export interface NodeUse {
   /** Whether ordinary pods can be scheduled on the node: it is not cordoned, and has no blocking taint, such as the control plane taint. */
   takesPods: boolean;
   pods: number;
-  /** The number of processors. */
+  /** The number of CPUs. */
   cores: number;
   /** The trouble that the node's conditions report, such as `NotReady` or `KernelDeadlock`. */
   troubles: readonly string[];

@@ -3,7 +3,7 @@ import type { Answer } from '../ports/answer.ts';
 import type { ReadCommand } from '../ports/command.ts';
 import { etcdDamage, etcdManifest, etcdProcess, SAME_KUBEADM } from '../ports/commands/etcd.ts';
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { withPatches } from '../render/patches.ts';
 import { defineProbe, lines, UnreadableFact } from './probe.ts';
 import type { EtcdProcessFact, ManifestFact, ManifestsFact } from './types.ts';
@@ -17,7 +17,7 @@ export const manifestsProbe = defineProbe<ManifestsFact>({
     if (host === undefined) return [];
     const running = askManifest(host, 'running', known.manifests);
     // The bootstrap manifest, which has the initial cluster state `new`, is not needed after the bootstrap.
-    if (isFounded(desired.cluster.phase)) return [running];
+    if (isBootstrapped(desired.cluster.phase)) return [running];
     return [running, askManifest(host, 'founding', known.manifests)];
   },
   parse: ([running, founding], desired, on, _trip, known = nothingRemembered) => {

@@ -95,8 +95,8 @@ function decoded(base64: string): string[] {
 }
 
 /**
- * Returns the drop-ins that set ExecStart, in systemd's order: sorted by file name, regardless of the folder. If several drop-ins have the same name, systemd
- * uses only the one in the folder with the highest precedence. So a link to /dev/null disables the others. `files` must be sorted by precedence, lowest first.
+ * Returns the drop-ins that set ExecStart, in systemd's order: sorted by file name, regardless of the directory. If several drop-ins have the same name, systemd
+ * uses only the one in the directory with the highest precedence. So a link to /dev/null disables the others. `files` must be sorted by precedence, lowest first.
  */
 function settersOf(files: readonly (readonly [sets: string, path: string])[]): string[] {
   const byName = new Map(files.map((file) => [file[1].slice(file[1].lastIndexOf('/') + 1), file]));

@@ -33,7 +33,7 @@ export interface MachineFacts {
   swapKiB: number;
   /** The load average of the last minute. */
   load?: number;
-  /** The number of processors. */
+  /** The number of CPUs. */
   cpus?: number;
   /** The swap units and fstab lines that turn on swap at the next boot. */
   bootSwap?: readonly string[];
@@ -62,13 +62,13 @@ export interface DirectoryEntry {
   path: string;
 }
 
-/** The state of every file that keelson manages on a machine, and of all other files in keelson's folders. */
+/** The state of every file that keelson manages on a machine, and of all other files in keelson's directories. */
 export interface FilesFact {
   at: ReadonlyMap<string, FileFact>;
   /** Content of the managed text files; never of private keys. */
   text: ReadonlyMap<string, string>;
   entries: readonly DirectoryEntry[];
-  /** The folders in `paths.componentFiles`; absent if there are none. */
+  /** The directories in `paths.componentFiles`; absent if there are none. */
   fileSets?: readonly string[];
   /** SHA-256 of the SubjectPublicKeyInfo for each readable private key. */
   publicKeys: ReadonlyMap<string, string>;
@@ -122,9 +122,9 @@ export type RuntimeFact =
       /** Whether containerd is configured not to set any oom_score_adj below its own. */
       restrictsOomScore: boolean;
       disablesCri?: boolean;
-      /** The folders in which containerd looks for CNI plug-ins. */
+      /** The directories in which containerd looks for CNI plug-ins. */
       cniPlugins?: readonly string[];
-      /** Folders with settings of registries. */
+      /** Directories with settings of registries. */
       registryFolders?: readonly string[];
       /** Whether pods get their images through the transfer service, which reads only one such folder. */
       pullsByTransfer?: boolean;
@@ -321,7 +321,7 @@ export interface KubeNodeFact {
   pressures: readonly string[];
   /** The other conditions that report trouble, such as those of node-problem-detector. */
   troubles: readonly { type: string; message: string }[];
-  /** The number of processors; 0 until the kubelet has reported. */
+  /** The number of CPUs; 0 until the kubelet has reported. */
   cores: number;
   labels: Readonly<Record<string, string>>;
   annotations: Readonly<Record<string, string>>;
@@ -476,7 +476,7 @@ export interface EtcdEndpointFacts {
   acceptsOther?: Reply<boolean>;
   /** A digest of the encryption keys for Secrets, read from the copy of these keys that is stored in etcd. */
   secretKeys?: string;
-  /** What etcd's data says about its encryption by `spec.encryption`. */
+  /** The marker in etcd that records the state of `spec.encryption`. */
   encryption?: EncryptionNote;
   /** Hash of the member's data. Read only while an etcd alarm reports that members have different data. */
   hash?: Reply<EtcdHash>;

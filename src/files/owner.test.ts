@@ -50,7 +50,7 @@ it.each(writers)('%s keeps its owner, group and mode', async (_what, write) => {
   expect([ofFile(file), readdirSync(folder)]).toEqual([{ uid, gid, mode: '640' }, ['file']]);
 });
 
-it.each(writers)('%s that is new belongs to who called sudo, in a folder of theirs', async (_what, write) => {
+it.each(writers)('%s that is new belongs to who called sudo, in a directory of theirs', async (_what, write) => {
   await write(join(folder, 'file'));
   expect(ofFile(join(folder, 'file'))).toMatchObject({ uid, gid });
 });

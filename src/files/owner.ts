@@ -1,7 +1,7 @@
 import { chown, type FileHandle, mkdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
-// These functions set the owners of new files. Under sudo, keelson runs as root but writes to the folders of the user who called sudo. That user could not read
+// These functions set the owners of new files. Under sudo, keelson runs as root but writes to the directories of the user who called sudo. That user could not read
 // files that belong to root.
 
 interface Owner {
@@ -10,7 +10,7 @@ interface Owner {
 }
 
 /** Copies the owner, group and mode of `path` to the open file that will replace it, as far as the current user is permitted to. */
-export async function takeAfter(handle: FileHandle, path: string): Promise<void> {
+export async function copyOwnerAndMode(handle: FileHandle, path: string): Promise<void> {
   const old = await stat(path).catch(() => null);
   if (old === null) return giveToCaller(handle, dirname(path));
   const made = await handle.stat();
@@ -30,13 +30,13 @@ export async function setMode(set: () => Promise<void>): Promise<void> {
   });
 }
 
-/** Gives a new file to the user who called sudo, if its folder belongs to that user. */
+/** Gives a new file to the user who called sudo, if its directory belongs to that user. */
 export async function giveToCaller(handle: FileHandle, folder: string): Promise<void> {
   const owner = await callerIn(folder);
   if (owner !== null) await handle.chown(owner.uid, owner.gid);
 }
 
-/** Creates the folder and its missing parents, so that only their owner has access. Returns the first folder that was created. */
+/** Creates the directory and its missing parents, so that only their owner has access. Returns the first folder that was created. */
 export async function makeFolder(path: string, make: typeof mkdir = mkdir): Promise<string | undefined> {
   const whole = resolve(path);
   const first = await makeWithParents(whole, make);
@@ -47,7 +47,7 @@ export async function makeFolder(path: string, make: typeof mkdir = mkdir): Prom
 }
 
 /**
- * Creates a folder and its parents, and returns the first folder that was created. Node's recursive mkdir is not used, because it loops for ever in /proc,
+ * Creates a directory and its parents, and returns the first folder that was created. Node's recursive mkdir is not used, because it loops for ever in /proc,
  * where HOME may point by mistake.
  */
 async function makeWithParents(path: string, make: typeof mkdir): Promise<string | undefined> {
@@ -68,7 +68,7 @@ async function makeWithParents(path: string, make: typeof mkdir): Promise<string
 }
 
 /**
- * Returns the owner of the folder if that is the user who called sudo; otherwise null. It is safe to give root's new files to that user, who can access them
+ * Returns the owner of the directory if that is the user who called sudo; otherwise null. It is safe to give root's new files to that user, who can access them
  * with sudo anyway.
  */
 async function callerIn(folder: string): Promise<Owner | null> {

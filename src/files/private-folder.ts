@@ -5,31 +5,35 @@ import { cannotWrite } from '../model/file-error.ts';
 import { isRunning, pidNamespace } from './local-process.ts';
 
 /**
- * The maximum length of the parent folder's path. The path of a Unix socket is limited to 107 bytes. The private folder's name takes 30 of them, and ssh adds
+ * The maximum length of the parent directory's path. The path of a Unix socket is limited to 107 bytes. The private folder's name takes 30 of them, and ssh adds
  * 17 for a temporary name. On a Mac the limit is 103 bytes, but the private folder's name is shorter too.
  */
 const LONGEST_BASE = 52;
 
-/** Creates a folder for sockets that only this user can open. The folder's name contains the pid. Also removes such folders that killed processes have left. */
+/** Creates a directory for sockets that only this user can open. The directory's name contains the pid. Also removes such folders that killed processes have left. */
 export async function makePrivateFolder(shared = '/tmp'): Promise<string> {
   const owner = ownerName();
   const refused: string[] = [];
   for (const base of await baseFolders(shared)) {
     await sweep(base, owner);
     try {
-      // mkdtemp gives the folder mode 0700.
+      // mkdtemp gives the directory mode 0700.
       return await mkdtemp(join(base, `keelson-${owner}${process.pid}-`));
     } catch (error) {
       refused.push(cannotWrite(base, error));
     }
   }
-  throw new KeelsonError('host.no-folder', `there is no folder for the sockets of connections: ${refused.join('; ')}`, {
-    action: `Make /tmp writable, or set TMPDIR to a writable folder whose path has at most ${LONGEST_BASE} bytes.`,
-  });
+  throw new KeelsonError(
+    'host.no-folder',
+    `there is no directory for the sockets of connections: ${refused.join('; ')}`,
+    {
+      action: `Make /tmp writable, or set TMPDIR to a writable directory whose path has at most ${LONGEST_BASE} bytes.`,
+    },
+  );
 }
 
 /**
- * Returns the part of a folder's name that identifies the pid namespace. Containers may share the parent folder but cannot see each other's processes, so the
+ * Returns the part of a directory's name that identifies the pid namespace. Containers may share the parent directory but cannot see each other's processes, so the
  * pid alone is not enough. Older versions of keelson assume that every pid is in their own namespace, but they ignore names with this part.
  */
 function ownerName(): string {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { setMode, takeAfter } from './owner.ts';
+import { copyOwnerAndMode, setMode } from './owner.ts';
 
 export interface ReplaceOptions {
   /** Mode of a new file; 600 by default. If a file is replaced, its old mode stays, unless `forced` is set. */
@@ -18,7 +18,7 @@ export async function replaceFile(path: string, content: string, options: Replac
   const handle = await open(temporary, 'wx', mode);
   try {
     try {
-      await takeAfter(handle, path);
+      await copyOwnerAndMode(handle, path);
       if (forced) await setMode(() => handle.chmod(mode));
       await handle.writeFile(content);
       if (synced) await handle.sync();

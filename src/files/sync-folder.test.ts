@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
 import { syncFolder } from './sync-folder.ts';
 
-/** The sync of a folder ends with an error, as on some network file systems. */
+/** The sync of a directory ends with an error, as on some network file systems. */
 function failingWith(code: string): { open: typeof open } {
   return {
     open: async (...args) => {

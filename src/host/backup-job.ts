@@ -14,7 +14,7 @@ export interface JobResult {
   hostKeys: Secret | null;
 }
 
-/** The file in the job's folder in which the job records the host keys of SSH servers. */
+/** The file in the job's directory in which the job records the host keys of SSH servers. */
 export const KNOWN_HOSTS = 'known_hosts';
 const PREFIX = 'keelson-backups-';
 /** The timeout of a job, longer than any real one takes. */
@@ -23,11 +23,11 @@ const MOST_MS = 6 * 3_600_000;
 const WHEN_GUARDED = 'read -r _ && exec sh "$@" </dev/null';
 
 /**
- * Runs the backup job, which normally runs on the machines, on this computer. The job gets a folder that only this user can read. When keelson exits, the job's
- * processes are stopped and the folder is deleted.
+ * Runs the backup job, which normally runs on the machines, on this computer. The job gets a directory that only this user can read. When keelson exits, the job's
+ * processes are stopped and the directory is deleted.
  */
 export async function runBackupJob(
-  /** The content of the files. The keys are paths below the job's folder. */
+  /** The content of the files. The keys are paths below the job's directory. */
   files: Readonly<Record<string, string | Secret>>,
   args: readonly string[],
   signal: AbortSignal,
@@ -56,7 +56,7 @@ export async function runBackupJob(
   }
 }
 
-/** Creates the job's folder, preferably in XDG_RUNTIME_DIR, which is in memory. Also deletes old folders that a crash has left. */
+/** Creates the job's directory, preferably in XDG_RUNTIME_DIR, which is in memory. Also deletes old folders that a crash has left. */
 async function makeFolder(): Promise<string> {
   const places = [process.env.XDG_RUNTIME_DIR ?? '', tmpdir()].filter((place) => place !== '');
   for (const place of places)

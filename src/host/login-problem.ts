@@ -44,7 +44,7 @@ export async function loginProblem(
 /** Checks the keys that ssh uses without an option: its default keys, and those in the user's configuration. */
 async function usualKeysProblem({ program, args }: { program: string; args: readonly string[] }) {
   const { printed } = await runProgram(program, ['-G', ...args]);
-  // ssh takes the home folder from /etc/passwd, not from HOME.
+  // ssh takes the home directory from /etc/passwd, not from HOME.
   const home = homeOfUser();
   const files = [...printed.matchAll(/^identityfile (.+)$/gm)]
     .map(([, path = '']) => path.replace(/^~(?=\/)/, home))

@@ -13,7 +13,7 @@ export function checkPlaced(host: HostId, result: CommandResult): void {
   const shown = plainText(path);
   if (word === 'refused')
     throw new KeelsonError('host.file-refused', `${shown} on ${host} ${why}: nothing is written`, details);
-  if (word === 'full') throw diskFull(host, `there is no room for ${shown} on ${host}`, { mount: why, output });
+  if (word === 'full') throw diskFull(host, `there is no space for ${shown} on ${host}`, { mount: why, output });
   if (word === 'cut')
     throw new KeelsonError('host.command-failed', `${shown} did not reach ${host} as it was sent`, details);
   if (word === 'failed')

@@ -58,7 +58,7 @@ export function configText(targets: readonly SshTarget[], settings: SshSettings,
     '  Include ~/.ssh/config',
     'Match all',
     '  Include /etc/ssh/ssh_config',
-    // These are ssh's default ciphers, with AES-GCM moved to the front. On processors with AES instructions it is faster than ssh's first choice.
+    // These are ssh's default ciphers, with AES-GCM moved to the front. On CPUs with AES instructions it is faster than ssh's first choice.
     'Match all',
     '  Ciphers aes128-gcm@openssh.com,aes256-gcm@openssh.com,chacha20-poly1305@openssh.com,aes128-ctr,aes192-ctr,aes256-ctr',
     '',

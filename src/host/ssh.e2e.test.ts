@@ -93,7 +93,7 @@ describe('a connection', () => {
     expect(machines.counts()).toMatchObject({ connects: 1, roundTrips: 1, commands: 3 });
   });
 
-  test('leaves no process and no folder behind', async () => {
+  test('leaves no process and no directory behind', async () => {
     const machines = await open();
     await machines.connect(a, never);
     expect(privateFolders()).toHaveLength(1);
@@ -484,7 +484,7 @@ describe('dial', () => {
 });
 
 describe('the end of the tool', () => {
-  test('SIGKILL leaves no ssh, no shell and no folder', async () => {
+  test('SIGKILL leaves no ssh, no shell and no directory', async () => {
     const program = join(folder, 'tool.ts');
     writeFileSync(
       program,

@@ -59,7 +59,7 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
   afterAll(() => connection.close());
 
   beforeEach(() => {
-    // The files lie in a folder of their own: one that everybody may write to, sticky or not, is a separate case.
+    // The files lie in a directory of their own: one that everybody may write to, sticky or not, is a separate case.
     folder = mkdtempSync(join(memoryFolder, 'keelson-write-'));
     state = join(folder, 'state');
     mkdirSync(state);
@@ -268,7 +268,7 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
     test.each<[string, () => void]>([
       ['a symbolic link', () => symlinkSync('/etc/passwd', join(folder, 'd/t'))],
       ['a dangling symbolic link', () => symlinkSync('/nonexistent', join(folder, 'd/t'))],
-      ['a folder', () => mkdirSync(join(folder, 'd/t'))],
+      ['a directory', () => mkdirSync(join(folder, 'd/t'))],
       [
         'a file of somebody else',
         () => {
@@ -276,8 +276,8 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
           chownSync(join(folder, 'd/t'), 1000, 1000);
         },
       ],
-      ['below a folder of somebody else', () => chownSync(join(folder, 'd'), 1000, 0)],
-      ['below a folder that everybody may write to', () => chmodSync(join(folder, 'd'), 0o777)],
+      ['below a directory of somebody else', () => chownSync(join(folder, 'd'), 1000, 0)],
+      ['below a directory that everybody may write to', () => chmodSync(join(folder, 'd'), 0o777)],
       [
         'below a symbolic link',
         () => {
@@ -467,7 +467,7 @@ describe.runIf(isRoot).each(['dash', 'bash'])('writing through %s', (shell) => {
 
 /** Returns the error of a fenced command on a machine of which systemd says that it is shutting down. */
 async function asIfStopping({ argv, resultOf }: Fenced): Promise<unknown> {
-  // Programs can run from this folder.
+  // Programs can run from this directory.
   const programs = mkdtempSync(join(tmpdir(), 'keelson-programs-'));
   writeFileSync(join(programs, 'systemctl'), '#!/bin/sh\necho stopping\nexit 1\n', { mode: 0o755 });
   const [program, ...args] = argv;

@@ -130,7 +130,7 @@ describe('during a rotation', () => {
     ]);
   });
 
-  it('a client of the former CA accepts a server of the next one, for which the former CA vouches', async () => {
+  it('a client of the old CA accepts a server of the next one, for which the old CA vouches', async () => {
     const next = await issuer.createCa({ commonName: 'next', algorithm: 'ecdsa-p256', validitySeconds: 600 });
     const own = await issuer.issue({ ...leaf, commonName: 'x', ekus: ['serverAuth'], dns: ['kubernetes'] }, next);
     const client = await ephemeralClientCertificate(kubernetesClient, ca, clock);

@@ -150,7 +150,7 @@ describe('connections', () => {
     expect(certificates).toBe(1);
   });
 
-  it('are made anew after the server has restarted', async () => {
+  it('are created again after the server has restarted', async () => {
     const api = open();
     await api.get(call, node);
     server.cutAll();

@@ -132,7 +132,7 @@ export function textIn(from: YamlDocument | YAMLMap, ...path: readonly string[])
 }
 
 /** Makes all names strings. kubectl cannot read a file with the unquoted `name: no`, which older versions of keelson wrote. */
-export function mendNames(document: YamlDocument): void {
+export function repairNames(document: YamlDocument): void {
   for (const item of ['clusters', 'contexts'].flatMap((list) => itemsOf(document, list))) {
     for (const path of [['name'], ['context', 'cluster']]) {
       const name = textIn(item, ...path);

@@ -19,7 +19,7 @@ export async function writeKubeconfigFile(path: string, content: string, options
   await failing(path, () => replaceFile(path, content, options));
 }
 
-/** Creates the file's folder if it is missing, as kubectl does. */
+/** Creates the file's directory if it is missing, as kubectl does. */
 export async function makeFolderOf(path: string): Promise<void> {
   await failing(path, async () => {
     await makeFolder(dirname(path));
@@ -39,10 +39,10 @@ async function withLockFile<T>(path: string, body: () => Promise<T>): Promise<T>
   await failing(path, async () => {
     const handle = await open(lock, 'wx', 0o600).catch((error: unknown) => {
       if (codeOf(error) === 'ENOENT') {
-        const message = `${path} cannot be written: the folder ${dirname(path)} does not exist`;
+        const message = `${path} cannot be written: the directory ${dirname(path)} does not exist`;
         throw new KeelsonError('kubeconfig.unwritable', message, {
           where: path,
-          action: 'Make the folder, or name a file in another one.',
+          action: 'Make the directory, or name a file in another one.',
         });
       }
       if (codeOf(error) !== 'EEXIST') throw error;

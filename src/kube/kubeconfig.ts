@@ -7,10 +7,10 @@ import {
   checkEntries,
   holderOf,
   type Kubeconfig,
-  mendNames,
   namesIn,
   parseKubeconfig,
   put,
+  repairNames,
   taken,
   textIn,
 } from './kubeconfig-document.ts';
@@ -138,7 +138,7 @@ function merge(
 async function replaceAll(files: readonly ReadKubeconfig[]): Promise<boolean> {
   for (const { path, old } of files) if ((await readIfThere(path)) !== old) return false;
   for (const { target, document, old } of files) {
-    mendNames(document);
+    repairNames(document);
     // kubectl writes an empty string when there is no current context.
     if (document.has('current-context') && textIn(document, 'current-context') === null)
       document.set('current-context', '');

@@ -19,7 +19,7 @@ export interface KubectlProxy {
 }
 
 /**
- * Connects to a cluster through the user's own kubectl, with its contexts, plug-ins, tokens and proxies. `kubectl proxy` listens on a socket in a folder that
+ * Connects to a cluster through the user's own kubectl, with its contexts, plug-ins, tokens and proxies. `kubectl proxy` listens on a socket in a directory that
  * only this user can open.
  */
 export async function startKubectlProxy(access: KubectlAccess): Promise<KubectlProxy> {

@@ -38,7 +38,7 @@ it('kubectl goes on until it is ended', async () => {
   await expect.poll(running.isRunning).toBe(false);
 });
 
-it('kubectl ends when keelson is killed, and its folder goes with it', async () => {
+it('kubectl ends when keelson is killed, and its directory goes with it', async () => {
   const own = mkdtempSync(join(folder, 'own-'));
   kubectlThat('echo ready; exec sleep 60');
   const script = `import { startKubectl } from '${join(import.meta.dirname, 'kubectl.ts')}';

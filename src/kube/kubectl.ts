@@ -20,7 +20,7 @@ export interface Running {
 const START_MS = 20_000;
 
 /**
- * A script that runs a command, and stops it when stdin is closed. stdin also closes when keelson's process is killed. Afterwards the script deletes the folder
+ * A script that runs a command, and stops it when stdin is closed. stdin also closes when keelson's process is killed. Afterwards the script deletes the directory
  * that its first argument names, unless that argument is empty.
  */
 const WHILE_ASKED = `folder=$1; shift; exec 3<&0; "$@" </dev/null 3<&- & child=$!

@@ -67,7 +67,7 @@ export const errorCodes = {
   },
   'config.backup': {
     exit: 1,
-    when: 'The backup settings are wrong. For example, a target in spec.backup.to lacks a field that its kind (ssh, s3 or folder) needs, or all targets are machines of the cluster itself.',
+    when: 'The backup settings are wrong. For example, a target in spec.backup.to lacks a field that its kind (ssh, s3 or directory) needs, or all targets are machines of the cluster itself.',
     action: 'Correct spec.backup as the message says.',
   },
   'config.access': {
@@ -129,7 +129,7 @@ export const errorCodes = {
     exit: 1,
     when: 'A flag of a control plane component names a file that the component’s pod cannot see. The component would exit as soon as it starts.',
     action:
-      'List the file in spec.controlPlane.files. If it is a file of the machines, add its folder to extraVolumes of the same component.',
+      'List the file in spec.controlPlane.files. If it is a file of the machines, add its directory to extraVolumes of the same component.',
   },
   'config.port-conflict': {
     exit: 1,
@@ -272,8 +272,8 @@ export const errorCodes = {
   },
   'host.no-folder': {
     exit: 1,
-    when: 'The computer that runs keelson has no writable folder for the sockets of SSH connections.',
-    action: 'Make /tmp writable, or set TMPDIR to a writable folder with a short path.',
+    when: 'The computer that runs keelson has no writable directory for the sockets of SSH connections.',
+    action: 'Make /tmp writable, or set TMPDIR to a writable directory with a short path.',
   },
   'host.shell': {
     exit: 1,
@@ -305,7 +305,7 @@ export const errorCodes = {
   },
   'host.file-refused': {
     exit: 5,
-    when: 'keelson refuses to write a file on a machine, because the path is unsafe. The file or a parent folder is a symbolic link, is not owned by root, or is writable by everybody.',
+    when: 'keelson refuses to write a file on a machine, because the path is unsafe. The file or a parent directory is a symbolic link, is not owned by root, or is writable by everybody.',
     action:
       'Look at the path that the message names, and correct or remove it by hand. Then run the same command again.',
   },
@@ -320,7 +320,7 @@ export const errorCodes = {
     exit: 4,
     when: 'Another run of keelson has locked the cluster.',
     action:
-      'Wait until that run has ended. If that run is gone for good, run keelson unlock RUN-ID; keelson lock shows the ID.',
+      'Wait until that run has ended. If that run has died, run keelson unlock RUN-ID; keelson lock shows the ID.',
   },
   'lock.lost': {
     exit: 4,
@@ -399,7 +399,7 @@ export const errorCodes = {
   },
   'software.bundle': {
     exit: 1,
-    when: 'The software bundle (the folder with programs and images for an offline installation) cannot be read, is damaged, or is for another version or architecture.',
+    when: 'The software bundle (the directory with binaries and images for an offline installation) cannot be read, is damaged, or is for another version or architecture.',
     action: 'Correct spec.software.bundle, or copy the bundle again, or create a new one with keelson bundle create.',
   },
   'software.foreign': {
@@ -432,9 +432,9 @@ export const errorCodes = {
   },
   'registry.unheard': {
     exit: 5,
-    when: 'cluster.yaml configures mirrors, accounts or CAs for image registries. containerd on a machine would ignore these settings, because it does not read the folder /etc/containerd/certs.d, where keelson writes them.',
+    when: 'cluster.yaml configures mirrors, accounts or CAs for image registries. containerd on a machine would ignore these settings, because it does not read the directory /etc/containerd/certs.d, where keelson writes them.',
     action:
-      'In /etc/containerd/config.toml, set config_path = "/etc/containerd/certs.d" in the registry section, without a second folder, and remove the mirrors there. Then restart containerd.',
+      'In /etc/containerd/config.toml, set config_path = "/etc/containerd/certs.d" in the registry section, without a second directory, and remove the mirrors there. Then restart containerd.',
   },
   'software.no-package': {
     exit: 1,
@@ -468,20 +468,20 @@ export const errorCodes = {
   },
   'bundle.busy': {
     exit: 4,
-    when: 'Another keelson bundle create is using the same folder.',
-    action: 'Wait until that command has ended, or choose another folder with --out.',
+    when: 'Another keelson bundle create is using the same directory.',
+    action: 'Wait until that command has ended, or choose another directory with --out.',
   },
   'bundle.kubeadm': {
     exit: 1,
     when: 'keelson bundle create runs kubeadm on this computer to list the images that Kubernetes needs. kubeadm could not be run, or gave no list.',
     action:
-      'Choose a folder with --out where programs may run. A file system that is mounted with noexec does not allow this.',
+      'Choose a directory with --out where programs may run. A file system that is mounted with noexec does not allow this.',
   },
   'bundle.unwritten': {
     exit: 1,
-    when: 'keelson bundle create cannot write the files of the bundle to the output folder.',
+    when: 'keelson bundle create cannot write the files of the bundle to the output directory.',
     action:
-      'Fix the cause that the message names, or choose another folder with --out. The disk needs space for twice the size of the bundle.',
+      'Fix the cause that the message names, or choose another directory with --out. The disk needs space for twice the size of the bundle.',
   },
 
   // --- the load balancer and the control plane's endpoint
@@ -528,7 +528,7 @@ export const errorCodes = {
     exit: 5,
     when: 'An interrupted keelson apply added a machine to the load balancer. The machine was then removed from cluster.yaml, but may still hold the virtual IP.',
     action:
-      'Add the machine to cluster.yaml again and run keelson apply until it succeeds, then remove the machine. If the machine is gone for good, remove its address from /etc/keepalived/keepalived.conf on the others.',
+      'Add the machine to cluster.yaml again and run keelson apply until it succeeds, then remove the machine. If the machine is permanently lost, remove its address from /etc/keepalived/keepalived.conf on the others.',
   },
   'load-balancer.refused': {
     exit: 1,
@@ -651,8 +651,8 @@ export const errorCodes = {
   },
   'kube.skipped': {
     exit: 1,
-    when: 'keelson does not apply or delete objects of an add-on, because a GitOps program or a person has also applied them.',
-    action: 'Make the change in the GitOps program. If it manages the whole add-on, remove the entry from spec.addons.',
+    when: 'keelson does not apply or delete objects of an add-on, because a GitOps tool or a person has also applied them.',
+    action: 'Make the change in the GitOps tool. If it manages the whole add-on, remove the entry from spec.addons.',
   },
   // --- an etcd on Kubernetes
   'set.refused': {
@@ -691,7 +691,7 @@ export const errorCodes = {
   'set.update-unfinished': {
     exit: 5,
     when: 'A restore of an etcd on Kubernetes would start all members with settings that may not work, because a rolling update has not finished. Nothing was changed.',
-    action: 'Run keelson apply with settings that work, for example the former ones. Then restore.',
+    action: 'Run keelson apply with settings that work, for example the old ones. Then restore.',
   },
   'set.storage-class': {
     exit: 5,
@@ -722,7 +722,7 @@ export const errorCodes = {
     exit: 5,
     when: 'A restore of an etcd on Kubernetes needs a helper pod, which copies the backup to the volume of a member. This pod cannot run, so the restore did not start. Nothing was changed.',
     action:
-      'Fix the cause that the message names, then run the same command again. If a node is gone for good, first run kubectl delete node NODE: the restore then skips the member on that node, and keelson apply adds it again afterwards.',
+      'Fix the cause that the message names, then run the same command again. If a node is permanently lost, first run kubectl delete node NODE: the restore then skips the member on that node, and keelson apply adds it again afterwards.',
   },
   'set.ca-renewed': {
     exit: 3,
@@ -744,8 +744,9 @@ export const errorCodes = {
   },
   'set.volume-owner': {
     exit: 1,
-    when: 'The pods of an etcd on Kubernetes have no permission to write to their volumes. This happens when a volume is a folder on a node or an NFS server, because Kubernetes does not change the owner of such a folder.',
-    action: 'Give the folder to the user that the message names, or set spec.pods.user to the owner of the folder.',
+    when: 'The pods of an etcd on Kubernetes have no permission to write to their volumes. This happens when a volume is a directory on a node or an NFS server, because Kubernetes does not change the owner of such a directory.',
+    action:
+      'Give the directory to the user that the message names, or set spec.pods.user to the owner of the directory.',
   },
   'set.authentication': {
     exit: 1,
@@ -843,13 +844,13 @@ export const errorCodes = {
     exit: 1,
     when: 'A node was upgraded or rebooted, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. keelson has stopped before the next node.',
     action:
-      'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To go on without them, run kubectl annotate node NODE keelson.dev/awaited- before.',
+      'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To continue without them, run kubectl annotate node NODE keelson.dev/awaited- before.',
   },
   'drain.alive': {
     exit: 5,
     when: 'keelson was about to remove an unreachable machine from the cluster, as if the machine were dead. But its kubelet still reports to the API server, so its pods are still running.',
     action:
-      'Make SSH to the machine work again, or switch the machine off for good. The cluster notices after about a minute that a machine has no power. Then run the same command again.',
+      'Make SSH to the machine work again, or switch the machine off permanently. The cluster notices after about a minute that a machine has no power. Then run the same command again.',
   },
   'node.network': {
     exit: 1,
@@ -881,7 +882,7 @@ export const errorCodes = {
   'kubeconfig.unwritable': {
     exit: 1,
     when: 'A kubeconfig cannot be written.',
-    action: 'Choose a file in a folder where you may write: --out FILE.',
+    action: 'Choose a file in a directory where you may write: --out FILE.',
   },
   'kubeconfig.busy': {
     exit: 1,
@@ -908,7 +909,7 @@ export const errorCodes = {
   },
   'check.architecture': {
     exit: 3,
-    when: 'The processor architecture of a machine is not supported, or differs from the architecture of the software bundle.',
+    when: 'The CPU architecture of a machine is not supported, or differs from the architecture of the software bundle.',
     action: 'Use a bundle for the architecture of the machine, or another machine.',
   },
   'check.os': {
@@ -1027,7 +1028,7 @@ export const errorCodes = {
   },
   'check.file-system': {
     exit: 3,
-    when: 'A folder that the cluster needs is on a read-only file system. Or the data directory of etcd is in memory (tmpfs) or on a network file system.',
+    when: 'A directory that the cluster needs is on a read-only file system. Or the data directory of etcd is in memory (tmpfs) or on a network file system.',
     action: 'Mount a local disk there, and make it writable.',
   },
   'check.fsync': {
@@ -1047,8 +1048,8 @@ export const errorCodes = {
   },
   'check.processors': {
     exit: 3,
-    when: 'A control plane has fewer than two processors, which kubeadm refuses.',
-    action: 'Give the machine two processors, or add NumCPU to spec.kubeadm.ignorePreflightErrors.',
+    when: 'A control plane has fewer than two CPUs, which kubeadm refuses.',
+    action: 'Give the machine two CPUs, or add NumCPU to spec.kubeadm.ignorePreflightErrors.',
   },
   'check.memory': {
     exit: 3,
@@ -1063,7 +1064,7 @@ export const errorCodes = {
   'check.cni': {
     exit: 3,
     when: 'A machine already has a CNI configuration file from another pod network. Pods would use that network instead of the pod network of this cluster.',
-    action: 'Move the file that the message names to another folder.',
+    action: 'Move the file that the message names to another directory.',
   },
   'check.kubelet-arguments': {
     exit: 3,
@@ -1125,7 +1126,7 @@ export const errorCodes = {
     exit: 3,
     when: 'Too few etcd members are healthy for a quorum, so etcd takes no writes.',
     action:
-      'Bring back the members that the message names. If their data is gone for good, restore a backup with keelson restore.',
+      'Bring back the members that the message names. If their data is permanently lost, restore a backup with keelson restore.',
   },
   'status.no-leader': {
     exit: 3,
@@ -1352,7 +1353,7 @@ export const errorCodes = {
   },
   'status.other-administrators': {
     exit: 0,
-    when: 'A user or a group has all rights in the cluster, or can take them, although neither cluster.yaml nor a file that it lists gives them.',
+    when: 'A user or a group has all permissions in the cluster, or can take them, although neither cluster.yaml nor a file that it lists gives them.',
     action:
       'Name those that you want in access.admins, or list the file with their binding in spec.addons. Remove the others from their bindings with kubectl edit. keelson apply removes them only from keelson’s own bindings.',
   },
@@ -1525,14 +1526,14 @@ export const errorCodes = {
   },
   'safety.vault-lost': {
     exit: 5,
-    when: 'The machines belong to a cluster, but the vault of this cluster was not found. The vault is the folder .keelson/CLUSTER next to cluster.yaml.',
+    when: 'The machines belong to a cluster, but the vault of this cluster was not found. The vault is the directory .keelson/CLUSTER next to cluster.yaml.',
     action:
-      'Restore the vault folder from its backup, or give its place with --vault. If there is no copy, run keelson vault recover.',
+      'Restore the vault directory from its backup, or give its place with --vault. If there is no copy, run keelson vault recover.',
   },
   'safety.vault-old': {
     exit: 5,
     when: 'This copy of the vault is out of date. The machines or the backup show a change that the vault has no record of, such as the creation of the cluster, a restore or an added machine.',
-    action: 'Restore the newest copy of the vault folder. If there is none, run keelson vault recover.',
+    action: 'Restore the newest copy of the vault directory. If there is none, run keelson vault recover.',
   },
   'safety.data-gone': {
     exit: 5,
@@ -1550,7 +1551,7 @@ export const errorCodes = {
     exit: 5,
     when: 'The list of etcd members in cluster.yaml was changed before the first keelson apply had finished. Some members have already started with the original list.',
     action:
-      'List the original members again and run keelson apply until it succeeds. Then you can change them. To start with other members instead, or if one of the machines is gone for good, run keelson reset first.',
+      'List the original members again and run keelson apply until it succeeds. Then you can change them. To start with other members instead, or if one of the machines is permanently lost, run keelson reset first.',
   },
   'safety.founding-quorum': {
     exit: 5,
@@ -1578,7 +1579,7 @@ export const errorCodes = {
   },
   'reset.left-in-place': {
     exit: 0,
-    when: 'keelson reset found files that keelson did not create, in folders that it cleans up. It leaves these files on the machine.',
+    when: 'keelson reset found files that keelson did not create, in directories that it cleans up. It leaves these files on the machine.',
     action: 'Look at these files, and remove by hand what nobody needs.',
   },
   'reset.unknown-machine': {
@@ -1591,14 +1592,14 @@ export const errorCodes = {
     exit: 0,
     when: 'keelson reset skips a machine. That machine keeps its data and keys, and the vault is kept for a later reset of the machine.',
     action:
-      'When the machine is back, run keelson reset again. If it never comes back, move the vault folder away by hand.',
+      'When the machine is back, run keelson reset again. If it never comes back, move the vault directory away by hand.',
   },
 
   'reset.vault-sealed': {
     exit: 0,
-    when: 'keelson reset cannot decrypt the vault, because the matching age identity (private key) is not available. The reset still works: it moves the encrypted files to an archive folder.',
+    when: 'keelson reset cannot decrypt the vault, because the matching age identity (private key) is not available. The reset still works: it moves the encrypted files to an archive directory.',
     action:
-      'Keep the archive folder that the message names as long as anybody may need old backups of this cluster. Anybody who could decrypt the vault can decrypt its files. If nobody needs the backups, delete the folder by hand.',
+      'Keep the archive directory that the message names as long as anybody may need old backups of this cluster. Anybody who could decrypt the vault can decrypt its files. If nobody needs the backups, delete the directory by hand.',
   },
 
   // --- machines that leave the cluster
@@ -1642,7 +1643,7 @@ export const errorCodes = {
       'Somebody has uncordoned the node. Run keelson plan again, and do not uncordon the node until the machine has left.',
   },
 
-  // --- changes after the founding that cannot be made yet
+  // --- changes after the bootstrap that cannot be made yet
   'change.hosts': {
     exit: 5,
     when: 'The role of a machine was changed in cluster.yaml. keelson cannot change the role while the machine is in the cluster.',
@@ -1780,15 +1781,15 @@ export const errorCodes = {
   },
   'plan.rights-kept': {
     exit: 0,
-    when: 'Somebody still has rights that cluster.yaml no longer gives, because the plan was refused, or the run ended before it revoked them.',
+    when: 'Somebody still has permissions that cluster.yaml no longer gives, because the plan was refused, or the run ended before it revoked them.',
     action:
-      'Run keelson apply without a saved plan: it offers to revoke these rights even if a machine is down. If it refuses a change in cluster.yaml, correct that first. Or remove the names from the bindings with kubectl edit.',
+      'Run keelson apply without a saved plan: it offers to revoke these permissions even if a machine is down. If it refuses a change in cluster.yaml, correct that first. Or remove the names from the bindings with kubectl edit.',
   },
   'plan.other-bindings': {
     exit: 0,
-    when: 'The plan takes rights from somebody who is also named in bindings that do not come from spec.access or spec.namespaces. These bindings stay.',
+    when: 'The plan takes permissions from somebody who is also named in bindings that do not come from spec.access or spec.namespaces. These bindings stay.',
     action:
-      'If these rights should end too, remove the name from each binding: with kubectl edit, or in the file that defines it.',
+      'If these permissions should end too, remove the name from each binding: with kubectl edit, or in the file that defines it.',
   },
   'plan.stale': {
     exit: 1,
@@ -1804,8 +1805,8 @@ export const errorCodes = {
   },
   'output.page': {
     exit: 1,
-    when: 'keelson cannot write the page that --html names, or the file exists and is not a page of keelson. The file stays as it was.',
-    action: 'Give --html a new file in a folder where you may write.',
+    when: 'keelson cannot write the report that --html names, or the file exists and is not a report of keelson. The file stays as it was.',
+    action: 'Give --html a new file in a directory where you may write.',
   },
 
   // --- reboots
@@ -1846,7 +1847,7 @@ export const errorCodes = {
   },
   'rotate.old-tokens': {
     exit: 0,
-    when: 'Some Secrets hold a service account token that never expires, and that the former key has signed. The last pass of the rotation writes a new token into each Secret, and the old tokens stop working.',
+    when: 'Some Secrets hold a service account token that never expires, and that the old key has signed. The last pass of the rotation writes a new token into each Secret, and the old tokens stop working.',
     action: 'Find out who has a copy of these tokens. Give them the new ones right after the last pass.',
   },
   'rotate.old-clients': {
@@ -1869,9 +1870,9 @@ export const errorCodes = {
   },
   'backup.unwritten': {
     exit: 1,
-    when: 'A backup could not be written: the folder does not exist or does not belong to you, or the disk is full.',
+    when: 'A backup could not be written: the directory does not exist or does not belong to you, or the disk is full.',
     action:
-      'Choose a file with --out in a folder where you may write and that has enough space. Then run the same command again.',
+      'Choose a file with --out in a directory where you may write and that has enough space. Then run the same command again.',
   },
   'backup.member': {
     exit: 1,
@@ -1944,7 +1945,7 @@ export const errorCodes = {
   'restore.unfounded': {
     exit: 5,
     when: 'keelson restore needs the vault of an existing cluster. According to the vault that it found, the first keelson apply of this cluster never finished.',
-    action: 'Name the vault of the cluster with --vault, or put the vault folder back next to cluster.yaml.',
+    action: 'Name the vault of the cluster with --vault, or put the vault directory back next to cluster.yaml.',
   },
   'restore.begun': {
     exit: 5,
@@ -1961,7 +1962,7 @@ export const errorCodes = {
     exit: 1,
     when: 'keelson restore --undo needs the safety backup that the last restore saved in the working directory. This file is not in the current directory.',
     action:
-      'Go to the folder where you ran keelson restore, and run the same command again. Or restore one of the backups that keelson backup list shows, with keelson restore NAME.',
+      'Go to the directory where you ran keelson restore, and run the same command again. Or restore one of the backups that keelson backup list shows, with keelson restore NAME.',
   },
   'restore.no-room': {
     exit: 5,
@@ -1973,7 +1974,7 @@ export const errorCodes = {
     exit: 5,
     when: 'keelson refuses the restore, because the old etcd cluster could keep running beside the restored one. Usually several members are unreachable, so keelson cannot stop them, and they are enough for a quorum.',
     action:
-      'Make SSH to these machines work again, so that keelson can stop them. Or switch them off for good, and name each with --destroyed NAME.',
+      'Make SSH to these machines work again, so that keelson can stop them. Or switch them off permanently, and name each with --destroyed NAME.',
   },
 
   // --- recovering the vault
@@ -1986,7 +1987,7 @@ export const errorCodes = {
     exit: 5,
     when: 'keelson vault recover cannot rebuild the vault, because no machine that answers knows the etcd cluster. The first keelson apply may have stopped before etcd was running.',
     action:
-      'Restore the vault folder from its copy. If you have a backup of the cluster, run keelson restore FILE: it has the vault of its time. Leave the machines as they are, because they may have the last copy of the keys.',
+      'Restore the vault directory from its copy. If you have a backup of the cluster, run keelson restore FILE: it has the vault of its time. Leave the machines as they are, because they may have the last copy of the keys.',
   },
   'recover.keys-differ': {
     exit: 5,
@@ -2018,15 +2019,15 @@ export const errorCodes = {
   // --- vault
   'vault.absent': {
     exit: 1,
-    when: 'The command needs the vault (the folder with the keys and records of the cluster), but the vault or a part of it does not exist.',
+    when: 'The command needs the vault (the directory with the keys and records of the cluster), but the vault or a part of it does not exist.',
     action:
-      'For a new cluster, run keelson apply: it creates the vault. If there was a vault, check that you are in the right folder, or restore the vault folder from its backup.',
+      'For a new cluster, run keelson apply: it creates the vault. If there was a vault, check that you are in the right directory, or restore the vault directory from its backup.',
   },
   'vault.unreadable': {
     exit: 1,
     when: 'Files of the vault are damaged or missing.',
     action:
-      'Restore the vault folder from its backup. For a cluster on machines (not an etcd on Kubernetes), keelson vault recover can also rebuild the vault.',
+      'Restore the vault directory from its backup. For a cluster on machines (not an etcd on Kubernetes), keelson vault recover can also rebuild the vault.',
   },
   'vault.merge-conflict': {
     exit: 1,
@@ -2059,7 +2060,7 @@ export const errorCodes = {
     exit: 1,
     when: 'keelson cannot write a file of the vault, or cannot write the age identity file (the private key that decrypts the vault).',
     action:
-      'Check that the folder in the message belongs to you, that you may write there, and that the disk is not full.',
+      'Check that the directory in the message belongs to you, that you may write there, and that the disk is not full.',
   },
   'vault.identity-missing': {
     exit: 1,
@@ -2077,7 +2078,7 @@ export const errorCodes = {
     exit: 1,
     when: 'Your age identity (private key) cannot decrypt this vault or backup: it was encrypted for other keys.',
     action:
-      'Use the age identity of somebody who may open the vault: --identity FILE. recipients.txt in the vault folder lists the public keys.',
+      'Use the age identity of somebody who may open the vault: --identity FILE. recipients.txt in the vault directory lists the public keys.',
   },
   'vault.identity-unreadable': {
     exit: 1,

@@ -14,13 +14,13 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'keelson logs in with the ssh program of this computer. To see the cause, run ssh by hand:',
     '    ssh USER@ADDRESS true',
     'While a control plane, a machine of etcd or a machine of the load balancer cannot be reached, keelson plan and keelson apply refuse to work: keelson cannot check whether a change is safe. A worker that cannot be reached blocks nothing: keelson changes the other machines.',
-    'If the machine is lost for good, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace NAME.',
+    'If the machine is permanently lost, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace NAME.',
   ],
   'host.key-changed': [
     'The SSH host key of the machine at this address differs from the recorded key. There are three possible reasons: the machine was installed again, another machine now has the address, or an attacker is between you and the machine. keelson sends nothing to the machine until you know the reason.',
     'Read the key on the console of the machine, and compare it with the key in the message:',
     '    ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub',
-    'If it is the same machine with new keys, remove its line from known_hosts in the vault folder (.keelson/CLUSTER), then run keelson hosts trust. If another machine has taken its place, run keelson hosts trust --replace NAME.',
+    'If it is the same machine with new keys, remove its line from known_hosts in the vault directory (.keelson/CLUSTER), then run keelson hosts trust. If another machine has taken its place, run keelson hosts trust --replace NAME.',
   ],
 
   'check.selinux': [
@@ -40,7 +40,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   'lock.held': [
     'Only one run at a time can change a cluster. keelson lock shows who holds the lock, since when, and for which command.',
     'If the run was started on this computer and its process has ended, the next run takes over the lock automatically. keelson never takes over a lock from another computer, however old the lock is: the other computer may only have lost the network, and its commands may still be running.',
-    'Ask the person who started the run. Release the lock only if that run is gone for good. RUN-ID is the ID that keelson lock shows:',
+    'Ask the person who started the run. Release the lock only if that run has died. RUN-ID is the ID that keelson lock shows:',
     '    keelson unlock RUN-ID',
     'After this command, the old run can write nothing more, even if its computer was only asleep.',
   ],
@@ -111,7 +111,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   ],
   'leave.not-dead': [
     'keelson cannot log in to the machine, but the cluster still sees it running: its kubelet reports, its etcd member answers, or a load balancer can reach it. If keelson removed the machine from the cluster now, the machine would keep its keys, and could keep running its pods or hold the virtual IP.',
-    'If the machine has just lost its power, wait a minute until Kubernetes has noticed, then run the same command again. If the machine is running, make SSH work again, so that keelson can clean it up; or switch the machine off for good.',
+    'If the machine has just lost its power, wait a minute until Kubernetes has noticed, then run the same command again. If the machine is running, make SSH work again, so that keelson can clean it up; or switch the machine off permanently.',
   ],
 
   // --- the state of a cluster
@@ -122,7 +122,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     '    keelson restore latest\n    keelson restore --from-member',
   ],
   'status.no-leader': [
-    'An election takes one or two seconds. If it does not end, the peer port (2380) is closed in one direction, or a disk or a processor is so slow that heartbeats arrive late. On each machine of etcd:',
+    'An election takes one or two seconds. If it does not end, the peer port (2380) is closed in one direction, or a disk or a CPU is so slow that heartbeats arrive late. On each machine of etcd:',
     "    tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log | grep -E 'election|heartbeat|took too long'",
   ],
   'status.member-down': [
@@ -191,7 +191,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   ],
   'safety.vault-lost': [
     'The machines belong to a cluster, but the vault of this cluster is not here. Without the vault, keelson does not know the members of the cluster, and would create a second cluster over the first one.',
-    'The vault is the folder .keelson/CLUSTER next to cluster.yaml. If you have moved cluster.yaml, or are in another folder, go to the right folder, or name the vault with --vault. Otherwise restore the vault folder from its backup or from git. If there is no copy, rebuild the vault from the keys and records on the machines:',
+    'The vault is the directory .keelson/CLUSTER next to cluster.yaml. If you have moved cluster.yaml, or are in another directory, go to the right directory, or name the vault with --vault. Otherwise restore the vault directory from its backup or from git. If there is no copy, rebuild the vault from the keys and records on the machines:',
     '    keelson hosts trust\n    keelson vault recover',
   ],
   'safety.data-gone': [
@@ -223,7 +223,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   'status.namespace-stuck': [
     'Kubernetes deletes a namespace only when it is sure that the namespace is empty. It asks every API service for its objects, so one API service that does not answer blocks the deletion of all namespaces. This often happens after metrics-server was removed in part:',
     '    kubectl get apiservices',
-    'A finalizer keeps an object until a program has cleaned up after it, for example by deleting a volume. If that program is gone for good, remove the finalizer, and do the cleanup yourself:',
+    'A finalizer keeps an object until a program has cleaned up after it, for example by deleting a volume. If that program was uninstalled, remove the finalizer, and do the cleanup yourself:',
     '    kubectl -n NAMESPACE patch KIND NAME --type=merge -p \'{"metadata":{"finalizers":null}}\'',
     'Do not remove the finalizer kubernetes from the namespace. Its objects would stay in etcd, and appear again in a new namespace of the same name.',
   ],
@@ -232,7 +232,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'If keelson status reports nothing and a login still gets “Unauthorized”, the API server refuses the token itself, and logs the reason:',
     '    kubectl -n kube-system logs -l component=kube-apiserver --tail=500 | grep "Unable to authenticate"',
     'The usual reasons: the audience of the token is not access.login.client, the token has no verified email (choose another claim with access.login.name), or a clock is wrong.',
-    '“Forbidden” means that the login works, and that the person has no rights. Compare the output of kubectl auth whoami with the names in cluster.yaml.',
+    '“Forbidden” means that the login works, and that the person has no permissions. Compare the output of kubectl auth whoami with the names in cluster.yaml.',
   ],
 
   // --- vault
@@ -245,7 +245,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   internal: [
     'This is a bug in keelson, not a fault of your cluster. keelson has stopped before the next step, and the same command continues from there. To see the details:',
     '    keelson runs show last -v',
-    'Check that the output contains nothing private, then report it. If the bug concerns keys or access rights, do not report it in public: use “Report a vulnerability” on the Security page of the repository.',
+    'Check that the output contains nothing private, then report it. If the bug concerns keys or access permissions, do not report it in public: use “Report a vulnerability” on the Security page of the repository.',
   ],
 
   // --- reboots

@@ -29,7 +29,7 @@ it('says why a file cannot be read, by what the system itself says', async () =>
 it('says why a file cannot be written', async () => {
   const path = join(folder, 'none', 'x');
   expect(cannotWrite(path, await failure(writeFile(path, '')))).toBe(
-    `${path} cannot be written: a folder on its path does not exist`,
+    `${path} cannot be written: a directory on its path does not exist`,
   );
 });
 

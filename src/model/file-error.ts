@@ -4,7 +4,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EPERM: 'permission denied',
   EISDIR: 'it is a directory',
   ENOTDIR: 'a part of its path is a file and no directory',
-  ENOENT: 'a folder on its path does not exist',
+  ENOENT: 'a directory on its path does not exist',
   ELOOP: 'its symbolic links lead in a circle',
   ENAMETOOLONG: 'its name is too long',
   ENOSPC: 'no space is left on the disk',

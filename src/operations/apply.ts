@@ -192,7 +192,7 @@ async function saveFirst(
   note(
     saved === null
       ? 'There is no new backup: no member of etcd answers in the middle of the upgrade.'
-      : `The data of ${name} is saved in ${saved.file}, in case that somebody has to go back.`,
+      : `The data of ${name} is saved in ${saved.file}, for a rollback.`,
   );
   return true;
 }

@@ -46,7 +46,7 @@ describe('a check of bare machines', () => {
     });
   });
 
-  it('tells of a machine that is away once, and of all others all the same', async () => {
+  it('tells of a machine that is down once, and of all others all the same', async () => {
     const sim = newCluster(shape, 1);
     sim.powerOff(hostId('etcd-1'));
     box(sim, 2).clockSkewMs = 45_000;

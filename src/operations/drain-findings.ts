@@ -50,7 +50,7 @@ export function lostWhileDrained(view: View, intent: Intent): readonly Finding[]
         'error',
         `${on} has become unreachable while it was drained, so no other node is drained`,
         {
-          action: `Bring ${on} back, and run the same command again. To go on without it, add --except ${on}.`,
+          action: `Bring ${on} back, and run the same command again. To continue without it, add --except ${on}.`,
         },
       ),
     );

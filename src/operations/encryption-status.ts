@@ -6,7 +6,7 @@ export interface EncryptionReport {
   /** The name of the key that encrypts; null while nothing is encrypted. */
   key: string | null;
   resources: readonly string[];
-  /** What the present pass still lacks. */
+  /** The work that the present pass still needs. */
   missing: readonly string[];
   /** Absent when no rotation of the key is in progress. */
   rotation?: { pass: EncryptionPass; begunAt: string };

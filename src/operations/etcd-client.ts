@@ -20,7 +20,7 @@ export interface EtcdClientRequest {
   name: string;
   /** The certificate's validity, as a Go duration. By default `spec.pki.leafValidity`. */
   validity?: string;
-  /** The folder for the files; by default `CLUSTER-etcd` in the working directory. */
+  /** The directory for the files; by default `CLUSTER-etcd` in the working directory. */
   out?: string;
 }
 
@@ -79,7 +79,7 @@ export async function makeEtcdClient(
   const files = await writeClientFiles(folder, name, pair, trusted.certificate).catch((error: unknown) => {
     throw new KeelsonError('usage', cannotWrite(folder, error), {
       where: folder,
-      action: 'Choose a folder with --out where you may write.',
+      action: 'Choose a directory with --out where you may write.',
       cause: error,
     });
   });

@@ -95,7 +95,7 @@ export async function writeClusterFile(file: string, text: string, force: boolea
   } catch (error) {
     throw new KeelsonError('usage', cannotWrite(file, error), {
       where: file,
-      action: 'Choose a file in a folder where you may write.',
+      action: 'Choose a file in a directory where you may write.',
       cause: error,
     });
   }

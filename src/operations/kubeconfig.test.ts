@@ -107,10 +107,10 @@ describe('a kubeconfig of its own', () => {
     });
   });
 
-  it('makes no folder for it: a path that does not exist may be a slip', async () => {
+  it('makes no directory for it: a path that does not exist may be a slip', async () => {
     const gone = join(folder, 'not/there');
     await expect(make({ to: { is: 'file', path: join(gone, 'x') } })).rejects.toEqual(
-      refusal('kubeconfig.unwritable', `the folder ${gone} does not exist`),
+      refusal('kubeconfig.unwritable', `the directory ${gone} does not exist`),
     );
     expect(readdirSync(folder)).toEqual([]);
   });
@@ -426,14 +426,14 @@ it('are kubectl’s own files: those that KUBECONFIG names', () => {
   expect(kubectlFiles({ KUBECONFIG: '' })).toEqual([expect.stringMatching(/\/\.kube\/config$/)]);
 });
 
-describe('once cluster.yaml says who may do what', () => {
+describe('once cluster.yaml defines the role bindings', () => {
   const login = { issuer: 'https://login.example.com/staff', client: 'kubernetes' };
   const rights = {
     access: { login, admins: ['group:platform'] },
     namespaces: [{ name: 'shop', editors: ['ci-shop'] }],
   };
 
-  it('a user has no group, so that all rights come from there', async () => {
+  it('a user has no group, so that all permissions come from there', async () => {
     expect(await make({ user: 'ci-shop' }, { rights })).toMatchObject({ user: 'ci-shop', groups: [] });
     const { subject } = parseCertificate(certificateIn(read(), 'ci-shop@lab'));
     expect(JSON.stringify(subject)).toContain('ci-shop');

@@ -168,8 +168,8 @@ function loginOf({ spec }: ClusterConfig, { user, validity, superAdmin }: Kubeco
 }
 
 /**
- * Returns the groups for the user's certificate. If cluster.yaml defines access rights, a named user gets no groups, and has only the rights listed there. So
- * removing the user from cluster.yaml revokes the rights, although the certificate cannot be revoked.
+ * Returns the groups for the user's certificate. If cluster.yaml defines access permissions, a named user gets no groups, and has only the permissions listed there. So
+ * removing the user from cluster.yaml revokes the permissions, although the certificate cannot be revoked.
  */
 function groupsOf({ spec }: ClusterConfig, { user, superAdmin }: KubeconfigRequest): readonly string[] {
   if (superAdmin) return [MASTERS];
@@ -222,7 +222,7 @@ async function replaceable(paths: readonly string[]): Promise<KubeconfigFile[]> 
   throw found.find((one) => one.status === 'rejected')?.reason;
 }
 
-/** Returns the files that kubectl reads, in order of precedence: the files in KUBECONFIG, or the one in the home folder. */
+/** Returns the files that kubectl reads, in order of precedence: the files in KUBECONFIG, or the one in the home directory. */
 export function kubectlFiles(env: Readonly<Record<string, string | undefined>>): readonly string[] {
   const named = new Set((env.KUBECONFIG ?? '').split(':').filter((path) => path !== ''));
   return named.size > 0 ? [...named] : [join(homeFolder(), '.kube', 'config')];

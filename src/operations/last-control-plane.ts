@@ -21,7 +21,7 @@ export async function askingBeforeLast(
   const ran = await run({ before: step.id, confirm });
   if (!isDeclined || ran === 'nothing-to-do') return ran;
   const error = new KeelsonError('interrupted', `stopped before the last control plane, ${step.on}`, {
-    action: 'To go on, run keelson apply again. To roll back, first write the old version into cluster.yaml.',
+    action: 'To continue, run keelson apply again. To roll back, first write the old version into cluster.yaml.',
   });
   return { ...ran, error };
 }

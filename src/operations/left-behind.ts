@@ -13,7 +13,7 @@ const MOST_NAMED = 10;
 
 /**
  * Finds what a later pass of a rotation of Kubernetes' keys may break, and keelson does not manage: pods that run since before the new CA was published,
- * tokens of the former key, nodes that cluster.yaml does not list, and extension API servers. Call it when the present pass is complete.
+ * tokens of the old key, nodes that cluster.yaml does not list, and extension API servers. Call it when the present pass is complete.
  */
 export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
   const { desired } = view;
@@ -21,7 +21,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
   const cluster = clusterOf(view);
   if (keyRotation === undefined || keyRotation.back === true || keyRotation.pass === 'drop' || cluster === null)
     return [];
-  // As long as the former CA vouches for the new one, pods go on that trust only the former CA.
+  // As long as the old CA cross-signs the new one, pods go on that trust only the old CA.
   const breaksPods =
     rotates(desired, 'kubernetes-ca') && (keyRotation.pass === 'issue' || keyRotation.cross === undefined);
   const call = { on: cluster.through, signal };
@@ -40,7 +40,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
       pods === null
         ? 'some pods (the API server does not list them)'
         : `${plural(pods.length, 'pod')} (${list(pods, MOST_NAMED)})`;
-    found.push(finding('rotate.old-pods', 'warning', `${which} may trust only the former Kubernetes CA`));
+    found.push(finding('rotate.old-pods', 'warning', `${which} may trust only the old Kubernetes CA`));
   }
   if (secrets.length > 0)
     found.push(
@@ -56,7 +56,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
     ...found,
     ...oldClients(
       holders.map(({ name }) => name),
-      'these pods have started with a token of the former key',
+      'these pods have started with a token of the old key',
       'Most programs read their token again. Restart those that read it once, or that copy it.',
     ),
     ...oldClients(

@@ -13,7 +13,7 @@ const HEAD_BYTES = 1024;
 /** Rejects if a page cannot be written to `file`, and leaves the file as it is. `savedPlan` is the file of `plan --out`. */
 export async function checkPageFile(file: string, savedPlan?: string): Promise<void> {
   if (file === '' || file === '-') throw refused(file, '--html needs the name of a file');
-  if (file.endsWith('/')) throw refused(file, `${file} names a folder, and --html needs a file`);
+  if (file.endsWith('/')) throw refused(file, `${file} names a directory, and --html needs a file`);
   if (savedPlan !== undefined && resolve(savedPlan) === resolve(file))
     throw refused(file, `--out and --html both name ${file}`);
   await atTarget(file, async (target) => {
@@ -37,7 +37,7 @@ async function atTarget(file: string, write: (target: string) => Promise<void>):
     const target = await fileToReplace(file);
     const head = await headOf(target);
     if (head.trim() !== '' && !head.includes(MARK))
-      throw refused(file, `${file} already exists, and is not a page of keelson`);
+      throw refused(file, `${file} already exists, and is not a report of keelson`);
     await write(target);
   } catch (error) {
     if (error instanceof KeelsonError) throw refused(file, error.message);

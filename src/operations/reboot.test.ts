@@ -72,7 +72,7 @@ it('asks once, reboots what asks for it, and says so in the status', async () =>
     expect.objectContaining({
       code: 'status.reboot-left',
       message: 'a reboot was interrupted: cp-0 did not reboot yet',
-      action: 'Run keelson reboot cp-0 cp-1: it goes on where it has stopped.',
+      action: 'Run keelson reboot cp-0 cp-1: it resumes where it has stopped.',
     }),
   );
 

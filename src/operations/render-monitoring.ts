@@ -17,13 +17,13 @@ import { checkFolder, write } from './render.ts';
 export interface RenderMonitoringOptions {
   config: ClusterConfig;
   directory: string;
-  /** Whether to write into the folder even if it is not empty. */
+  /** Whether to write into the directory even if it is not empty. */
   force: boolean;
 }
 
 export interface MonitoringReport {
   directory: string;
-  /** The paths below the folder. */
+  /** The paths below the directory. */
   files: readonly string[];
 }
 

@@ -34,10 +34,10 @@ import type { Subject } from './run.ts';
 export interface RenderedFile {
   /** A machine of the configuration, or `the operator`. */
   host: string;
-  /** The file's path on that machine. The operator's files are in the vault's folder. */
+  /** The file's path on that machine. The operator's files are in the vault's directory. */
   path: string;
   mode: string;
-  /** The path below the report's folder; null for a file that cannot be created here. */
+  /** The path below the report's directory; null for a file that cannot be created here. */
   file: string | null;
   /** Why the file cannot be created here, or which part of it is not final. */
   note?: string;
@@ -53,7 +53,7 @@ export interface RenderOptions {
   /** The bundle's kubeadm on this computer. Without it, etcd's manifests are listed but not created. */
   bundleKubeadm: ReadHost | null;
   directory: string;
-  /** Whether to write into the folder even if it is not empty. */
+  /** Whether to write into the directory even if it is not empty. */
   force: boolean;
 }
 
@@ -71,7 +71,7 @@ export async function renderCluster(options: RenderClusterOptions, signal: Abort
 
 export type Rendered = Omit<FileSpec, 'content'> & { content: string | null; note?: string };
 
-/** Writes every file of every machine to a folder on the operator's computer. Connects to no machine, and creates no private key. */
+/** Writes every file of every machine to a directory on the operator's computer. Connects to no machine, and creates no private key. */
 export async function renderFiles(options: RenderOptions, signal: AbortSignal): Promise<RenderReport> {
   const { desired, directory, force } = options;
   await checkFolder(directory, force);
@@ -95,7 +95,7 @@ export async function renderFiles(options: RenderOptions, signal: AbortSignal): 
 export async function checkFolder(directory: string, force: boolean): Promise<void> {
   const entries = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
-    throw new KeelsonError('usage', `${directory} is not a folder that can be written`, {
+    throw new KeelsonError('usage', `${directory} is not a directory that can be written`, {
       where: directory,
       cause: error,
     });
@@ -103,7 +103,7 @@ export async function checkFolder(directory: string, force: boolean): Promise<vo
   if (entries.length === 0 || force) return;
   throw new KeelsonError('usage', `${directory} is not empty`, {
     where: directory,
-    action: 'Choose a new folder, or use --force.',
+    action: 'Choose a new directory, or use --force.',
   });
 }
 

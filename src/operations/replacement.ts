@@ -43,7 +43,7 @@ export async function withMachinesForgotten<T>(options: OpenOptions, trust: () =
   }
 }
 
-/** Records in the vault that the machines with these names are gone for good, and that other machines replace them. */
+/** Records in the vault that the machines with these names are permanently lost, and that other machines replace them. */
 export async function recordReplacements(options: OpenOptions, names: readonly string[]): Promise<void> {
   if (names.length === 0) return;
   const { vault } = await opened(options);

@@ -64,7 +64,7 @@ describe('machines beside those of the configuration', () => {
     ['an option for ssh as name', known, '-oProxyCommand=10.0.0.1', 'host.unknown'],
     ['a path', known, '../etcd-3', 'host.unknown'],
     ['a name with an escape sequence', known, 'etcd-3\u001b[2J', 'host.unknown'],
-    ['a former name of a member’s address', applied([['old', '10.77.0.11']]), 'old', 'reset.current-member'],
+    ['an old name of a member’s address', applied([['old', '10.77.0.11']]), 'old', 'reset.current-member'],
     ['a member’s address under another name', known, 'old=10.77.0.11', 'reset.current-member'],
   ])('%s is refused', (_title, state, named, code) => {
     const refused = (): unknown => formerHosts(config, state?.hosts ?? [], [named]);

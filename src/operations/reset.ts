@@ -15,7 +15,7 @@ import { resetHost } from '../steps/machine/reset-host.ts';
 import { type MadePlan, makePlan, type Operator, type Ran, type RunRequest, runPlan, type Subject } from './run.ts';
 
 export interface ResetRequest {
-  /** The former members to reset, as `NAME` or `NAME=ADDRESS`. An empty list resets the whole cluster. */
+  /** The old members to reset, as `NAME` or `NAME=ADDRESS`. An empty list resets the whole cluster. */
   hosts: readonly string[];
   /** Machines that the reset skips. If any machine is skipped, the vault is kept. */
   except: readonly string[];
@@ -104,7 +104,7 @@ function unknownHost(message: string): KeelsonError {
   return new KeelsonError('host.unknown', message);
 }
 
-/** Returns the intent of a reset, which lists the machines to clear. `machines` contains both the configured and the former machines. */
+/** Returns the intent of a reset, which lists the machines to clear. `machines` contains both the configured and the old machines. */
 export function resetIntent(machines: Iterable<HostId>, { hosts, except }: ResetRequest): ResetIntent {
   const all = [...machines];
   const known = (names: readonly string[]): HostId[] =>
@@ -192,7 +192,7 @@ export async function runReset(
 ): Promise<Ran | 'nothing-to-do'> {
   const reached = resetPorts(ports, request.intent);
   const listed = lockedBy(subject, reached);
-  // If cluster.yaml lists only new machines, the former ones have the cluster's lock and its fencing number.
+  // If cluster.yaml lists only new machines, the old ones have the cluster's lock and its fencing number.
   const isElsewhere =
     request.intent.scope === 'cluster' && !request.approved.steps.some(({ on }) => listed.includes(on));
   const lockOn = isElsewhere ? [...reached.machines.keys()] : listed;

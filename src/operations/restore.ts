@@ -138,7 +138,7 @@ async function applyRest({ reopen }: MachinesRestorer, job: Job): Promise<RunRep
 /** Deletes the data that earlier restores have moved aside. */
 async function discardOld({ planOldData }: MachinesRestorer, job: Job): Promise<RunReport | null> {
   const planned = await job.reading(planOldData('discard-old', job.signals.cancel));
-  if (!(await isWanted(planned, 'There is no way back afterwards.', job))) return null;
+  if (!(await isWanted(planned, 'This cannot be undone.', job))) return null;
   if (planOf(planned.report.result).steps.length > 0) return run(planned, {}, job);
   return { ...noRun, command: 'restore', cluster: job.target.name, outcome: 'nothing-to-do' };
 }
@@ -179,6 +179,6 @@ function withoutSaving(result: PlanResult): PlanResult {
 }
 
 /** Returns a message that names the backup of the current data, and the command that restores this backup. */
-function savedLine(kind: Target['kind'], { file, isWayBack }: SavedBefore): string {
-  return `What the ${kind} holds now is saved in ${file}: keelson restore ${isWayBack ? '--undo' : file} brings it back.`;
+function savedLine(kind: Target['kind'], { file, isRollback }: SavedBefore): string {
+  return `What the ${kind} holds now is saved in ${file}: keelson restore ${isRollback ? '--undo' : file} brings it back.`;
 }

@@ -12,14 +12,15 @@ export function rightsKept(grants: readonly Grant[]): Finding {
   return finding('plan.rights-kept', 'warning', message);
 }
 
-/** Lists the other bindings of each subject that loses rights. Asks the API only if there is such a subject. */
+/** Lists the other bindings of each subject that loses permissions. Asks the API only if there is such a subject. */
 export async function findOtherBindings(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
   const cluster = clusterOf(view);
   const losing = new Set(revokedGrants(view).map(subjectText));
   if (cluster === null || losing.size === 0) return [];
   const grants = await gatherGrants(kube, { on: cluster.through, signal });
   if (grants === null) {
-    const message = 'the API server did not list the role bindings, so keelson cannot tell which other rights stay';
+    const message =
+      'the API server did not list the role bindings, so keelson cannot tell which other permissions stay';
     return [finding('check.unknown', 'warning', message, { action: 'Run keelson plan again.' })];
   }
   const isOwn = grantedBy([...cluster.rights.values()]);
@@ -29,7 +30,7 @@ export async function findOtherBindings(view: View, kube: KubeApi, signal: Abort
     return finding(
       'plan.other-bindings',
       'warning',
-      `${said(subject)} keeps the rights of other bindings: ${bindings}`,
+      `${said(subject)} keeps the permissions of other bindings: ${bindings}`,
     );
   });
 }

@@ -22,7 +22,7 @@ interface Request extends Tells {
 const DOUBTS = /^(?:change|config|vault)\./;
 
 /**
- * Runs `work`, which is an `apply`. If its plan is refused, the rights that cluster.yaml no longer gives are revoked by a plan of their own. If any such rights
+ * Runs `work`, which is an `apply`. If its plan is refused, the permissions that cluster.yaml no longer gives are revoked by a plan of their own. If any such permissions
  * are left at the end, the error names their holders.
  */
 export async function withRevocation(
@@ -64,12 +64,12 @@ async function revokeAlone(
     const { result } = planned.report;
     if (!result.ok || result.plan.steps.length === 0) return left();
     left = planned.revocation?.left ?? left;
-    note?.('The whole plan is refused, but revoking rights needs only one API server.\n');
+    note?.('The whole plan is refused, but revoking permissions needs only one API server.\n');
     request.plan?.(planned.report);
     if (await confirm(result.plan))
       await runAndReport(target, { command: 'apply', run: planned.run(result.plan) }, signals, request);
   } catch (error) {
-    note?.(`The rights are not revoked: ${asKeelsonError(error).message}`);
+    note?.(`The permissions are not revoked: ${asKeelsonError(error).message}`);
   }
   return left();
 }

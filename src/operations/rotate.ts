@@ -17,7 +17,7 @@ import { planOf, refused } from './run.ts';
 import { runAndReport, type Tells } from './run-and-report.ts';
 import type { Target } from './target.ts';
 
-/** What a rotation can replace. `all` stands for each of them that the cluster has. */
+/** The keys that a rotation can replace. `all` stands for each of them that the cluster has. */
 export type RotatedName = 'etcd-ca' | (typeof keyWords)[keyof typeof keyWords] | 'encryption-key' | 'all';
 
 export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
@@ -25,7 +25,7 @@ export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
   names?: readonly RotatedName[];
   /** Whether to undo the rotation that is in progress, and return to the previous keys. */
   undo?: boolean;
-  /** Whether somebody else may have the present keys. No pass waits then, and the former Kubernetes CA does not vouch for the new one. */
+  /** Whether somebody else may have the present keys. No pass waits then, and the old Kubernetes CA does not cross-sign the new one. */
   stolen?: boolean;
   /**
    * True if `confirm` agrees automatically, as with `--yes`. The rotation then pauses before a pass that would lock out clients that keelson does not manage.
@@ -40,7 +40,7 @@ type Rotate = IntentOf<'rotate'>;
 const never = new AbortController().signal;
 const WAITS_FOR_OTHERS = 'The rotation waits, because keelson does not know etcd’s other clients.';
 const COPY_NOW =
-  '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole folder now, and run keelson backup create.';
+  '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole directory now, and run keelson backup create.';
 const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
   cluster: 'Give them the files of keelson certificates client, and restart them. Then run the same command again.',
   etcd: 'Give them what the plan has named, then run the same command again.',
@@ -127,7 +127,7 @@ export async function previewRotation(
 }
 
 /**
- * Returns the rotations that the request has still to run, in order. The encryption key comes last, because a thief with the former CAs could read the new key
+ * Returns the rotations that the request has still to run, in order. The encryption key comes last, because a thief with the old CAs could read the new key
  * from a control plane.
  */
 async function intentsOf(
@@ -232,7 +232,7 @@ function notProved(away: readonly Finding[]): KeelsonError {
   if (hosts.length > 0)
     return new KeelsonError('rotate.not-proved', `this pass of the rotation has not reached ${list(hosts)}`, {
       action:
-        'Bring these machines back, and run the same command again. If one is gone for good, remove it from cluster.yaml, and run keelson apply first.',
+        'Bring these machines back, and run the same command again. If one is permanently lost, remove it from cluster.yaml, and run keelson apply first.',
     });
   return new KeelsonError(
     'rotate.not-proved',

@@ -34,7 +34,7 @@ export interface RotationReport {
     undoing: boolean;
     begunAt: string;
     missing: readonly string[];
-    /** What the next passes may break, and keelson does not manage. It is listed when the present pass is complete. */
+    /** The clients that the next passes may break, and that keelson does not manage. They are listed when the present pass is complete. */
     leftBehind: readonly Finding[];
     /** The command that goes on with the rotation. */
     next: string;

@@ -6,11 +6,11 @@ import { runAndReport, type Tells } from './run-and-report.ts';
 import type { Target } from './target.ts';
 
 export interface ResetTargetRequest extends Tells {
-  /** The former members to reset. By default the whole cluster is reset. */
+  /** The old members to reset. By default the whole cluster is reset. */
   hosts?: readonly string[];
   /** Machines that the reset does not change. */
   except?: readonly string[];
-  /** Asks whether to run this plan, which removes software and data for good. */
+  /** Asks whether to run this plan, which removes software and data permanently. */
   confirm: (plan: Plan) => Promise<boolean>;
   signals?: RunRequest['signals'];
 }

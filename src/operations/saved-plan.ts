@@ -58,7 +58,7 @@ export async function writeSavedPlan(file: string, document: object): Promise<vo
   } catch (error) {
     throw new KeelsonError('usage', `the plan file ${cannotWrite(file, error)}`, {
       where: file,
-      action: 'Choose a file with --out in a folder where you may write.',
+      action: 'Choose a file with --out in a directory where you may write.',
       cause: error,
     });
   }

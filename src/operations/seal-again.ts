@@ -7,7 +7,7 @@ import { refused } from './run.ts';
 
 export interface SealedAgain {
   cluster: string;
-  /** The vault's folder. */
+  /** The vault's directory. */
   folder: string;
   /** The public keys of everybody who can open the vault now. */
   recipients: readonly string[];

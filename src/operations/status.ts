@@ -16,7 +16,7 @@ import { gatherGrants } from '../facts/live-grants.ts';
 import { gatherLoginErrors } from '../facts/login-errors.ts';
 import { gatherNodeCertificates, type NodeCertificatesFact } from '../facts/node-certificates.ts';
 import { gatherPodReach, type PodReach } from '../facts/pod-reach.ts';
-import { gatherRoom } from '../facts/preflight/disk-space.ts';
+import { gatherDiskSpace } from '../facts/preflight/disk-space.ts';
 import { gatherStaticPods, type StaticPods } from '../facts/static-pods.ts';
 import type { View } from '../facts/types.ts';
 import { gatherWaiting, type WaitingObjects } from '../facts/waiting-objects.ts';
@@ -58,7 +58,7 @@ export async function readStatus(
   const through = clusterOf(view)?.through;
   const call = through === undefined ? undefined : { on: through, signal };
   const { room, ...extras } = await allOf({
-    room: gatherRoom(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
+    room: gatherDiskSpace(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
     served: gatherServedByMembers(view, ports.etcd, signal),
     causes: componentCauses(view, hosts, signal),
     kubeletErrors: kubeletErrorsOf(view, hosts, signal),

@@ -69,7 +69,7 @@ export type Wanted =
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
   /** Runs the next pass of a rotation. */
   | IntentOf<'rotate'>
-  /** Resets the former members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
+  /** Resets the old members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
   | { kind: 'reset'; hosts: readonly string[]; except: readonly string[] };
 
 export interface PlanRequest {
@@ -96,7 +96,7 @@ export interface Planned {
   readonly run: (approved: Plan, maxGap?: MaxGap, lastControlPlane?: LastControlPlane) => RunOnce;
   /** Returns a finding for each machine that was unreachable during planning or during the run. */
   readonly leftOut: () => readonly Finding[];
-  /** Set if the cluster has rights that cluster.yaml no longer gives. */
+  /** Set if the cluster has permissions that cluster.yaml no longer gives. */
   readonly revocation?: {
     /** Returns those that are still in effect: before the run, or after it. */
     readonly left: () => readonly Grant[];

@@ -60,7 +60,7 @@ export async function scanCluster(
   return { cluster: config.metadata.name, knownHostsFile, scanned, ...(swapped.length === 0 ? {} : { swapped }) };
 }
 
-/** Returns the named machines that are not in the configuration. Their host keys are needed to reset a former member that has come back with its old disk. */
+/** Returns the named machines that are not in the configuration. Their host keys are needed to reset an old member that has come back with its old disk. */
 async function unlisted(located: Located, hosts: readonly string[]): Promise<readonly FormerHost[]> {
   const listed = new Set<string>(located.config.spec.hosts.map(({ name }) => name));
   const named = hosts.filter((argument) => !listed.has(argument));

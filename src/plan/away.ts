@@ -3,7 +3,7 @@ import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
 import { finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { isInReboot } from '../state/reboot.ts';
 import { postponedFinding, postponedWorkers } from './held.ts';
 import type { Intent } from './types.ts';
@@ -17,8 +17,8 @@ const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'revoke', 'reb
  */
 export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
   const { desired, facts } = view;
-  if (!LEAVES_OUT.has(intent.kind) || !isFounded(desired.cluster.phase)) return [];
-  // A former control plane may still have a vote in etcd, even if cluster.yaml now lists it as a worker. So it is never skipped.
+  if (!LEAVES_OUT.has(intent.kind) || !isBootstrapped(desired.cluster.phase)) return [];
+  // An old control plane may still have a vote in etcd, even if cluster.yaml now lists it as a worker. So it is never skipped.
   const others = inventoryIn(view)?.hosts.filter(({ roles }) => !roles.includes('worker')) ?? [];
   const workers = desired.nodes.filter(
     ({ role, host }) =>
@@ -66,7 +66,7 @@ export function awayFinding(view: View, host: HostId, { kind }: Intent = { kind:
   const found = finding(code, 'error', because, { host, action: advice });
   const gone =
     code === 'host.unreachable'
-      ? ` If ${host} is gone for good, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace ${host}.`
+      ? ` If ${host} is permanently lost, remove it from cluster.yaml. If another machine takes its place, run keelson hosts trust --replace ${host}.`
       : '';
   const command = kind === 'revoke' ? 'apply' : kind;
   const action = `${found.action} keelson still works on all other machines. When ${host} can be reached, run keelson ${command} again.${gone}`;

@@ -88,7 +88,7 @@ const reasons: readonly Reason[] = [
   { left: (view) => situationOf(view).etcd === 'stopped' && when('etcd runs again', hostsOf(view.desired.leaving)) },
   {
     after: [inventory],
-    left: (view) => formerKeyStillSigns(view) && when('no control plane signs with the former keys'),
+    left: (view) => formerKeyStillSigns(view) && when('no control plane signs with the old keys'),
   },
   { after: [inventory], left: (view) => isRestored(view) && when('the restored cluster answers') },
   { after: [inventory], left: whenBootstrapped },

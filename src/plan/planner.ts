@@ -2,8 +2,8 @@ import type { View } from '../facts/types.ts';
 import type { ErrorCode } from '../model/codes.ts';
 import type { Finding } from '../model/finding.ts';
 import { type Digest, OPERATOR, type StepId } from '../model/ids.ts';
-import { isFounded } from '../ports/vault.ts';
-import { mendable } from '../state/certificates.ts';
+import { isBootstrapped } from '../ports/vault.ts';
+import { hasRepairableCertificates } from '../state/certificates.ts';
 import { isSilent } from '../state/leaving-machine.ts';
 import { quorumMargin } from '../state/quorum.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
@@ -145,7 +145,7 @@ function order(drafts: readonly Draft[], candidates: readonly Candidate[], view:
 /** Whether the quorum must be checked before this step. That is the case if etcd is bootstrapped, and the step disturbs a member that stays in the cluster. */
 function keepsQuorum(step: PlannedStep, view: View): boolean {
   const disturbs = step.on !== OPERATOR && !endsMember(step) && traitsOf(step).besideEtcd !== true;
-  return disturbs && isFounded(view.desired.cluster.phase);
+  return disturbs && isBootstrapped(view.desired.cluster.phase);
 }
 
 /** Returns the steps that add an etcd member, such as the join of a stacked control plane, and all steps that depend on them. The new member changes the quorum. */
@@ -165,7 +165,9 @@ function ruleFindings(steps: readonly PlannedStep[], view: View, policy: Policy)
   const careful = steps.filter((s) => s.risk !== 'safe' && !later.has(s.id));
   const found = careful.slice(0, 1).flatMap((step) => policy.rules.flatMap((rule) => rule(step, view)));
   // Members may be unhealthy because of damaged certificates, which the plan replaces first.
-  const mends = steps.some((s) => s.kind === etcdCertificates.kind && s.risk === 'safe' && mendable(view, s.on));
+  const mends = steps.some(
+    (s) => s.kind === etcdCertificates.kind && s.risk === 'safe' && hasRepairableCertificates(view, s.on),
+  );
   // A component on another control plane may be down because of a fault that the plan repairs first, such as a missing kubeconfig.
   const putsBack = steps.some((s) => s.risk === 'safe' && traitsOf(s).putsBack === true);
   return found.filter(({ code }) => !(mends && OF_HEALTH.has(code)) && !(putsBack && code === 'safety.others-down'));

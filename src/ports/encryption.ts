@@ -19,7 +19,7 @@ export interface EncryptionState {
   rotation?: { begunAt: string; stolen?: true };
 }
 
-/** What the vault shows of its record. `sha256` is that of the file that control planes get. */
+/** The vault's record without its keys. `sha256` is that of the file that control planes get. */
 export type Encryption = EncryptionState & { sha256: string };
 
 export interface EncryptionRecord {

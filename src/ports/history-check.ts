@@ -48,7 +48,7 @@ export function reconcile(stored: History | undefined, files: RotatedFiles, fold
     throw new KeelsonError('vault.unreadable', `the files in ${folder} are of different times: ${problem}`, {
       where: folder,
       action:
-        'Take the whole folder from its newest copy. With git, look for a file that was never added. If there is no such copy, run keelson vault recover.',
+        'Take the whole directory from its newest copy. With git, look for a file that was never added. If there is no such copy, run keelson vault recover.',
     });
   const history = records.reduce<History | undefined>((before, record) => withRotation(before, record), stored);
   return { rotation, keyRotation, history };

@@ -43,7 +43,7 @@ export interface WriteHost extends ReadHost {
   readonly run: (command: WriteCommand, signal: AbortSignal) => Promise<CommandResult>;
   /**
    * Writes the files in order, in one round trip. Each file is written to a temporary file in the target folder: mode before content, fsync, rename, fsync of
-   * the folder.
+   * the directory.
    */
   readonly putFiles: (files: readonly FileSpec[], signal: AbortSignal) => Promise<readonly ('unchanged' | 'written')[]>;
   readonly putArtefact: (artefact: Artefact, signal: AbortSignal) => Promise<'unchanged' | 'written'>;

@@ -6,8 +6,8 @@ import type { ClusterKey, ClusterKeyName } from './vault.ts';
 export interface NextKeys {
   keys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   /**
-   * The next Kubernetes CA, certified by the former one (PEM). API servers send it with their own certificate in the pass `issue`, so that clients go on that
-   * trust only the former CA. Absent when the former key may be stolen.
+   * The next Kubernetes CA, certified by the old one (PEM). API servers send it with their own certificate in the pass `issue`, so that clients go on that
+   * trust only the old CA. Absent when the old key may be stolen.
    */
   cross?: string;
   /** Whether the rotation began after a theft. Only then are the next keys known to be safe from it. */

@@ -247,7 +247,7 @@ export interface KubeApi {
   /** Returns the deprecated APIs that clients have requested from this one server, according to its metrics. */
   readonly deprecatedUses: (call: KubeCall) => Promise<KubeDeprecatedUses>;
   readonly version: (call: KubeCall) => Promise<KubeVersionAnswer>;
-  /** Whether this one server knows the client, on a new connection. */
+  /** Whether this API server authenticates the client on a new connection. */
   readonly accepts: (call: KubeCall, visitor: KubeVisitor) => Promise<boolean>;
   readonly tokenKeys: (call: KubeCall) => Promise<KubeTokenKeys>;
   /** Returns the certificate of this one server, in PEM, even when the certificate is expired or was signed by another CA. */

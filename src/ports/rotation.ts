@@ -2,16 +2,16 @@ import type { CertificatePair, SigningPair } from './issuer.ts';
 
 /**
  * The passes of a CA rotation, during which the cluster keeps working:
- * - `trust`: both the former CA and the next CA are trusted.
+ * - `trust`: both the old CA and the next CA are trusted.
  * - `issue`: the next CA signs, and all certificates are reissued.
- * - `drop`: the former CA is no longer trusted.
+ * - `drop`: the old CA is no longer trusted.
  */
 export const rotationPasses = ['trust', 'issue', 'drop'] as const;
 export type RotationPass = (typeof rotationPasses)[number];
 
 export interface RotationState {
   pass: RotationPass;
-  /** Set when the rotation is being undone: the former CA signs again, and the next CA is finally dropped. */
+  /** Set when the rotation is being undone: the old CA signs again, and the next CA is finally dropped. */
   back?: true;
 }
 
@@ -21,9 +21,9 @@ export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 
   begunAt: string;
   /** PEM of the CA that does not sign at present. */
   other: string;
-  /** Set when the former CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
+  /** Set when the old CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
-  /** PEM of the borrowed client certificate. Once it has expired, no connection can tell who trusts the former CA. */
+  /** PEM of the borrowed client certificate. Once it has expired, no connection can tell who trusts the old CA. */
   lent?: string;
 }
 
@@ -33,14 +33,14 @@ export interface RotationRecord extends RotationState {
   former: CertificatePair;
   next: CertificatePair;
   /**
-   * The next CA, certified by the former one (PEM). It follows each leaf of the next CA, so that members and API servers need no restart before the pass `drop`.
+   * The next CA, certified by the old one (PEM). It follows each leaf of the next CA, so that members and API servers need no restart before the pass `drop`.
    * Absent when they restart in the pass `trust`, too.
    */
   cross?: string;
-  /** An existing client certificate of the former CA. It is set only when that CA's key is lost. `former.key` is empty then, and with `outright`. */
+  /** An existing client certificate of the old CA. It is set only when that CA's key is lost. `former.key` is empty then, and with `outright`. */
   lent?: CertificatePair;
   /**
-   * Set when the rotation has begun with its last pass, because the former CA's key is lost and its certificates cannot be used. Members that have not restarted
+   * Set when the rotation has begun with its last pass, because the old CA's key is lost and its certificates cannot be used. Members that have not restarted
    * yet cannot connect to those that have.
    */
   outright?: true;
@@ -50,7 +50,7 @@ export interface LentClient {
   client: CertificatePair;
   /** PEM of all CAs that are trusted at present. */
   trusted: string;
-  /** Whether the former CA, whose key is lost, is the signing CA in the current pass. */
+  /** Whether the old CA, whose key is lost, is the signing CA in the current pass. */
   signs: boolean;
 }
 
@@ -61,7 +61,7 @@ interface Authorities {
   other: SigningPair;
 }
 
-/** Returns the client certificate that keelson uses because the former CA's key is lost. Returns null when no key is lost. */
+/** Returns the client certificate that keelson uses because the old CA's key is lost. Returns null when no key is lost. */
 export function lentIn(record: RotationRecord | null | undefined): LentClient | null {
   if (record?.lent === undefined) return null;
   return { client: record.lent, trusted: authoritiesIn(record).signs.certificate, signs: formerSigns(record) };
@@ -78,9 +78,9 @@ export function chainIn(rotation: (RotationState & { cross?: string }) | null | 
 
 export function authoritiesIn(record: RotationRecord): Authorities {
   const { former, cross, pass, back } = record;
-  // At the end of the way back keelson tests who still trusts the next CA itself. With the chain every member would accept it.
-  const isVouched = cross !== undefined && !(pass === 'drop' && back === true);
-  const next = isVouched ? { ...record.next, chain: cross } : record.next;
+  // At the end of a rollback keelson tests who still trusts the next CA itself. With the chain every member would accept it.
+  const isCrossSigned = cross !== undefined && !(pass === 'drop' && back === true);
+  const next = isCrossSigned ? { ...record.next, chain: cross } : record.next;
   const [signs, other] = formerSigns(record) ? [former, next] : [next, former];
   return { signs: { ...signs, certificate: trustedIn(record, signs.certificate, other.certificate) }, other };
 }
@@ -132,7 +132,7 @@ export function isSameState(one: RotationState, other: RotationState): boolean {
   return one.pass === other.pass && one.back === other.back;
 }
 
-/** Whether `to` is the next state of a rotation, or the first one of its way back. */
+/** Whether `to` is the next state of a rotation, or the first one of its rollback. */
 export function mayFollow(from: RotationState, to: RotationState): boolean {
   return [stateAfter(from), stateAfter(from, true)].some(
     (state) => state !== null && state !== 'ended' && isSameState(state, to),

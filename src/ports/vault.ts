@@ -17,7 +17,7 @@ import type { LentClient, Rotation, RotationState } from './rotation.ts';
 export type EtcdPhase = 'new' | 'founding' | 'founded' | 'handed-over';
 
 /** Whether a quorum has been seen. From then on an empty data directory means lost data, never a new cluster. */
-export function isFounded(phase: EtcdPhase): boolean {
+export function isBootstrapped(phase: EtcdPhase): boolean {
   return phase === 'founded' || phase === 'handed-over';
 }
 
@@ -34,7 +34,7 @@ export interface EtcdRecord {
 
 /** Whether etcd's CA can still be replaced freely: no cluster was bootstrapped with it, and no apply has finished. */
 export function mayChangeCa({ phase }: EtcdRecord, inventory: Inventory | null | undefined): boolean {
-  return !isFounded(phase) && (inventory ?? null) === null;
+  return !isBootstrapped(phase) && (inventory ?? null) === null;
 }
 
 /** The backup from which a cluster is rebuilt, on machines without any data of the cluster. */
@@ -269,7 +269,7 @@ export interface Vault {
   /** Returns the non-signing CA of the rotation; null when no rotation is in progress. */
   readonly otherEtcdCa: () => Promise<SigningPair | null>;
   /**
-   * Returns the stored client certificate that keelson uses when the former CA's key is lost, and no new one can be issued. Returns null when no key is lost.
+   * Returns the stored client certificate that keelson uses when the old CA's key is lost, and no new one can be issued. Returns null when no key is lost.
    */
   readonly lentClient: () => Promise<LentClient | null>;
   /**
@@ -308,7 +308,7 @@ export interface Vault {
   /** Encrypts all files again for the wanted recipients. A file is replaced only after the new file was read back and decrypted. */
   readonly reseal: () => Promise<void>;
   /**
-   * Moves the cluster's records to another folder after a reset, so that the vault is absent. Also works when the vault is sealed. Returns the path of that
+   * Moves the cluster's records to another directory after a reset, so that the vault is absent. Also works when the vault is sealed. Returns the path of that
    * folder.
    */
   readonly retire: () => Promise<string>;

@@ -8,7 +8,7 @@ const programs = [
   { userGroups: ['system:nodes', 'system:serviceaccounts'] },
 ];
 
-/** What programs write all the time, although nothing changes that anybody has asked for. */
+/** Controllers write these objects all the time, without any user's request. */
 const routine = [
   { group: '', resources: ['events', '*/status'] },
   { group: 'apps', resources: ['*/status'] },

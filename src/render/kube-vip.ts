@@ -20,7 +20,7 @@ export interface KubeVipPod {
  * Source: the output of `kube-vip manifest pod --interface --address --controlplane --arp --leaderElection` of 0.9 and newer. Older versions want a slash in
  * `vip_subnet`, so their images are refused.
  *
- * Unlike in that output, the kubeconfig's volume has a type. Otherwise the container runtime would create a folder in place of a missing file, and kubeadm
+ * Unlike in that output, the kubeconfig's volume has a type. Otherwise the container runtime would create a directory in place of a missing file, and kubeadm
  * could not write the file.
  */
 export function kubeVipPod(pod: KubeVipPod): string {

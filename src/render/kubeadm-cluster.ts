@@ -20,7 +20,7 @@ export interface KubeadmNode {
   kubeletExtraArgs: readonly NameValue[];
   /** Names of kubeadm's checks: `Swap`, `NumCPU`. */
   ignorePreflightErrors: readonly string[];
-  /** The folder on the machine with patches such as `kube-apiserver0+merge.yaml`. */
+  /** The directory on the machine with patches such as `kube-apiserver0+merge.yaml`. */
   patchesDirectory?: string;
   /** The factor by which kubeadm's timeouts grow. If it is absent, kubeadm has its defaults. */
   patience?: number;

@@ -19,7 +19,7 @@ export interface EtcdKubeadmConfig {
   serverCertSANs: readonly string[];
   peerCertSANs: readonly string[];
   extraArgs: readonly NameValue[];
-  /** The folder on the machine with patches such as `etcd0+merge.yaml`. */
+  /** The directory on the machine with patches such as `etcd0+merge.yaml`. */
   patchesDirectory?: string;
 }
 

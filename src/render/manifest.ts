@@ -9,7 +9,7 @@ interface Container {
   volumeMounts?: readonly { name?: unknown; mountPath?: unknown; readOnly?: unknown }[];
 }
 
-/** A folder or file of the machine that is mounted into a container. */
+/** A directory or file of the machine that is mounted into a container. */
 export interface ManifestMount {
   hostPath: string;
   mountPath: string;

@@ -5,7 +5,7 @@ import { grantedBy, subjectText } from '../model/rbac.ts';
 /** A pod in this namespace can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane. */
 export const SYSTEM_NAMESPACE = 'kube-system';
 
-/** The subjects that have great rights in every kubeadm cluster. */
+/** The subjects that have great permissions in every kubeadm cluster. */
 const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-controller-manager']);
 
 /** Returns the grants without those of Kubernetes itself, of `access.admins`, and of the pod network's and the add-ons' files. */
@@ -27,7 +27,7 @@ export function allowsEverything({ power, namespace }: LiveGrant): boolean {
   return power === 'everything' && namespace === undefined;
 }
 
-/** Returns the grants that give all rights, or a way to take them, to somebody whom cluster.yaml does not name as an administrator. */
+/** Returns the grants that give all permissions, or a way to take them, to somebody whom cluster.yaml does not name as an administrator. */
 export function otherAdministrators(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
   const great = grants.filter(
     ({ power, namespace = SYSTEM_NAMESPACE }) => power !== 'less' && namespace === SYSTEM_NAMESPACE,

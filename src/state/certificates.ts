@@ -35,7 +35,7 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
     problems.push({ is: surely ? 'expired' : 'other', why: `it expired at ${certificate.notAfter}` });
   } else {
     const { rotation, caCertificate } = view.desired;
-    // If the former CA still signs but its key is lost, no certificate can be renewed. The next pass of the rotation issues all certificates again.
+    // If the old CA still signs but its key is lost, no certificate can be renewed. The next pass of the rotation issues all certificates again.
     const canRenew = rotation?.keyLost !== true || !formerSigns(rotation);
     const ends = canRenew ? endsSoon(view, on, certificate, caCertificate, at) : null;
     if (ends !== null) problems.push({ is: 'other', why: `it ends on ${ends}` });
@@ -69,7 +69,7 @@ function signature(view: View, pem: string, certificate: ParsedCertificate): Lea
   if (ca !== null && chainsTo(pem, ca))
     return pem.includes(chainIn(view.desired.rotation))
       ? []
-      : [{ is: 'damaged', why: 'it lacks the chain to the former CA' }];
+      : [{ is: 'damaged', why: 'it lacks the chain to the old CA' }];
   if (ca !== null && isTrusted(pem, ca)) return [{ is: 'other', why: 'the CA that is being replaced has signed it' }];
   const ours = ca === null ? null : tryParseCertificate(ca);
   const claimsOurs = ours !== null && ours.ski !== null && certificate.aki === ours.ski;
@@ -111,7 +111,7 @@ function caProblem(view: View, on: HostId): LeafProblem | null {
   if (isOfRotation(view, text)) return null;
   if (found.fingerprint256 !== ours.fingerprint256) {
     if (found.publicKeySpkiSha256 === ours.publicKeySpkiSha256 || (ours.ski !== null && found.ski === ours.ski))
-      return { is: 'damaged', why: 'it is not the CA’s certificate as it was made' };
+      return { is: 'damaged', why: 'it differs from the CA certificate in the vault' };
     return { is: 'foreign', why: 'it is another CA’s' };
   }
   const more = text.split('-----BEGIN CERTIFICATE-----').length > 2;
@@ -142,7 +142,7 @@ export function knowsFormerCa(view: View, on: HostId): boolean {
 }
 
 /** Whether the certificates can be repaired without affecting any client. That is the case if the repair removes no working certificate and no trusted CA. */
-export function mendsOnly(view: View, on: HostId): boolean {
+export function repairsOnly(view: View, on: HostId): boolean {
   if (isCutOff(view, on)) return true;
   const careful = hostOf(view, on).certificates.some((spec) => takesGoodPair(leafProblems(view, on, spec)));
   return !careful && !caIsAnother(view, on);
@@ -174,7 +174,7 @@ export function certificateFaults(view: View, on: HostId): CertificateFault[] {
   return ca === null || ca.is === 'other' ? leaves : [...leaves, { name: etcdCa.name, path: etcdCa.certPath, ...ca }];
 }
 
-/** Whether the member itself needs the file to serve or to start. The same folder also contains client certificates, which the member does not need. */
+/** Whether the member itself needs the file to serve or to start. The same directory also contains client certificates, which the member does not need. */
 export function ofMember({ name }: CertificateFault): boolean {
   return name === 'etcd-server' || name === 'etcd-peer' || name === 'etcd-ca';
 }
@@ -186,8 +186,8 @@ export function hasUselessCertificate(view: View, on: HostId): boolean {
 }
 
 /** Whether the member has damaged or expired certificates, and they can be replaced without affecting any client. */
-export function mendable(view: View, on: HostId): boolean {
-  return hasUselessCertificate(view, on) && mendsOnly(view, on);
+export function hasRepairableCertificates(view: View, on: HostId): boolean {
+  return hasUselessCertificate(view, on) && repairsOnly(view, on);
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { NodeFact, View } from '../facts/types.ts';
 import { STATIC_PODS } from '../ports/commands/node-words.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 
 /**
  * Whether kubeadm has started to create a control plane on the machine, as its static pod manifests show. The load balancer's static pods do not count, because
@@ -12,12 +12,12 @@ export function kubeadmBegan(state: NodeFact | null): boolean {
 
 /** Whether a restart may disturb clients. A restore that makes etcd anew has founded it before any component restarts. */
 export function isInUse({ desired: { cluster } }: View): boolean {
-  return isFounded(cluster.phase) || cluster.seed !== null;
+  return isBootstrapped(cluster.phase) || cluster.seed !== null;
 }
 
 /** Whether the cluster has been complete at least once. If so, any missing part was lost later, and keelson repairs it instead of creating the cluster again. */
 export function isMade({ desired, facts }: View): boolean {
-  if (desired.config.spec.etcd.topology === 'stacked') return isFounded(desired.cluster.phase);
+  if (desired.config.spec.etcd.topology === 'stacked') return isBootstrapped(desired.cluster.phase);
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
   return vault?.inventory?.hosts.some(({ roles }) => roles.includes('control-plane')) === true;
 }

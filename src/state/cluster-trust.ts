@@ -7,7 +7,7 @@ import { clusterOf } from './cluster-view.ts';
 import { historyOf, namesOf } from './history.ts';
 import { markOn } from './key-files.ts';
 
-/** What the cluster's objects lack in the present pass of a rotation of Kubernetes' keys. */
+/** Returns the changes that the cluster's objects still need in the present pass of a key rotation. */
 export interface TrustLacks {
   /** Whether some namespace gives its pods other CAs. */
   pods: boolean;
@@ -78,7 +78,7 @@ function extensionsLack({ desired }: View, { ofExtensions }: KubeTrustFact): Tru
 }
 
 /**
- * Whether cluster-info gives other CAs to machines that join. A backup from before a rotation brings the former CA back there, too. The ConfigMap of a cluster
+ * Whether cluster-info gives other CAs to machines that join. A backup from before a rotation brings the old CA back there, too. The ConfigMap of a cluster
  * that has always had the same CA is left alone.
  */
 export function isClusterInfoOld(view: View): boolean {

@@ -14,7 +14,7 @@ export function isNodeOf({ machineId, replaced }: Leaving, node: KubeNodeFact): 
   return !replaced || node.machineId === '' || node.machineId === machineId;
 }
 
-/** Returns the Node with this name. The Node of a former machine with the same name does not count. */
+/** Returns the Node with this name. The Node of an old machine with the same name does not count. */
 export function nodeFactOf(view: View, name: string): KubeNodeFact | undefined {
   const node = clusterOf(view)?.nodes.get(name);
   const former = view.desired.leaving.find(({ host, replaced }) => replaced && host === name);

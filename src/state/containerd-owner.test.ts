@@ -24,7 +24,7 @@ describe('a configuration of containerd that nobody has set anything in', () => 
     ['keelson’s', packagedContainerdConfig({ cgroupDriver: 'cgroupfs', mayLowerOomScore: true })],
     ['what keelson would write', labsOwn(undefined)],
     [
-      'Debian’s, with the folder of mirrors that keelson’s names as well',
+      'Debian’s, with the directory of mirrors that keelson’s names as well',
       `${recorded('debian.toml')}[plugins."io.containerd.grpc.v1.cri".registry]\nconfig_path = "/etc/containerd/certs.d"\n`,
     ],
     [
@@ -49,7 +49,7 @@ describe('a configuration of containerd that is somebody’s own', () => {
   it.each([
     ['a mirror', `version = 2\n[${cri}.registry.mirrors."docker.io"]\nendpoint = ["https://mirror.example"]\n`],
     ['a mirror in Debian’s', `${recorded('debian.toml')}[${cri}.registry]\nconfig_path = "/srv/certs.d"\n`],
-    ['another folder of plug-ins', edited('debian.toml', '/usr/lib/cni', '/srv/cni')],
+    ['another directory of plug-ins', edited('debian.toml', '/usr/lib/cni', '/srv/cni')],
     ['another root in Docker’s', `${recorded('docker.toml')}root = "/data/containerd"\n`],
     ['another root', edited('default-1.7.toml', '"/var/lib/containerd"', '"/data/containerd"')],
     ['a sandbox image', edited('default-1.6.toml', 'registry.k8s.io/pause:3.6', 'registry.example/pause:3.6')],

@@ -28,7 +28,7 @@ export function isControlPlane(view: View, on: HostId): boolean {
 
 /**
  * Whether a join has ended before the kubelet got its certificate. The token is gone by then, so only another join helps. A control plane that joins again
- * looks complete otherwise, because its former Node has the label.
+ * looks complete otherwise, because its old Node has the label.
  */
 export function isBootstrapping({ kubeconfigs, kubeletCertificate, kubeadmPids }: NodeFact): boolean {
   return kubeconfigs.has('bootstrap-kubelet') && !kubeletCertificate && kubeadmPids.length === 0;

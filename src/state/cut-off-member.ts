@@ -5,8 +5,8 @@ import type { HostId } from '../model/ids.ts';
 import { isThere } from './fact.ts';
 
 /**
- * Whether the member still has to restart with a CA that replaces the former one outright. Until then neither keelson nor a restarted member can connect to it.
- * For a control plane: whether it still has the former CA.
+ * Whether the member still has to restart with a CA that replaces the old one outright. Until then neither keelson nor a restarted member can connect to it.
+ * For a control plane: whether it still has the old CA.
  */
 export function isCutOff(view: View, on: HostId): boolean {
   return view.desired.rotation?.outright === true && awaitsLastRestart(view, on);

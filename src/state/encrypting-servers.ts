@@ -6,7 +6,7 @@ import type { HostId } from '../model/ids.ts';
 import { manifestCommand } from '../render/manifest.ts';
 import { argumentsDigest } from './arguments-digest.ts';
 
-// What the control planes have of the encryption: their files, and the file with which each API server runs.
+// These functions tell which EncryptionConfigurations each control plane has, and which one its API server uses.
 
 const MANIFEST = componentManifests['kube-apiserver'];
 

@@ -5,7 +5,7 @@ import type { View } from '../facts/types.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import { type Encryptable, encryptable } from '../model/encryptable.ts';
 import { type Encryption, type EncryptionState, placedPart } from '../ports/encryption.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { namedFiles, possibleServers, serversBehind } from './encrypting-servers.ts';
 import { versionChangeOf } from './upgrade.ts';
 
@@ -43,7 +43,7 @@ export function noteIn({ desired, facts: { etcd } }: View): EncryptionNote | nul
   const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
   const answered = endpoints.find(({ linearizableRead }) => linearizableRead.is === 'ok');
   if (answered !== undefined) return answered.encryption ?? null;
-  return isFounded(desired.cluster.phase) ? undefined : null;
+  return isBootstrapped(desired.cluster.phase) ? undefined : null;
 }
 
 export function noteDigest({ facts: { vault } }: View, state: EncryptionState): string {
@@ -144,7 +144,7 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
 /** Whether the plan only gives a new external etcd the data of a backup. That data says which keys the surviving control planes need. */
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
-  const isRebuilt = cluster.seed !== null && !isFounded(cluster.phase) && config.spec.etcd.topology === 'external';
+  const isRebuilt = cluster.seed !== null && !isBootstrapped(cluster.phase) && config.spec.etcd.topology === 'external';
   // The answer must be the same before and after the first pass has begun: the steps are listed after it, and the further plan is announced before it.
   return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }

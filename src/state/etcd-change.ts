@@ -108,6 +108,6 @@ function unknownWay(version: string, to: string, kubernetesVersion: string): Etc
 
 function cannotGoBack(on: HostId, version: string, wanted: number): EtcdObstacle {
   const message = `etcd on ${on} is ${version}, and etcd 3.${wanted} cannot read the data that all members have had since they became 3.${minorOf(version)}`;
-  const action = `Put the former version back into cluster.yaml. Or run etcdctl downgrade enable 3.${wanted}, and ten seconds later the same command again: the members go back one by one.`;
+  const action = `Put the old version back into cluster.yaml. Or run etcdctl downgrade enable 3.${wanted}, and ten seconds later the same command again: the members are downgraded one by one.`;
   return { message, action };
 }

@@ -2,15 +2,15 @@ import type { DataDirectoryFact, View } from '../facts/types.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { size } from '../model/text.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 
 /**
  * Returns a finding when the disk is too full, or read-only, for etcd to start. etcd would exit at once, perhaps without any log, because the log needs free
  * disk space too.
  */
-export function lacksRoom({ facts, desired }: View, host: HostId): Finding | null {
+export function lacksSpace({ facts, desired }: View, host: HostId): Finding | null {
   // Before the bootstrap, the preflight checks report missing disk space instead.
-  if (!isFounded(desired.cluster.phase)) return null;
+  if (!isBootstrapped(desired.cluster.phase)) return null;
   const data = facts.hosts.get(host)?.etcdData;
   return data?.is === 'known' ? fullDisk(data.value, host) : null;
 }

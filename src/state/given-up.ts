@@ -1,5 +1,5 @@
-// When a lost cluster is rebuilt from a backup, machines may still have a record of the former etcd cluster, for example after a manual `kubeadm reset`. The
-// vault appends this separator and the former cluster's id to the new token. So an old copy of the vault cannot mistake a later cluster for the former one.
+// When a lost cluster is rebuilt from a backup, machines may still have a record of the old etcd cluster, for example after a manual `kubeadm reset`. The
+// vault appends this separator and the old cluster's id to the new token. So an old copy of the vault cannot mistake a later cluster for the old one.
 const MARK = '-instead-of-';
 
 /** Returns the token for a cluster that replaces the etcd cluster with the id `former`. */
@@ -7,7 +7,7 @@ export function tokenInstead(token: string, former: string | undefined): string 
   return former === undefined ? token : `${token}${MARK}${former}`;
 }
 
-/** Returns the id of the former etcd cluster that the cluster with this token replaces; undefined if it replaces none. */
+/** Returns the id of the old etcd cluster that the cluster with this token replaces; undefined if it replaces none. */
 export function givenUpBy(token: string | null): string | undefined {
   return token?.split(MARK)[1];
 }

@@ -28,7 +28,7 @@ export function historyOn({ facts }: View, on: HostId): History | null {
     : null;
 }
 
-/** Returns the keys that the cluster may still trust. During a rotation these are the former and the new ones. */
+/** Returns the keys that the cluster may still trust. During a rotation these are the old and the new ones. */
 export function keysInUse({ caCertificate, rotation, clusterKeys, keyRotation, encryption }: Keys): readonly KeyId[] {
   const ids = [
     ...keyIds('etcd-ca', `${caCertificate ?? ''}${rotation?.other ?? ''}`),

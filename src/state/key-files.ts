@@ -12,7 +12,7 @@ import { type ClusterKeyName, clusterKeyNames } from '../ports/vault.ts';
 import { namesOtherFile } from './encrypting-servers.ts';
 import { factOf } from './fact.ts';
 
-// What a control plane's files lack when Kubernetes' keys are being replaced, or were replaced earlier.
+// These functions find a control plane's outdated files, during and after a rotation of Kubernetes' keys.
 
 /** The content of `paths.keyRotation`, by which an old copy of the vault is recognised. */
 export interface RotationMark extends RotationState {
@@ -115,5 +115,5 @@ export function leafLacks(
   if (!chainsTo(text, signerOf(desired, issuer))) return 'another CA has signed it';
   const cross = desired.keyRotation?.cross;
   if (!isServed || cross === undefined || text.includes(cross) === (chainOf(desired) !== '')) return null;
-  return text.includes(cross) ? 'the former CA no longer vouches for it' : 'clients of the former CA would refuse it';
+  return text.includes(cross) ? 'the old CA no longer cross-signs it' : 'clients of the old CA would refuse it';
 }

@@ -9,7 +9,7 @@ import { factOf } from './fact.ts';
 import { isSilent } from './leaving-machine.ts';
 import { situationOf } from './situation.ts';
 
-/** What a node lacks when Kubernetes' keys are being replaced, or were replaced earlier. */
+/** The outdated parts of a node, during and after a rotation of Kubernetes' keys. */
 export interface KubeletLacks {
   /** Whether ca.crt has other CAs than the vault says. The kubelet checks its clients with them. */
   caFile: boolean;

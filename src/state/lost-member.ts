@@ -1,6 +1,6 @@
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { corruptMembers } from './corrupt-members.ts';
 import { formerDataDir } from './former-data-dir.ts';
 import { currentLists } from './member-lists.ts';
@@ -30,7 +30,7 @@ export function lossOf(view: View, host: HostId): Loss | null {
   const member = view.desired.members.find((one) => one.host === host);
   const data = view.facts.hosts.get(host)?.etcdData;
   if (member === undefined || data?.is !== 'known') return null;
-  if (!isFounded(view.desired.cluster.phase) || isToJoin(view, host)) return null;
+  if (!isBootstrapped(view.desired.cluster.phase) || isToJoin(view, host)) return null;
   if (formerDataDir(view, host) !== null) return 'elsewhere';
   if (data.value.is !== 'data') return 'data';
   if (isLetGo(view, member)) return 'removed';

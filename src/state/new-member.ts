@@ -3,7 +3,7 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import type { EtcdMember } from '../ports/etcd-admin.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { nodeFactOf } from './cluster-view.ts';
 import { currentLists } from './member-lists.ts';
 import { restoredOn } from './restored-on.ts';
@@ -14,7 +14,7 @@ import { restoredOn } from './restored-on.ts';
  */
 export function isToJoin(view: View, host: HostId): boolean {
   const { cluster, config } = view.desired;
-  if (!isFounded(cluster.phase)) return false;
+  if (!isBootstrapped(cluster.phase)) return false;
   const member = view.desired.members.find((m) => m.host === host);
   if (member === undefined && config.spec.etcd.topology !== 'stacked') return false;
   const inventory = inventoryIn(view);
@@ -34,7 +34,7 @@ export function isToJoin(view: View, host: HostId): boolean {
 export function notJoined(view: View): readonly HostId[] {
   const { cluster, machines, members, nodes } = view.desired;
   const inventory = inventoryIn(view);
-  if (inventory === undefined || !isFounded(cluster.phase)) return [];
+  if (inventory === undefined || !isBootstrapped(cluster.phase)) return [];
   return machines.flatMap(({ id }) => {
     const member = members.find(({ host }) => host === id);
     const node = nodes.find(({ host }) => host === id);

@@ -3,7 +3,7 @@ import type { HostId } from '../model/ids.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
 import { factOf } from './fact.ts';
 
-/** Returns why other machines cannot reach this machine's pods, if a former subnet is the cause; otherwise null. */
+/** Returns why other machines cannot reach this machine's pods, if an old subnet is the cause; otherwise null. */
 export function formerSubnet(view: View, on: HostId): string | null {
   const there = [...(factOf(view, on, 'node')?.podSubnets ?? [])];
   const [first] = there;

@@ -13,7 +13,7 @@ import { isListedNode } from './known-machine.ts';
 import { isMarked, type NodeRemains, nodeRemainsOf } from './node-remains.ts';
 import { registryFiles } from './registry-files.ts';
 
-/** Everything that keelson has created on one of its machines, and foreign files in the same folders. */
+/** Everything that keelson has created on one of its machines, and foreign files in the same directories. */
 export interface Remains {
   dataDir: string;
   /** The parts of etcd that exist on the machine. Null if neither keelson nor kubeadm has prepared etcd's start, because any data then belongs to somebody else. */
@@ -41,7 +41,7 @@ export interface Remains {
   files: readonly string[];
   /** Large files that keelson installed, and that nobody has changed since. */
   programs: readonly string[];
-  /** Files in keelson's folders that keelson has not created. A reset keeps them. */
+  /** Files in keelson's directories that keelson has not created. A reset keeps them. */
   foreign: readonly string[];
 }
 
@@ -179,7 +179,7 @@ function foreignData(dataDir: string, name: string): string {
 }
 
 /**
- * Returns the files in keelson's folders that keelson has not created. Hidden files are left out. Packages use them to keep empty folders, and keelson's own
+ * Returns the files in keelson's directories that keelson has not created. Hidden files are left out. Packages use them to keep empty directories, and keelson's own
  * hidden files are partial uploads, which are removed anyway. The patches are removed with /etc/keelson.
  */
 function foreignEntries(files: FilesFact, ours: readonly string[]): string[] {

@@ -24,7 +24,7 @@ export function revokedGrants(view: View): readonly Grant[] {
 }
 
 /**
- * Returns the new grants that take the place of revoked ones: other names in the same binding, and lesser rights of the same name. They come with the
+ * Returns the new grants that take the place of revoked ones: other names in the same binding, and lesser permissions of the same name. They come with the
  * revocation, so that a run which ends early locks nobody out.
  */
 export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {

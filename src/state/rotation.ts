@@ -8,17 +8,17 @@ import { chainIn, type Rotation } from '../ports/rotation.ts';
 import { awaitsLastRestart } from './cut-off-member.ts';
 import { factOf, newerThan } from './fact.ts';
 
-/** How long the former CA has to last. Members that trust only that CA refuse each other when it expires, and a rotation may pause. */
-const VOUCHES_MS = 365 * 86_400_000;
+/** How long the old CA has to last. Members that trust only that CA refuse each other when it expires, and a rotation may pause. */
+const CROSS_SIGN_MS = 365 * 86_400_000;
 
-/** Whether the present CA can vouch for the next one, so that members and API servers restart only in the last pass. */
-export function canVouch({ desired, facts: { vault } }: View): boolean {
+/** Whether the present CA can cross-sign the next one, so that members and API servers restart only in the last pass. */
+export function canCrossSign({ desired, facts: { vault } }: View): boolean {
   const { caCertificate, config, hosts } = desired;
   // kubeadm issues and renews leaves on a machine that has the CA's key, and writes them without the chain.
   if ([...hosts.values()].some(({ holdsCaKey }) => holdsCaKey)) return false;
-  // The former CA would lift the constraints that a company has put on its own CA.
+  // The old CA would lift the constraints that a company has put on its own CA.
   if (config.spec.pki.ca !== undefined || caCertificate === null || vault.is !== 'known') return false;
-  return !hasEnded(caCertificate, new Date(Date.parse(vault.at) + VOUCHES_MS)) && mayCertifyCas(caCertificate);
+  return !hasEnded(caCertificate, new Date(Date.parse(vault.at) + CROSS_SIGN_MS)) && mayCertifyCas(caCertificate);
 }
 
 /**
@@ -35,7 +35,7 @@ export function memberLags(view: View, on: HostId): boolean {
   if (facts.etcd.is === 'known' && refusesOther(rotation, new Date(facts.etcd.at))) return false;
   const trustsBoth = rotation.pass !== 'drop';
   const { acceptsOther } = endpoint;
-  // The member was not tested, because the rotation starts with this plan. It accepts the new CA only if the former one vouches for it.
+  // The member was not tested, because the rotation starts with this plan. It accepts the new CA only if the old one cross-signs it.
   if (acceptsOther === undefined) return trustsBoth && rotation.cross === undefined;
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
 }
@@ -97,8 +97,7 @@ function lackingFiles(view: View, on: HostId): string[] {
     const pem = text.get(certPath);
     if (pem === undefined) continue;
     if (!chainsTo(pem, caCertificate)) found.push(`another CA has signed ${certPath} on ${on}`);
-    else if (!pem.includes(chainIn(desired.rotation)))
-      found.push(`${certPath} on ${on} lacks the chain to the former CA`);
+    else if (!pem.includes(chainIn(desired.rotation))) found.push(`${certPath} on ${on} lacks the chain to the old CA`);
   }
   if (serverLags(view, on)) found.push(`the API server on ${on} has not started again since etcd’s CA changed`);
   return found;

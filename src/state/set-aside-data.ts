@@ -1,7 +1,7 @@
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { quorumOf } from '../model/quorum.ts';
-import { isFounded } from '../ports/vault.ts';
+import { isBootstrapped } from '../ports/vault.ts';
 import { holdsData, presentMembers } from './new-member.ts';
 import { restoredOn } from './restored-on.ts';
 
@@ -50,7 +50,7 @@ export function missedBack(view: View): readonly HostId[] {
 /** Returns the members that the cluster had before the restore; an empty list when the restore cannot be undone. */
 function membersBefore(view: View): readonly HostId[] {
   const { cluster, leaving } = view.desired;
-  if (!isFounded(cluster.phase) || cluster.etcdClusterId === null) return [];
+  if (!isBootstrapped(cluster.phase) || cluster.etcdClusterId === null) return [];
   const former = leaving.flatMap(({ host, member, replaced }) => (member === null || replaced ? [] : [host]));
   const members = [...new Set([...presentMembers(view).map(({ host }) => host), ...former])];
   return members.some((host) => mayServeRestored(view, host)) ? [] : members;

@@ -1,7 +1,7 @@
 import type { View } from '../facts/types.ts';
 import { quorumOf } from '../model/quorum.ts';
-import { isFounded } from '../ports/vault.ts';
-import { mendable } from './certificates.ts';
+import { isBootstrapped } from '../ports/vault.ts';
+import { hasRepairableCertificates } from './certificates.ts';
 import { isMade } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
 import { lossOf } from './lost-member.ts';
@@ -43,7 +43,7 @@ function goalOf(view: View): Goal {
   const change = versionChangeOf(view);
   if (change !== null) return { goal: 'upgrade', change };
   const { nodes, cluster } = view.desired;
-  const exists = nodes.length === 0 ? isFounded(cluster.phase) : isMade(view);
+  const exists = nodes.length === 0 ? isBootstrapped(cluster.phase) : isMade(view);
   return { goal: exists ? 'converge' : 'bootstrap', change };
 }
 
@@ -64,7 +64,7 @@ function etcdOf(view: View): Situation['etcd'] {
  */
 function needsCertificates(view: View): boolean {
   const { config, members, leaving, rotation } = view.desired;
-  if (rotation !== undefined || !members.some(({ host }) => mendable(view, host))) return false;
+  if (rotation !== undefined || !members.some(({ host }) => hasRepairableCertificates(view, host))) return false;
   if (versionChangeOf(view) !== null) return true;
   if (config.spec.etcd.topology !== 'stacked' || clusterOf(view) === null || currentLists(view).length > 0)
     return false;
@@ -82,7 +82,7 @@ function isStopped(view: View): boolean {
   if (former.length === 0 || memberLists(view).length > 0) return false;
   const present = presentMembers(view);
   // Once their certificates are replaced, the members can report their member list, even without a quorum.
-  if (present.some(({ host }) => mendable(view, host))) return true;
+  if (present.some(({ host }) => hasRepairableCertificates(view, host))) return true;
   if (config.spec.etcd.topology !== 'external') return false;
   const able = present.filter(({ host }) => holdsData(view, host));
   const all = new Set([...present, ...former].map(({ host }) => host));

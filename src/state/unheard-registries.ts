@@ -24,7 +24,7 @@ function readsFolder(view: View, on: HostId): boolean {
   if (runtime?.is !== 'known' || tools?.is !== 'known' || runtime.value.is === 'absent') return true;
   const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
   if (folders === undefined) return true;
-  // A machine with only etcd gets its images from keelson, which names the folder itself.
+  // A machine with only etcd gets its images from keelson, which names the directory itself.
   const readsLists = pullsByTransfer !== true || !isListedNode(view, on);
   if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
   const version = tools.value.get('containerd')?.version;
@@ -32,7 +32,7 @@ function readsFolder(view: View, on: HostId): boolean {
   return version !== undefined && compareVersions(version, READS_BY_ITSELF) >= 0 && namesMirrors !== true && readsLists;
 }
 
-/** Whether keelson has yet to write a configuration for containerd that names the folder. */
+/** Whether keelson has yet to write a configuration for containerd that names the directory. */
 function getsFolder(view: View, on: HostId): boolean {
   const files = view.facts.hosts.get(on)?.files;
   if (files?.is !== 'known') return true;

@@ -41,7 +41,7 @@ export function workersChangeOf(view: View, except: ReadonlySet<HostId> = new Se
   const left = [...workersBehind(view)].filter(([on]) => !except.has(on));
   const to = view.desired.config.spec.kubernetesVersion;
   const versions = left.flatMap(([, own]) => own);
-  // The former version of a worker that has the new one is unknown. Its step needs only a direction.
+  // The old version of a worker that has the new one is unknown. Its step needs only a direction.
   return left.length === 0 ? null : (changeFrom(versions, to) ?? { from: 'v0.0.0', to });
 }
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import * as nodeFs from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { makeFolder, setMode, takeAfter } from '../files/owner.ts';
+import { copyOwnerAndMode, makeFolder, setMode } from '../files/owner.ts';
 import { syncFolder } from '../files/sync-folder.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotRead, cannotWrite } from '../model/file-error.ts';
@@ -86,7 +86,7 @@ export async function readOptional(fs: FileSystem, path: string): Promise<string
   return vaultText(raw, path);
 }
 
-/** Creates the folder and its missing parents, accessible only to this user. */
+/** Creates the directory and its missing parents, accessible only to this user. */
 export async function ensureFolder(fs: FileSystem, path: string): Promise<void> {
   await failingAs(path, async () => {
     const first = await makeFolder(path, fs.mkdir);
@@ -96,7 +96,7 @@ export async function ensureFolder(fs: FileSystem, path: string): Promise<void> 
 }
 
 /**
- * Removes other users' permissions on the folder, which a copy or a checkout of the vault may have given them. If the folder belongs to another user, as in
+ * Removes other users' permissions on the directory, which a copy or a checkout of the vault may have given them. If the directory belongs to another user, as in
  * some CI jobs, its permissions stay unchanged. That is safe, because secrets in the vault are encrypted.
  */
 export async function makePrivate(fs: FileSystem, path: string): Promise<void> {
@@ -106,7 +106,7 @@ export async function makePrivate(fs: FileSystem, path: string): Promise<void> {
   });
 }
 
-/** Removes the temporary files that crashed writers have left. Only the process that holds the folder's lock may call this function. */
+/** Removes the temporary files that crashed writers have left. Only the process that holds the directory's lock may call this function. */
 export async function removeTemporaries(fs: FileSystem, folder: string): Promise<void> {
   const names = await fs.readdir(folder);
   for (const name of names.filter((n) => TEMPORARY.test(n))) await fs.unlink(join(folder, name)).catch(() => undefined);
@@ -132,7 +132,7 @@ async function writeTemporary(fs: FileSystem, path: string, content: string): Pr
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}.tmp`);
   const handle = await fs.open(temporary, 'wx', FILE_MODE);
   try {
-    await takeAfter(handle, path);
+    await copyOwnerAndMode(handle, path);
     await handle.writeFile(content);
     await handle.sync();
   } catch (error) {

@@ -4,7 +4,7 @@ import { isAbsolute, join } from 'node:path';
 export function identityPath(from: {
   option?: string;
   env: Record<string, string | undefined>;
-  /** Returns the home folder. It is called only when needed, because the user may have none. */
+  /** Returns the home directory. It is called only when needed, because the user may have none. */
   home: () => string;
 }): string {
   const named = from.option ?? from.env.KEELSON_IDENTITY_FILE;

@@ -1,4 +1,4 @@
-/** Returns the text of README.txt in every vault, for a person who finds the folder and does not know its purpose. */
+/** Returns the text of README.txt in every vault, for a person who finds the directory and does not know its purpose. */
 export function vaultReadme(cluster: string): string {
   return `keelson vault, version 1, of the cluster "${cluster}"
 ${'='.repeat(41 + cluster.length)}

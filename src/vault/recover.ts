@@ -136,7 +136,7 @@ function ifWhole<T>(decode: () => T): T | null {
 export interface VaultWritten {
   /** The path of the age identity, if keelson has just created it; otherwise null. The user must be told to keep this file safe. */
   identityMade: string | null;
-  /** The folder with the files of the old vault; null when there were none. */
+  /** The directory with the files of the old vault; null when there were none. */
   setAside: string | null;
 }
 
@@ -232,7 +232,7 @@ export function recordPaths({
   ];
 }
 
-/** Copies the old files to a folder of their own. Returns its path; null when there are no files. */
+/** Copies the old files to a directory of their own. Returns its path; null when there are no files. */
 async function copyAside({ folder, clock, fs = realFileSystem }: VaultOptions): Promise<string | null> {
   const stamp = clock.now().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase();
   const target = join(folder, `before-recovery-${stamp}z`);

@@ -193,7 +193,7 @@ describe('a vault', () => {
     }
   });
 
-  it('is changed also in a folder whose mode only somebody else can change, as in the checkout of a CI', async () => {
+  it('is changed also in a directory whose mode only somebody else can change, as in the checkout of a CI', async () => {
     const refuse = (code: string) => async () => {
       throw Object.assign(new Error(code), { code });
     };
@@ -317,7 +317,7 @@ describe('what a vault records', () => {
     });
   });
 
-  it('takes another CA until the cluster is founded, also in the place of one that has lost its key', async () => {
+  it('takes another CA until the cluster is bootstrapped, also in the place of one that has lost its key', async () => {
     const made = vault();
     await made.create(identity);
     await made.storeEtcdCa(ca);
@@ -452,7 +452,7 @@ describe('damage', () => {
 });
 
 describe('a vault that was checked out of git', () => {
-  /** Changes the text of each file in the folder. */
+  /** Changes the text of each file in the directory. */
   function rewrite(change: (text: string) => string): void {
     for (const name of readdirSync(folder)) writeFileSync(file(name), change(readFileSync(file(name), 'utf8')));
   }
@@ -597,10 +597,10 @@ describe('retire', () => {
   });
 });
 
-it('says what failed when the folder cannot be written', async () => {
-  writeFileSync(join(home, 'site'), 'a file where a folder belongs');
+it('says what failed when the directory cannot be written', async () => {
+  writeFileSync(join(home, 'site'), 'a file where a directory belongs');
   await expect(vault().create(identity)).rejects.toMatchObject({ code: 'vault.unreadable' });
   rmSync(join(home, 'site'));
-  writeFileSync(join(home, 'config'), 'a file where a folder belongs');
+  writeFileSync(join(home, 'config'), 'a file where a directory belongs');
   await expect(vault().create(identity)).rejects.toMatchObject({ code: 'vault.identity-unreadable' });
 });

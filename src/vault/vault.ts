@@ -19,7 +19,7 @@ import {
   type ClusterKeyName,
   type EtcdPhase,
   type EtcdRecord,
-  isFounded,
+  isBootstrapped,
   mayChangeCa,
   type Vault,
   type VaultCreated,
@@ -81,7 +81,7 @@ interface Context {
   open: () => Promise<VaultContent>;
 }
 
-/** Returns the vault in a folder on the operator's machine. Creates no files before `create` is called. */
+/** Returns the vault in a directory on the operator's machine. Creates no files before `create` is called. */
 export function createVault(options: VaultOptions): Vault {
   const fs = options.fs ?? realFileSystem;
   const paths = vaultPaths(options.folder);
@@ -89,7 +89,7 @@ export function createVault(options: VaultOptions): Vault {
 
   /** Runs `body` on the decrypted vault, under the vault's lock. Rejects when the vault is absent or cannot be decrypted. */
   async function change(body: (vault: OpenVault) => Promise<void>): Promise<void> {
-    // Checked before the lock is taken, because taking the lock would create the folder of an absent vault.
+    // Checked before the lock is taken, because taking the lock would create the directory of an absent vault.
     mustBeOpen(await context.open(), options.folder);
     await locked(context, async () => body(mustBeOpen(await context.open(), options.folder)));
   }
@@ -104,7 +104,8 @@ export function createVault(options: VaultOptions): Vault {
       }),
     etcdRestored: (clusterId, restoredOn) =>
       change(async ({ age, identity }) => {
-        if (!isFounded(identity.etcd.phase)) throw conflict('The vault has never seen this cluster founded.');
+        if (!isBootstrapped(identity.etcd.phase))
+          throw conflict('The vault has never seen the bootstrap of this cluster finish.');
         await writeIdentity(context, age, { ...identity, etcd: { ...identity.etcd, clusterId, restoredOn } });
       }),
     beginAnew: (seed, clusterToken) =>
@@ -149,7 +150,7 @@ export function createVault(options: VaultOptions): Vault {
     restartFounding: (clusterToken) =>
       change(async (vault) => {
         if (vault.identity.etcd.phase !== 'new' && vault.identity.etcd.phase !== 'founding') {
-          throw conflict('The vault records that the cluster has been founded; its founding cannot start over.');
+          throw conflict('The cluster is already bootstrapped, so the bootstrap cannot be restarted.');
         }
         await writeIdentity(context, vault.age, { ...vault.identity, clusterToken, etcd: { phase: 'founding' } });
       }),
@@ -411,13 +412,13 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
   await writeAtomic(fs, paths.recipients, encodeRecipients(recipients));
 }
 
-/** Returns the name of the folder in which a reset archives a cluster's vault files. */
+/** Returns the name of the directory in which a reset archives a cluster's vault files. */
 export function retiredName(clusterUid: string): string {
   return `retired-${clusterUid}`;
 }
 
 /**
- * Moves the vault's files to a folder for retired vaults. cluster.age is moved last, because the vault exists as long as this file does. So an interrupted move
+ * Moves the vault's files to a directory for retired vaults. cluster.age is moved last, because the vault exists as long as this file does. So an interrupted move
  * can be repeated.
  */
 async function retire(context: Context): Promise<string> {
@@ -484,7 +485,7 @@ function checkProgress(old: EtcdRecord, next: EtcdRecord): void {
     throw conflict(`The vault records the etcd cluster id ${old.clusterId}, and not ${next.clusterId ?? 'none'}.`);
   }
   if (next.clusterId === undefined && (next.phase === 'founded' || next.phase === 'handed-over')) {
-    throw conflict('A founded etcd cluster has a cluster id, and none is given.');
+    throw conflict('A bootstrapped etcd cluster has a cluster id, and none is given.');
   }
 }
 

@@ -23,7 +23,7 @@ export const SUITES: readonly Suite[] = [
       'dual-stack': 'the cluster has only IPv4',
     },
   },
-  // Most tests wait for the cluster, so more of them run at once than there are processors.
+  // Most tests wait for the cluster, so more of them run at once than there are CPUs.
   { program: 'e2e.test', labels: 'Conformance', atOnce: 8, exceptions: {} },
 ];
 

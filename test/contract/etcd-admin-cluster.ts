@@ -20,7 +20,7 @@ export interface EtcdPrograms {
   readonly etcdutl: string;
 }
 
-/** Returns the programs of the bundle's etcd. They are in its image alone, so they are taken out of the archive. */
+/** Returns the binaries of the bundle's etcd. They are in its image alone, so they are taken out of the archive. */
 export async function etcdPrograms(folder: string): Promise<EtcdPrograms> {
   const { dir, manifest } = await ensureBundleWithoutStore();
   const image = manifest.images.find((i) => /\/etcd:\d/.test(i.name));

@@ -204,7 +204,7 @@ async function manifests(s: ContractSubject): Promise<unknown> {
   return found;
 }
 
-/** Makes a manifest with patches. They are sent with the configuration, which names a folder that the machine does not have. */
+/** Makes a manifest with patches. They are sent with the configuration, which names a directory that the machine does not have. */
 async function patchedManifest(s: ContractSubject): Promise<unknown> {
   const { hosts } = desire(
     configOf({ members: 3, source: 'preinstalled' }),

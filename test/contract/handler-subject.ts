@@ -17,7 +17,7 @@ function told(command: ReadCommand | WriteCommand, result: CommandResult): Comma
 /** A machine to which a contract case does things: a real one, or the simulation's. */
 export interface ContractSubject {
   readonly address: string;
-  /** The folder of kubelet, kubeadm and containerd. */
+  /** The directory of kubelet, kubeadm and containerd. */
   readonly programs: string;
   readonly run: (command: ReadCommand | WriteCommand) => Promise<CommandResult>;
   readonly write: (path: string, content: string, mode?: string) => Promise<void>;
@@ -45,7 +45,7 @@ export function realSubject(machine: Machine): ContractSubject {
     systemctl: async (verb, unit) => {
       const option = verb === 'enable' ? ['--no-reload'] : [];
       await machine.exec(['systemctl', ...option, verb, ...(unit === '' ? [] : [unit])]);
-      // A service that ends with an error just when it is stopped counts as failed, and systemd then keeps its former files loaded.
+      // A service that ends with an error just when it is stopped counts as failed, and systemd then keeps its old files loaded.
       if (verb === 'stop') await machine.exec(['sh', '-c', 'systemctl reset-failed "$1" || true', 'sh', unit]);
     },
     settle: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),

@@ -36,7 +36,7 @@ const budget = (minAvailable: number): KubeObject => ({
 
 /** Tests the answers to evictions. They must be the same from an API server and from the simulation. */
 export function evictionContract(subject: () => Promise<EvictionSubject>): void {
-  it('an eviction is forbidden as long as a budget needs the pod, begins when it does not, and the pod is made anew', {
+  it('an eviction is forbidden as long as a budget needs the pod, begins when it does not, and the pod is created again', {
     timeout: 180_000,
   }, async () => {
     const { api, on, image, pause } = await subject();

@@ -113,7 +113,7 @@ describe('a first control plane with everything set', () => {
     expect(container(read('kube-scheduler.yaml')).command).toContain('--v=3');
   });
 
-  it('has an etcd that never founds a second cluster', () => {
+  it('has an etcd that never bootstraps a second cluster', () => {
     const { command, image } = container(dryRun('kubeadm-init-full', 'etcd', 'local')('etcd.yaml'));
     expect(command).toEqual(
       expect.arrayContaining([

@@ -35,7 +35,7 @@ const LEFT = [
 const SYSCTLS = ['net.ipv4.ip_forward', 'no.such.setting'];
 
 async function bare(s: ContractSubject): Promise<void> {
-  // The kubelet would listen on a port that kubeadm checks, and make pods of the manifests in its folder.
+  // The kubelet would listen on a port that kubeadm checks, and make pods of the manifests in its directory.
   await s.systemctl('stop', 'kubelet.service');
   for (const path of LEFT) await s.remove(path);
 }

@@ -54,18 +54,18 @@ describe.runIf(linux)('clear-data', () => {
     return join(folder, 'etcd');
   }
 
-  it('removes etcd’s own entries, and the folder when nothing else is in it', () => {
+  it('removes etcd’s own entries, and the directory when nothing else is in it', () => {
     expect(run(clearData(data(), 'remove'))).toMatchObject({ exitCode: 0, stderr: '' });
     expect(left()).toEqual([]);
     expect(run(clearData(join(folder, 'etcd'), 'remove')).exitCode).toBe(0);
   });
 
-  it('keeps the folder for the next founding', () => {
+  it('keeps the directory for the next founding', () => {
     expect(run(clearData(data(), 'keep')).exitCode).toBe(0);
     expect(left()).toEqual(['etcd']);
   });
 
-  it('keeps what a restore has put aside, unless the folder itself goes', () => {
+  it('keeps what a restore has put aside, unless the directory itself goes', () => {
     const directory = data();
     put('etcd/.etcd-before-c1/member/wal/0.wal');
     expect(run(clearData(directory, 'keep')).exitCode).toBe(0);
@@ -82,7 +82,7 @@ describe.runIf(linux)('clear-data', () => {
     expect(left('etcd')).toEqual(['members', 'members/x', 'notes.txt']);
   });
 
-  it('follows no symbolic link: neither for the folder nor for what is in it', () => {
+  it('follows no symbolic link: neither for the directory nor for what is in it', () => {
     put('elsewhere/member/wal/0.wal');
     symlinkSync(join(folder, 'elsewhere'), join(folder, 'etcd'));
     expect(run(clearData(join(folder, 'etcd'), 'remove')).exitCode).toBe(0);
@@ -94,7 +94,7 @@ describe.runIf(linux)('clear-data', () => {
     expect(left()).toEqual(['elsewhere', 'elsewhere/member', 'elsewhere/member/wal', 'elsewhere/member/wal/0.wal']);
   });
 
-  it('does nothing under a process that is called etcd and uses the folder', async () => {
+  it('does nothing under a process that is called etcd and uses the directory', async () => {
     const directory = data();
     const program = join(folder, 'etcd-program', 'etcd');
     mkdirSync(dirname(program));
@@ -250,7 +250,7 @@ describe.runIf(linux)('forget-machine', () => {
   it('keeps the record when something before it could not be removed', () => {
     const record = put('keelson/host.json');
     put('keelson/kubelet.yaml');
-    // /proc/self stands for a folder in which `rm` fails, because nobody may remove its entries.
+    // /proc/self stands for a directory in which `rm` fails, because nobody may remove its entries.
     const text = forgetMachine(record, '/proc/self', []);
     expect(run(text).exitCode).not.toBe(0);
     expect(existsSync(record)).toBe(true);

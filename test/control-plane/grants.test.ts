@@ -49,7 +49,7 @@ async function allowed(users: readonly string[], verb: 'get' | 'delete', namespa
   return users.filter((_user, n) => answers[n]);
 }
 
-it('revoking takes rights away and gives those that replace them, and the later step gives the rest', async () => {
+it('revoking takes permissions away and gives those that replace them, and the later step gives the rest', async () => {
   const users = ['oncall', 'leaver', 'demoted', 'by-hand', 'old-ci', 'new-ci', 'newcomer'];
   const before = {
     access: { admins: ['oncall', 'leaver', 'demoted'] },
@@ -69,7 +69,7 @@ it('revoking takes rights away and gives those that replace them, and the later 
   };
   const revoking = objectStep(plane, rightsRevoked, after);
   expect(await findOtherBindings(await revoking.view(), plane.api, plane.call.signal)).toMatchObject([
-    { message: 'User leaver keeps the rights of other bindings: default/kept (view)' },
+    { message: 'User leaver keeps the permissions of other bindings: default/kept (view)' },
   ]);
   await revoking.apply();
   await expect.poll(() => allowed(users, 'delete', 'shop')).toEqual(['oncall', 'new-ci']);

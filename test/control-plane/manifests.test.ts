@@ -90,7 +90,7 @@ describe('a namespace for editors', () => {
     expect(await step.plan()).toEqual([
       'change the existing namespace theirs: keelson.dev/rights none -> cluster',
       ...['earlier', 'theirs'].flatMap((name) => [
-        `editors in ${name}: ci comes`,
+        `editors in ${name}: add ci`,
         `warning for Namespace ${name}: no Pod Security label restricts its pods, so its editors can become root on a node`,
       ]),
     ]);
@@ -162,7 +162,7 @@ describe('an object that keelson has not made', () => {
   });
 });
 
-describe('a GitOps program', () => {
+describe('a GitOps tool', () => {
   it('has not taken an object over by adding a finalizer', async () => {
     await addon(map('release', { version: '1' })).apply();
     await patchAs(plane, 'helm-controller', map('release', {}), { metadata: { finalizers: ['fluxcd.io/finalizer'] } });
@@ -194,7 +194,7 @@ describe('a GitOps program', () => {
       [],
       [],
       [
-        `./own.yaml: keelson skips the manifests of objects that a GitOps program manages: ConfigMap default/${name} (${name})`,
+        `./own.yaml: keelson skips the manifests of objects that a GitOps tool manages: ConfigMap default/${name} (${name})`,
       ],
     ]);
   });

@@ -26,7 +26,7 @@ describe('what is recorded of Debian’s packages', () => {
   it.each([12, 13] as const)('is what Debian %i has', async (release) => {
     const facts = debian[release];
     const machine = lab.machine(`debian-${release}`);
-    // The machine sees this folder as /opt/packages.
+    // The machine sees this directory as /opt/packages.
     const folder = join(machine.rootDir, 'opt/packages');
     const inPackage = (path: string) => readFileSync(join(folder, 'tree', path), 'utf8');
     const says = async (...argv: readonly string[]) =>

@@ -37,7 +37,7 @@ describe.each(runtimes)('containerd and runc of $system', ({ containerd, runc, u
 });
 
 describe('the packages of Kubernetes', () => {
-  it('have unit, drop-in and folder of plug-ins where keelson expects them', () => {
+  it('have unit, drop-in and directory of plug-ins where keelson expects them', () => {
     expect(basename(kubernetes.unit)).toBe(KUBELET);
     expect(kubernetes.cniPlugins).toBe(paths.cniPlugins);
     // A file of the same name in /etc takes the place of the package's; one that sorts after it has the last word.

@@ -7,7 +7,7 @@ import { kubectl } from './nodes.ts';
 
 const IMAGE = 'keelson.dev/lab/busybox:1.35.0';
 
-/** Makes the cases of people with different rights. The cluster has one control plane, cp-0. */
+/** Makes the cases of people with different permissions. The cluster has one control plane, cp-0. */
 export function testAccess(running: () => TestCluster): void {
   const machine = () => running().machine('cp-0');
   /** Runs kubectl as somebody else, and returns all that it says. */
@@ -40,7 +40,7 @@ export function testAccess(running: () => TestCluster): void {
       ];
     });
     const plan = await running().keelsonEnds(2, ['plan', '--detailed-exitcode']);
-    expect(plan.stdout).toContain('editors in shop: ci-shop comes');
+    expect(plan.stdout).toContain('editors in shop: add ci-shop');
     await running().keelsonEnds(0, ['apply', '--yes']);
     await running().keelsonEnds(0, ['plan', '--detailed-exitcode']);
 

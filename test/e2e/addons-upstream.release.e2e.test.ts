@@ -67,7 +67,7 @@ it('node-local-dns has the container, the volumes and the Corefile of Kubernetes
   expect(zones(ours)).toEqual(zones(theirs));
 });
 
-it('node-problem-detector has the image, the rights and the kernel’s monitor of Kubernetes’ manifest', async () => {
+it('node-problem-detector has the image, the permissions and the kernel’s monitor of Kubernetes’ manifest', async () => {
   const theirs = await upstream(KUBERNETES, ['cluster/addons/node-problem-detector/npd.yaml']);
   const ours = nodeProblemDetectorObjects();
   const { roleRef, subjects } = ofKind(theirs, 'ClusterRoleBinding');

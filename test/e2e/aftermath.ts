@@ -4,7 +4,7 @@ import { type TreeEntry, treeOf } from './machine-state.ts';
 
 /** The files that an installation leaves on one machine. Values that differ between two correct installations are left out. */
 export interface Outcome {
-  /** `PATH TYPE MODE OWNER` of everything below the folders that keelson writes. */
+  /** `PATH TYPE MODE OWNER` of everything below the directories that keelson writes. */
   readonly files: readonly string[];
   /** Content of every text file that is no certificate, with identities replaced by words. */
   readonly texts: Readonly<Record<string, string>>;

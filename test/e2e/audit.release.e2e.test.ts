@@ -149,7 +149,7 @@ describe('a control plane with an audit log and an admission configuration', () 
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
   });
 
-  it('a changed file restarts the API server, and its former version goes', { timeout: 300_000 }, async () => {
+  it('a changed file restarts the API server, and its old version goes', { timeout: 300_000 }, async () => {
     const before = await server();
     write('admission.yaml', admission('restricted'));
     expect((await cluster.keelsonEnds(0, ['plan', '--diff'])).stdout).not.toContain(TOKEN);

@@ -99,7 +99,7 @@ describe('a load balancer’s own machines', () => {
   it('lose the one that has the virtual IP', { timeout: 300_000 }, async () => {
     list('lb-1', 'lb-2');
     expect((await cluster.keelsonEnds(2, ['plan', '--detailed-exitcode'])).stdout).toMatch(
-      /^Taken out of the cluster for good\n {2}- lb-0 .*, load balancer \[destructive\]/m,
+      /^Taken out of the cluster permanently\n {2}- lb-0 .*, load balancer \[destructive\]/m,
     );
     await apply('the holder leaves');
     expect(await holderOf(cluster, address)).toEqual(['lb-1']);

@@ -12,7 +12,7 @@ import { type Served, serveReleases } from '../releases/server.ts';
 import { createTestCluster } from './harness.ts';
 import { ended, type Running, startKeelson } from './keelson-process.ts';
 
-// The programs and images of the lab's own bundle, served as the projects serve their releases. What keelson makes of them has to be good for real machines.
+// The binaries and images of the lab's own bundle, served as the projects serve their releases. What keelson makes of them has to be good for real machines.
 
 let lab: ReadyBundle;
 let folder: string;
@@ -70,7 +70,7 @@ it('Ctrl-C ends it, and leaves no bundle', async () => {
   served.fault = () => false;
 });
 
-it('the same command goes on, and gives the same programs byte for byte', async () => {
+it('the same command resumes, and gives the same programs byte for byte', async () => {
   const { stdout } = ended(await create().done, 0);
   expect(JSON.parse(stdout)).toMatchObject({ kind: 'BundleReport', files: { length: lab.manifest.files.length } });
   for (const { path, sha256, sizeBytes } of lab.manifest.files)

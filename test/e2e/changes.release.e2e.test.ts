@@ -93,7 +93,7 @@ describe('control planes of a cluster in use', () => {
     lists('cp-3', 'cp-1', 'cp-2');
     await cluster.keelsonEnds(0, ['hosts', 'trust', 'cp-3', '--yes']);
     const plan = await cluster.keelsonEnds(2, ['plan', '--detailed-exitcode']);
-    expect(plan.stdout).toMatch(/Taken out of the cluster for good\n {2}- cp-0 /);
+    expect(plan.stdout).toMatch(/Taken out of the cluster permanently\n {2}- cp-0 /);
     await apply('the first control plane is replaced');
     expect(await nodes('cp-1')).toEqual(['cp-1', 'cp-2', 'cp-3']);
     await expect.poll(() => holderOf(cluster, virtualIp), { timeout: 20_000 }).toEqual(['cp-3']);

@@ -15,7 +15,7 @@ const machines = [
   { name: 'etcd-2', disk: { sizeMiB: SIZE_MIB } },
 ];
 
-// The first write that finds no free block differs: a file, a folder, or the record of the write itself. Each message names what is full.
+// The first write that finds no free block differs: a file, a directory, or the record of the write itself. Each message names what is full.
 const NO_ROOM = /found no room: .*\/|: the file system at \S+ is full/;
 
 interface Finding {

@@ -85,7 +85,7 @@ describe('a control plane with Secrets in clear', () => {
     expect(await backUp('second')).toBe(false);
   });
 
-  it('restores a backup of the former key, and encrypts it with the present one', { timeout: 700_000 }, async () => {
+  it('restores a backup of the old key, and encrypts it with the present one', { timeout: 700_000 }, async () => {
     await run('restore', backupOf('first'), '--confirm', 'lab', '--skip-backup');
     expect(await expectEncrypted()).toBe(second);
     expect(await backUp('restored')).toBe(false);

@@ -74,7 +74,7 @@ describe('an etcd on Kubernetes', () => {
     await ctl('rollout', 'status', 'statefulset/alone', '--timeout=180s');
     await ctl('wait', '--for=condition=Ready', 'pod', '-l', 'app=alone', '--timeout=180s');
     const { steps } = await other.document(0, ['plan']);
-    expect(steps.map(({ title }: ClusterYaml) => title)).toEqual(['let no member start without data from now on']);
+    expect(steps.map(({ title }: ClusterYaml) => title)).toEqual(['forbid members to start without data']);
     await other.keelsonEnds(0, ['apply', '--yes']);
     await render();
     cpSync(written, join(cluster.machine('cp-0').rootDir, 'root/by-kubectl'), { recursive: true });

@@ -30,7 +30,7 @@ describe('an etcd on Kubernetes', () => {
     await expect.poll(async () => (await set.document(0, ['lock'])).holder?.pid, { timeout: 60_000 }).toBe(first.pid);
     const second = await set.keelsonEnds(4, ['apply', '--yes']);
     expect(second.stderr).toMatch(/lock\.held.*\S+@\S+ runs apply/s);
-    // The process is gone for good, and its lock is taken over.
+    // The process is permanently lost, and its lock is taken over.
     first.kill('SIGKILL');
     await first.done;
     await set.keelsonEnds(0, ['apply', '--yes']);
@@ -76,7 +76,7 @@ describe('an etcd on Kubernetes', () => {
     expect(await ctl('get', 'cm,certificates,secrets', '-o', 'name')).not.toMatch(/etcd-(?:ca|other|trust)/);
   });
 
-  it('a member whose node is gone for good is replaced, by whoever may see that', async () => {
+  it('a member whose node is permanently lost is replaced, by whoever may see that', async () => {
     const placed = await ctl(
       'get',
       'pods',

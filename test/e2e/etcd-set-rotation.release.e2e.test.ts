@@ -51,7 +51,7 @@ describe('an etcd on Kubernetes with the CA in the vault', () => {
     process.stdout.write(`${stdout}${stderr}`);
   }
 
-  it('gets a new CA while a client writes, and then refuses the former certificate', async () => {
+  it('gets a new CA while a client writes, and then refuses the old certificate', async () => {
     const former = await client();
     await underLoad(cluster, set, 'rotation', async () => {
       await pass();

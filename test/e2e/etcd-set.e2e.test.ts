@@ -16,7 +16,7 @@ describe('an etcd on Kubernetes', () => {
   let load: SetLoad;
   beforeAll(async () => {
     cluster = await createSetNodes('e2e-set');
-    // Its user gets the rights for backups, which come later.
+    // Its user gets the permissions for backups, which come later.
     set = await createSet(cluster, 'etcd', { backup: backup() });
     set.edit((spec) => {
       delete spec.backup;

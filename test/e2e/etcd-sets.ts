@@ -61,7 +61,7 @@ export async function createSetNodes(name: string, workers = 2): Promise<TestClu
   return cluster;
 }
 
-/** keelson has only the rights of the Role that it writes itself. */
+/** keelson has only the permissions of the Role that it writes itself. */
 export async function createSet(cluster: TestCluster, name: string, more: object = {}): Promise<TestSet> {
   const file = join(cluster.folder, `${name}.yaml`);
   const kubeconfig = join(cluster.folder, `${name}.kubeconfig`);
@@ -113,7 +113,7 @@ export async function createSet(cluster: TestCluster, name: string, more: object
   };
 }
 
-/** Makes a user with the rights of one Role, and returns its kubeconfig. */
+/** Makes a user with the permissions of one Role, and returns its kubeconfig. */
 async function kubeconfigWith(role: string, machine: Machine, user: string): Promise<string> {
   await machine.writeFile('/root/role.yaml', role);
   await kubectl(machine, 'apply', '-f', '/root/role.yaml');

@@ -20,7 +20,7 @@ const LEAVES = ['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'].f
   `${name}.key`,
 ]);
 
-/** A pod with a folder of the machine and a memory file system below the kubelet's folder, and a port that the CNI plug-ins open. */
+/** A pod with a directory of the machine and a memory file system below the kubelet's directory, and a port that the CNI plug-ins open. */
 const GUEST = `
 apiVersion: v1
 kind: Pod
@@ -41,7 +41,7 @@ spec:
 `;
 
 /**
- * Files that others make. Debian's scripts and units of haproxy and keepalived make some when they are switched on and off. The runtime makes the folder of
+ * Files that others make. Debian's scripts and units of haproxy and keepalived make some when they are switched on and off. The runtime makes the directory of
  * kernel modules where a machine has none, because kube-proxy's pod mounts it.
  */
 const BY_OTHERS = /^\/(?:etc\/rc\d\.d\/[KS]01(?:haproxy|keepalived)|var\/lib\/haproxy\/dev\/log|usr\/lib\/modules) /;

@@ -5,10 +5,10 @@ import { networkOf, ofAll } from './machine-state.ts';
 import { createNodes, kubectl } from './nodes.ts';
 import { secondKubernetesOf, startSecondKubernetes } from './second-kubernetes.ts';
 
-/** The folder of somebody else's volume, beside those of kubelet and containerd, on the same file system. */
+/** The directory of somebody else's volume, beside those of kubelet and containerd, on the same file system. */
 const VOLUME = '/var/lib/theirs';
 
-/** A pod that has the folder as a local volume, and a part of it as a hostPath. The kubelet mounts both below its own folder. */
+/** A pod that has the directory as a local volume, and a part of it as a hostPath. The kubelet mounts both below its own directory. */
 const podOn = (node: string): string => `
 apiVersion: v1
 kind: PersistentVolume
@@ -49,7 +49,7 @@ spec:
     - { name: folder, hostPath: { path: ${VOLUME} } }
 `;
 
-/** Files of somebody else in folders that keelson, kubeadm and the pods' network use as well. */
+/** Files of somebody else in directories that keelson, kubeadm and the pods' network use as well. */
 const BESIDE = [
   '/etc/cni/net.d/theirs.txt',
   '/opt/cni/bin/theirs',

@@ -39,7 +39,7 @@ type RunOptions = Omit<StartOptions, 'cwd'>;
 /** Lab machines, a cluster.yaml for them, and keelson as a person at a computer runs it. */
 export interface TestCluster extends AsyncDisposable {
   readonly lab: Lab;
-  /** The folder with cluster.yaml. It is the working directory of every command. */
+  /** The directory with cluster.yaml. It is the working directory of every command. */
   readonly folder: string;
   /** The user's home, with the age identity below. */
   readonly home: string;
@@ -84,7 +84,7 @@ export async function createTestCluster(options: TestClusterOptions): Promise<Te
   });
   const folder = mkdtempSync(join(tmpdir(), `keelson-${options.name}-`));
   try {
-    // A login to a machine works a moment before containerd has come up and has made its folders.
+    // A login to a machine works a moment before containerd has come up and has made its directories.
     if (source === 'preinstalled')
       await Promise.all(lab.machines().map((machine) => machine.exec(['systemctl', 'start', 'containerd'])));
     const config = configFor(lab, await softwareOf(options, lab, bundle.dir));

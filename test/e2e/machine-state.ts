@@ -24,7 +24,7 @@ find $folders -printf '%y|%m|%u:%g|%i|%T@|%C@|%l|%p\\n' 2>/dev/null
 find $hashed -type f -exec sha256sum -- {} + 2>/dev/null
 true`;
 
-/** Returns everything below the folders, with hashes of the contents below `hashed`. */
+/** Returns everything below the directories, with hashes of the contents below `hashed`. */
 export async function treeOf(
   machine: Machine,
   folders: readonly string[] = ['/etc', '/usr', '/opt'],

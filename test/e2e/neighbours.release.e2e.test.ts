@@ -12,7 +12,7 @@ import { expectWorkload } from './workload.ts';
 
 describe('two clusters on one network', () => {
   let cluster: TestCluster;
-  /** The folder with the second cluster's files. */
+  /** The directory with the second cluster's files. */
   let other: string;
   let theirs: ClusterYaml;
   const machines = (...names: string[]) => names.map((name) => cluster.machine(name));

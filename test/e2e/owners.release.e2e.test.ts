@@ -22,7 +22,7 @@ async function sh(machine: Machine, text: string): Promise<string> {
   return (await machine.exec(['sh', '-c', text], { allowFailure: true })).stdout.trim();
 }
 
-/** Makes haproxy serve a site from a folder of its own. Its usual file stays as the package brought it. */
+/** Makes haproxy serve a site from a directory of its own. Its usual file stays as the package brought it. */
 async function serveSite(machine: Machine): Promise<void> {
   await machine.writeFile(SITE, site);
   const options = `EXTRAOPTS="-S /run/haproxy-master.sock -f ${SITE.replace(/\/[^/]*$/, '')}"\n`;
@@ -67,7 +67,7 @@ describe('a control plane to be, whose haproxy and keepalived serve somebody', (
   const machine = () => cluster.machine('cp-0');
 
   it.each(['service', 'static-pod'])(
-    'keeps its sites, which a folder holds, where keelson’s would run as %s',
+    'keeps its sites, which a directory holds, where keelson’s would run as %s',
     async (runAs) => {
       cluster.editConfig((file) => {
         file.spec.controlPlane.loadBalancer.runAs = runAs;

@@ -10,7 +10,7 @@ export const OF_STACKED = [...SHARED, 'etcd/ca.crt', 'etcd/ca.key'].sort();
 /** The kinds of steps that make a control plane's own certificates. */
 const MAKING = ['kubeadm-init', 'control-plane-join'];
 
-/** Returns the files below kubeadm's folder of keys, by their paths within it. */
+/** Returns the files below kubeadm's directory of keys, by their paths within it. */
 export async function keyFiles(machine: Machine): Promise<readonly string[]> {
   return (await entries(machine)).map(({ path }) => path);
 }

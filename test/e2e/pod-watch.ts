@@ -6,7 +6,7 @@ const IMAGE = 'keelson.dev/lab/busybox:1.35.0';
 
 /**
  * Asks for a name, and asks the Service of the API, four times a second, from a pod on each node. No drain moves such a pod. A lost DNS packet does not delay the
- * next question, and the Service is asked by its address, so each figure is about one thing. One curl makes all connections, to spare the processors.
+ * next question, and the Service is asked by its address, so each figure is about one thing. One curl makes all connections, to spare the CPUs.
  */
 const watchers = `
 apiVersion: apps/v1

@@ -5,7 +5,7 @@ import type { Machine } from '../../lab/index.ts';
 import { ensureUnpacked } from '../../lab/unpacked-packages.ts';
 import type { ClusterYaml } from './harness.ts';
 
-/** Returns the folder with Debian's prometheus, prometheus-alertmanager and promtool. */
+/** Returns the directory with Debian's prometheus, prometheus-alertmanager and promtool. */
 export async function prometheusPrograms(): Promise<string> {
   return join(await ensureUnpacked('prometheus', ['prometheus', 'prometheus-alertmanager']), 'usr/bin');
 }
@@ -20,7 +20,7 @@ export interface Watching {
 }
 
 export interface WatchOptions {
-  /** The folder of `keelson render --monitoring`. */
+  /** The directory of `keelson render --monitoring`. */
   readonly rendered: string;
   readonly token: string;
   /** The alerts that keep their waiting time. All others fire after ten seconds. */

@@ -7,8 +7,8 @@ import { ofAll, processesOf, treeDifferences, treeOf } from './machine-state.ts'
 export function testRecovery(of: () => TestCluster): void {
   const lose: Readonly<Record<string, (cluster: TestCluster) => void>> = {
     'the identity': ({ identityFile }) => rmSync(identityFile),
-    'the folder': ({ vault }) => rmSync(vault, { recursive: true }),
-    'the identity and the folder': ({ identityFile, vault }) => {
+    'the directory': ({ vault }) => rmSync(vault, { recursive: true }),
+    'the identity and the directory': ({ identityFile, vault }) => {
       rmSync(identityFile);
       rmSync(vault, { recursive: true });
     },

@@ -51,7 +51,7 @@ function processes(): Promise<readonly string[]> {
   ]);
 }
 
-it('etcd’s CA is replaced with one rolling restart: no write is lost, and the former certificates are refused', {
+it('etcd’s CA is replaced with one rolling restart: no write is lost, and the old certificates are refused', {
   timeout: 900_000,
 }, async () => {
   const machine = cluster.machine('etcd-0');
@@ -77,7 +77,7 @@ it('etcd’s CA is replaced with one rolling restart: no write is lost, and the 
   loads.push(await underLoad('issue', () => onePass('pass 3 of 3')));
   expect(await progress()).toMatchObject({ pass: 'issue', missing: [] });
   expect(await restarted()).toBe(0);
-  // A client that knows only the former CA can still open a connection.
+  // A client that knows only the old CA can still open a connection.
   const unaware = etcdGateway('etcd-0', machine.address, former);
   await unaware.put('case/unaware', 'yes');
   unaware.close();

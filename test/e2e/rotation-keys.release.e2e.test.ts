@@ -53,7 +53,7 @@ describe('three control planes with their etcd, and a worker, in use', () => {
     await ha.expectNothingLost();
   }, 1_300_000);
 
-  it('refuse the former kubeconfig and token after the last pass, while a new kubeconfig and pods go on', async () => {
+  it('refuse the old kubeconfig and token after the last pass, while a new kubeconfig and pods go on', async () => {
     const access = await operatorAccess(ha.cluster);
     const load = await startApiLoad(access, { name: 'last-pass' });
     const { stdout } = await survives(ha.cluster, () =>

@@ -30,7 +30,7 @@ describe('a control plane with an etcd of its own, and a worker, in use', () => 
   const progress = async () => (await cluster.document(0, ['rotate', '--status'])).keyRotation;
   const nodes = () => cluster.machines().filter(({ name }) => name !== 'etcd-0');
 
-  it('lets machines join after the second pass, and gets its former keys back', async () => {
+  it('lets machines join after the second pass, and gets its old keys back', async () => {
     const former = halvesIn(cluster);
     await rotate();
     cluster.editConfig(({ spec }) => {

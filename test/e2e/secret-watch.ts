@@ -8,7 +8,7 @@ export interface SecretWatch {
   readonly stop: () => Promise<Observations>;
 }
 
-/** Looks at all processes of this computer and at the files of these folders until it is stopped. */
+/** Looks at all processes of this computer and at the files of these directories until it is stopped. */
 export async function watchForSecrets(folders: readonly string[]): Promise<SecretWatch> {
   const data: SecretWatchData = { folders };
   const worker = new Worker(join(import.meta.dirname, 'secret-watch-worker.ts'), { workerData: data });

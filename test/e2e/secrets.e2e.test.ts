@@ -23,7 +23,7 @@ describe('secrets during a whole installation', () => {
   const said: Ran[] = [];
   const needles: Needle[] = [{ name: 'sudo password', pieces: [PASSWORD] }];
 
-  /** Returns the folders in which programs write while they work, on the machines and on this computer. */
+  /** Returns the directories in which programs write while they work, on the machines and on this computer. */
   function watchedFolders(): string[] {
     const machines = cluster.machines().flatMap(({ name }) => {
       const root = `/proc/${firstProcess(cgroupTrees(), cluster.lab.name, name)}/root`;
@@ -157,7 +157,7 @@ describe('secrets during a whole installation', () => {
     }
   });
 
-  it('what lies in the operator’s folders is sealed: no file but the identity’s own holds one', () => {
+  it('what lies in the operator’s directories is sealed: no file but the identity’s own holds one', () => {
     const holding = filesBelow(cluster.folder).filter(
       (path) => secretsIn(readFileSync(path, 'latin1'), needles).length > 0,
     );
@@ -170,7 +170,7 @@ describe('secrets during a whole installation', () => {
     expect(inClear).toEqual([]);
   });
 
-  it('nothing of a run is left in the operator’s temporary folder', () => {
+  it('nothing of a run is left in the operator’s temporary directory', () => {
     const left = readdirSync(tmpdir()).filter((name) => name.startsWith('keelson-') && !cluster.folder.endsWith(name));
     const holding = left
       .flatMap((name) => unlessGone([], () => filesBelow(join(tmpdir(), name))))

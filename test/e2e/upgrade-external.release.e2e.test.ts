@@ -24,7 +24,7 @@ const etcd = (version: string) => ({ image: `registry.k8s.io/etcd:${version}-0`,
 const NEW_ETCD = etcd(ownEtcd(TO));
 const OLD_ETCD = etcd(ownEtcd(FROM));
 const STOP = stopOnTheWayTo(TO);
-/** The members get the patch version that etcd demands before any control plane changes. */
+/** The members get the patch version that etcd requires before any control plane changes. */
 const PATCHED_ETCD = STOP === null ? OLD_ETCD : { image: `registry.k8s.io/etcd:v${STOP}`, version: STOP };
 
 /** Returns what each member runs: the image in its manifest, and the version with which it answers. */

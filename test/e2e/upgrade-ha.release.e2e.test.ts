@@ -36,7 +36,7 @@ describe('three control planes and two workers of an older version, in use', () 
     // Lab machines share one disk, so clients also wait while images are imported. That time is measured separately.
     let imported: Gaps | undefined;
     const onLine = (line: string): void => {
-      if (imported !== undefined || !line.includes('exchanging all programs at once')) return;
+      if (imported !== undefined || !line.includes('replacing all binaries at once')) return;
       imported = ha.load.longest();
       ha.load.begin();
     };
@@ -51,9 +51,9 @@ describe('three control planes and two workers of an older version, in use', () 
     };
     const { stdout, stderr } = await survives(ha.cluster, upgrade);
     expect(stderr).toMatch(new RegExp(`is saved in \\S+-before-${NEWEST}-\\d{14}\\.backup`));
-    // All members have the patch version that etcd demands before the first one gets the next minor version.
+    // All members have the patch version that etcd requires before the first one gets the next minor version.
     const stop = stopOnTheWayTo(NEWEST);
-    const patched = stderr.split('exchanging all programs at once')[0] ?? '';
+    const patched = stderr.split('replacing all binaries at once')[0] ?? '';
     for (const name of stop === null ? [] : CONTROL_PLANES)
       expect(patched).toContain(`bring etcd on ${name} to ${stop}`);
     for (const member of await ha.cluster.gateways(CONTROL_PLANES))

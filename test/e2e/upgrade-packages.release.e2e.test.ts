@@ -72,7 +72,7 @@ describe('a control plane and a worker in use, with packages and Debian’s cont
       .poll(() => kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', path), { timeout: 120_000 })
       .toBe(`${wanted} ${wanted}`);
     expect(await cluster.document(0, ['plan'])).toMatchObject({ steps: [] });
-    // The new containerd stops the pods that the former one has started, and starts others.
+    // The new containerd stops the pods that the old one has started, and starts others.
     await survives(cluster, () => cluster.keelsonEnds(0, ['reboot', 'worker-0', '--yes'], { timeoutMs: 600_000 }));
   }, 1_300_000);
 

@@ -14,7 +14,7 @@ const FROM = oldestKubernetesVersions[0] ?? '';
 const BETWEEN = oldestKubernetesVersions.slice(1, -1);
 const TO = oldestKubernetesVersions.at(-1) ?? '';
 
-/** Makes a folder as `keelson bundle create --from` leaves it: the last bundle, with the others below `way`. */
+/** Makes a directory as `keelson bundle create --from` leaves it: the last bundle, with the others below `way`. */
 async function bundleOfPath(folder: string): Promise<string> {
   const { dir } = await ensureBundle({ content: 'cluster', kubernetesVersion: TO });
   mkdirSync(join(folder, 'way'), { recursive: true });

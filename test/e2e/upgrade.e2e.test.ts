@@ -7,7 +7,7 @@ import { configureForUse, putToUse, survives } from './in-use/index.ts';
 import { createNodes } from './nodes.ts';
 import { expectNewest, NEWEST, wantNewest } from './upgrade-cases.ts';
 
-// Three control planes in use need more than two slow processors have, so their upgrade is a release test.
+// Three control planes in use need more than two slow CPUs have, so their upgrade is a release test.
 describe('a control plane and two workers of an older version, in use', () => {
   let cluster: TestCluster;
   beforeAll(async () => {

@@ -4,7 +4,7 @@ import { ofAll } from './machine-state.ts';
 
 const MEMBERS = ['etcd-0', 'etcd-1', 'etcd-2'];
 
-/** Makes an etcd with backups to a machine `nas` and to a folder, and with little room. Nothing is installed yet, and `nas` knows no key. */
+/** Makes an etcd with backups to a machine `nas` and to a directory, and with little room. Nothing is installed yet, and `nas` knows no key. */
 export async function createUpkeepCluster(name: string): Promise<TestCluster> {
   const cluster = await createTestCluster({
     name,

@@ -50,7 +50,7 @@ const toldInReleaseNotes: Readonly<Record<string, Readonly<Record<string, readon
     kept: NEW_BACKUPS,
     // "Machines get the history of rotations and thefts".
     'paused-etcd-ca': onEach('vault-copied', MEMBERS),
-    // "Kubelets send the chain to the former CA in the second pass".
+    // "Kubelets send the chain to the old CA in the second pass".
     'paused-keys': [
       ...onEach('vault-copied', CONTROL_PLANES),
       ...onEach('kubelet-serving', [...CONTROL_PLANES, 'worker-0']),

@@ -18,7 +18,7 @@ const key = new Secret('on the disk');
 /** A cluster whose machines are simulated, and whose files on the operator's computer are real. */
 export interface StoredCluster {
   sim: SimCluster;
-  /** The cluster of a configuration file in the folder, as commands open it. */
+  /** The cluster of a configuration file in the directory, as commands open it. */
   open: (file: string) => Promise<Context>;
   /** A new process of an operator. */
   process: (context: Context, options?: ProcessOptions) => SimProcess;

@@ -27,7 +27,7 @@ export interface Served {
   readonly close: () => Promise<void>;
 }
 
-/** The folder holds the release files by their URL's path, `blobs/DIGEST`, and `manifests/REPOSITORY/TAG-OR-DIGEST` with the type in `TYPE` beside it. */
+/** The directory holds the release files by their URL's path, `blobs/DIGEST`, and `manifests/REPOSITORY/TAG-OR-DIGEST` with the type in `TYPE` beside it. */
 export async function serveReleases(folder: string, tls?: ServerCertificate): Promise<Served> {
   const scheme = tls === undefined ? 'http' : 'https';
   const requests: string[] = [];

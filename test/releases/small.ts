@@ -28,7 +28,7 @@ export function smallProgram(name: string, architecture: Architecture, kubernete
   return `#!/bin/sh\n# for ${architecture}\n${asked}\necho 'W1121 a warning' >&2\nprintf '%s\\n' ${imagesOf(kubernetes).join(' ')}\n`;
 }
 
-/** Publishes small programs and images under the names of the real ones. `folder` is for the work. */
+/** Publishes small binaries and images under the names of the real ones. `folder` is for the work. */
 export async function publishSmall(
   { folder, published }: { folder: string; published: string },
   architecture: Architecture = 'amd64',

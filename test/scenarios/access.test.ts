@@ -41,17 +41,17 @@ async function changes(sim: SimCluster, shape: Shape): Promise<readonly string[]
   return step?.changes.map(({ summary }) => summary) ?? [];
 }
 
-it('people get their rights and namespaces their limits, and lose them when cluster.yaml no longer names them', async () => {
+it('people get their permissions and namespaces their limits, and lose them when cluster.yaml no longer names them', async () => {
   const sim = await runningCluster(plain, 1);
   expect(await changes(sim, many)).toEqual([
     'create namespace shop with Pod Security baseline',
     'create namespace payments with Pod Security restricted',
-    'admins everywhere: oncall comes',
-    'viewers everywhere: auditor, ci come',
-    'editors in shop: ci comes',
+    'admins everywhere: add oncall',
+    'viewers everywhere: add auditor, ci',
+    'editors in shop: add ci',
     'default requests of containers in shop: cpu 100m, memory 128Mi',
     'quota in shop: cpu 4, memory 8Gi',
-    'admins in payments: payments-lead comes',
+    'admins in payments: add payments-lead',
   ]);
   expect(await applyOnce(sim, many)).toBe('done');
   expect(bindings(sim)).toEqual([
@@ -63,11 +63,11 @@ it('people get their rights and namespaces their limits, and lose them when clus
   expect(await changes(sim, many)).toEqual([]);
 
   expect(await changes(sim, few)).toEqual([
-    'viewers everywhere: auditor goes',
+    'viewers everywhere: remove auditor',
     'default requests of containers in shop: none',
     'quota in shop: none',
-    'admins everywhere: oncall goes',
-    'admins in payments: payments-lead goes',
+    'admins everywhere: remove oncall',
+    'admins in payments: remove payments-lead',
   ]);
   expect(await applyOnce(sim, few)).toBe('done');
   expect(bindings(sim)).toEqual(['edit shop: ci', 'view: ci']);
@@ -87,7 +87,7 @@ it('a name that somebody has added by hand goes again, and objects of others sta
   const subjects = [...(ours.subjects as readonly object[]), { kind: 'User', name: 'intruder' }];
   store.put({ ...ours, subjects }, 'kubectl');
   store.put({ ...ours, metadata: { ...ours.metadata, name: 'own' } }, 'kubectl');
-  expect(await changes(sim, many)).toEqual(['admins everywhere: intruder goes']);
+  expect(await changes(sim, many)).toEqual(['admins everywhere: remove intruder']);
   expect(await applyOnce(sim, many)).toBe('done');
   expect([bindings(sim)[1], has(sim, 'ClusterRoleBinding', 'own')]).toEqual(['cluster-admin: oncall', true]);
 });

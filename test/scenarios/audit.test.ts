@@ -12,7 +12,7 @@ import type { ReadHost } from '../../src/ports/host.ts';
 import type { Machine } from '../../src/ports/machine.ts';
 import { shapeOf, subjectOf } from './sim/world.ts';
 
-// The machines' script runs on this computer, with a folder for each control plane.
+// The machines' script runs on this computer, with a directory for each control plane.
 
 let folder: string;
 beforeEach(() => {

@@ -156,7 +156,7 @@ const planted: readonly Planted[] = [
     events: () => [{ is: 'edit', edit: { becomes: shapeOf('stacked-1+1@hosts:2', 'preinstalled') } }, apply()],
   },
   { fault: 'a command that failed has said nothing', invariant: 'failed-is-not-absent', born: etcd },
-  { fault: 'whole folders are emptied', invariant: 'others-left-alone', born: bare },
+  { fault: 'whole directories are emptied', invariant: 'others-left-alone', born: bare },
   {
     fault: 'certificates that differ are left alone',
     invariant: 'comes-to-its-end',

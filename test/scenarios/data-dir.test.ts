@@ -34,7 +34,7 @@ const places = (sim: SimCluster): string[] =>
 describe.each(['3', 'stacked-3+1'])('a data directory that cluster.yaml changes (%s)', (text) => {
   const shape = shapeOf(text, 'preinstalled');
 
-  it('gets the data of one member after the other, and the former one goes', async () => {
+  it('gets the data of one member after the other, and the old one goes', async () => {
     const sim = await runningCluster(shape, 1);
     const { steps, status } = await look(sim, shape);
     expect(steps.filter((step) => step.startsWith('etcd-member-replace'))).toHaveLength(3);

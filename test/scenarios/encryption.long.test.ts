@@ -93,7 +93,7 @@ async function expectSettled(sim: SimCluster, shape: Shape, count = SECRETS): Pr
   expect(await keep(sim, shape)).toBe('nothing-to-do');
 }
 
-/** `keelson restore`. A worker or a former node may need a second apply. */
+/** `keelson restore`. A worker or an old node may need a second apply. */
 async function restored(sim: SimCluster, shape: Shape, backups: Restores): Promise<void> {
   const ran = await sim.clock.drive(backups.run(sim.process(), shape, policy), HOURS);
   expect(describeApplied(ran)).toBe('done');

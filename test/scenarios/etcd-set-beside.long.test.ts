@@ -46,7 +46,7 @@ describe('an etcd that kubectl has founded', () => {
 
   it('needs nothing but the end of its founding', async () => {
     const sim = await foundedByKubectl(withMore);
-    expect(titles(await planned(sim, withMore))).toEqual(['let no member start without data from now on']);
+    expect(titles(await planned(sim, withMore))).toEqual(['forbid members to start without data']);
   });
 
   it('with manifests of an earlier version, which have no label of keelson’s own, is not changed for that', async () => {
@@ -57,7 +57,7 @@ describe('an etcd that kubectl has founded', () => {
     };
     sim.kubectlApply(etcdSetObjects(configOf(withMore)).map(unmarked));
     sim.pass(30);
-    expect(titles(await planned(sim, withMore))).toEqual(['let no member start without data from now on']);
+    expect(titles(await planned(sim, withMore))).toEqual(['forbid members to start without data']);
   });
 
   it('loses what is taken out of the configuration later', async () => {

@@ -227,7 +227,7 @@ export async function readyIn(sim: SimSet): Promise<string[]> {
   return pods.is === 'ok' ? pods.objects.filter(isReady).map(({ metadata }) => metadata.name) : [];
 }
 
-const HELD = 'keep the controller from restarting members by itself';
+const HELD = 'stop the StatefulSet from restarting members by itself';
 /** The StatefulSet and its three pods get other settings. */
 const RENEWED = ['change StatefulSet etcd', ...[2, 1, 0].map((n) => `restart etcd-${n} with the new settings`), HELD];
 
@@ -251,7 +251,7 @@ export const cases: readonly Case[] = [
       'create NetworkPolicy etcd',
       'create StatefulSet etcd',
       'wait until all members are ready',
-      'let no member start without data from now on',
+      'forbid members to start without data',
     ],
   },
   {
@@ -299,7 +299,7 @@ export const cases: readonly Case[] = [
     steps: [
       'create Certificate etcd-other',
       'wait until the certificates are issued',
-      'say whose certificates members trust',
+      'publish the CAs that members trust',
       ...RENEWED,
     ],
   },
@@ -307,7 +307,7 @@ export const cases: readonly Case[] = [
     title: 'keelson as the issuer',
     from: textOf({ tls: ALL_TLS }),
     to: textOf({ tls: '{ issuer: keelson }' }),
-    steps: ['issue certificate etcd-other', 'say whose certificates members trust', ...RENEWED],
+    steps: ['issue certificate etcd-other', 'publish the CAs that members trust', ...RENEWED],
   },
   {
     title: 'cert-manager as the issuer, after keelson',
@@ -319,7 +319,7 @@ export const cases: readonly Case[] = [
       'create Issuer etcd-ca',
       'create Certificate etcd-other',
       'wait until the certificates are issued',
-      'say whose certificates members trust',
+      'publish the CAs that members trust',
       ...RENEWED,
     ],
   },
@@ -331,7 +331,7 @@ export const cases: readonly Case[] = [
     steps: [
       'create Certificate etcd-other',
       'wait until the certificates are issued',
-      'say whose certificates members trust',
+      'publish the CAs that members trust',
       ...RENEWED,
       'have certificate etcd-server issued by the new CA',
       'have certificate etcd-client issued by the new CA',

@@ -133,7 +133,7 @@ describe('a first apply that is interrupted when etcd has a quorum', () => {
 
   it('waits for a member without a node, which could not start after the founding', async () => {
     const plan = await planned(await withQuorum(textOf({}), 2), textOf({}));
-    expect(titles(plan)).toEqual(['wait until all members are ready', 'let no member start without data from now on']);
+    expect(titles(plan)).toEqual(['wait until all members are ready', 'forbid members to start without data']);
   });
 
   it('keeps the quorum if etcd.yaml gets a wrong flag', async () => {

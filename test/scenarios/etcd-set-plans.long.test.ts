@@ -53,7 +53,7 @@ describe('an etcd on Kubernetes', () => {
     const sim = await founded();
     sim.forgetFounding();
     sim.wipe('etcd-1');
-    expect(titles(await planned(sim, textOf({})))[0]).toBe('let no member start without data from now on');
+    expect(titles(await planned(sim, textOf({})))[0]).toBe('forbid members to start without data');
     await apply(sim, textOf({}));
     expect(await apply(sim, textOf({}))).toMatch(/done/);
     expect(titles(await planned(sim, textOf({})))).toEqual([]);

@@ -43,7 +43,7 @@ describe('the CA of an etcd on Kubernetes', () => {
     const first = sim.client();
     const issued = ['issue certificate etcd-server', 'issue certificate etcd-client'];
     const restarts = (why: string) => [2, 1, 0].map((n) => `restart etcd-${n}, so that it ${why}`);
-    const proved = 'connect to every member, and see that it has this pass';
+    const proved = 'verify this pass on every member';
     async function pass(steps: readonly unknown[], says: string): Promise<void> {
       const plan = await preview(sim);
       expect(plan.map(({ title }) => title)).toEqual(steps);

@@ -77,7 +77,7 @@ it('members that were scaled away are started first, and saved then', async () =
   expect(await backups()).toHaveLength(1);
 });
 
-it('it is saved, too, when its StatefulSet is made anew with the new version', async () => {
+it('it is saved, too, when its StatefulSet is created again with the new version', async () => {
   const sim = await founded(at('v3.5.32'));
   const call = { on: KUBERNETES, signal: new AbortController().signal };
   const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'etcd', namespace: 'default' };

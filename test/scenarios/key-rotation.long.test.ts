@@ -126,7 +126,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     expect([...new Set(programs)].toSorted()).toEqual(restarted);
   });
 
-  it('lets the former CA vouch for the API servers in the second pass, unless it is stolen', async () => {
+  it('lets the old CA vouch for the API servers in the second pass, unless it is stolen', async () => {
     for (const stolen of [{}, { stolen: true as const }]) {
       const sim = await runningCluster(stacked, 1);
       const former = half(sim, 'kubernetes-ca');
@@ -159,7 +159,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     await expectSettled(sim, grown);
   });
 
-  it('gives a control plane that joins in the second pass a certificate that clients of the former CA accept', async () => {
+  it('gives a control plane that joins in the second pass a certificate that clients of the old CA accept', async () => {
     const sim = await runningCluster(stacked, 1);
     await passes(sim, stacked, 2);
     const grown = edited(stacked, { adds: 'cp' }) ?? stacked;
@@ -256,7 +256,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     expect(codeOf(await onePass(sim, older, { ...all, undo: true }))).toBe('rotate.direction');
   });
 
-  it('names Secrets with tokens of the former key, and has them filled again in the last pass', async () => {
+  it('names Secrets with tokens of the old key, and has them filled again in the last pass', async () => {
     const sim = await runningCluster(stacked, 1);
     const header = Buffer.from(JSON.stringify({ kid: tokenKeyId(half(sim, 'service-account')) })).toString('base64url');
     const ref = { apiVersion: 'v1', kind: 'Secret', namespace: 'default', name: 'ci' };
@@ -273,7 +273,7 @@ describe('a rotation of Kubernetes’ keys', () => {
     expect(present(sim)?.find(ref)?.data).toEqual({});
   });
 
-  it('is not taken back by a backup from before it: machines still join, and objects lose the former keys', async () => {
+  it('is not taken back by a backup from before it: machines still join, and objects lose the old keys', async () => {
     const sim = await runningCluster(stacked, 1);
 
     const restores = new Restores(sim);

@@ -31,7 +31,7 @@ it('status names the lock that a killed apply has left, its age, and the command
   expect(await status(true)).toMatchObject([
     {
       message: expect.stringMatching(/^etcd-0, etcd-1 and etcd-2 locked for [\d.]+ (?:s|min) by run .* has ended$/),
-      action: `If that run is gone for good, run keelson unlock ${run}`,
+      action: `If that run has died, run keelson unlock ${run}`,
     },
   ]);
   await sim.clock.advance(3 * DAY_MS);

@@ -56,7 +56,7 @@ describe('somebody’s load balancer', () => {
       '/srv/web.cfg',
     ],
     [
-      'a haproxy with a folder of files by a drop-in',
+      'a haproxy with a directory of files by a drop-in',
       (m) => {
         m.putFile('/etc/haproxy/conf.d/web.cfg', 'listen web\n  bind :80\n', '644', now);
         const dropIn = unit(`-f ${HAPROXY} -f /etc/haproxy/conf.d`).replace('ExecStart', 'ExecStart=\nExecStart');

@@ -37,7 +37,7 @@ it('a plan begins with the changed fields and the disruptions, and shows equal w
   );
 });
 
-it('changes of rights have a section of their own, and their HTML report is not green', async () => {
+it('changes of permissions have a section of their own, and their HTML report is not green', async () => {
   const sim = await runningCluster(shape, 1);
   const report = await sim.clock.drive(preview(targetOf(sim, { ...shape, changed: ['people and namespaces'] })));
   expect(shown(report).split('\n\n').slice(1, 3).join('\n\n')).toMatchInlineSnapshot(`
@@ -47,15 +47,17 @@ it('changes of rights have a section of their own, and their HTML report is not 
       + namespaces[shop]: {editors: [ci], quota: {cpu: 4, memory: 8Gi}}
       + namespaces[payments]: {admins: [payments-lead], podSecurity: restricted}
 
-    Changes of rights
+    Changes of permissions
       + create namespace shop with Pod Security baseline
       + create namespace payments with Pod Security restricted
-      ~ admins everywhere: oncall comes
-      ~ viewers everywhere: auditor, ci come
-      ~ editors in shop: ci comes
-      ~ admins in payments: payments-lead comes"
+      ~ admins everywhere: add oncall
+      ~ viewers everywhere: add auditor, ci
+      ~ editors in shop: add ci
+      ~ admins in payments: add payments-lead"
   `);
-  expect(textOf(planPage(report, undefined))).toMatch(/all safe; rights change .*Changes of rights .*oncall comes/);
+  expect(textOf(planPage(report, undefined))).toMatch(
+    /all safe; rights change .*Changes of permissions .*oncall comes/,
+  );
 });
 
 it('a plan that only repairs drift says that cluster.yaml has not changed', async () => {

@@ -302,7 +302,7 @@ describe('the plan for machines that leave', () => {
 describe('status while the plan is refused', () => {
   it.each<{ name: string; befalls: (sim: SimCluster) => void; code: string }>([
     { name: 'a safety rule', befalls: (s) => s.cutOff(hostId('etcd-1'), 'peers'), code: 'safety.quorum' },
-    { name: 'a machine that is away', befalls: (s) => s.powerOff(hostId('etcd-1')), code: 'host.unreachable' },
+    { name: 'a machine that is down', befalls: (s) => s.powerOff(hostId('etcd-1')), code: 'host.unreachable' },
   ])('by $name still tells what differs, and does not send to apply', async ({ befalls, code }) => {
     const sim = await runningCluster(shape, 1);
     befalls(sim);

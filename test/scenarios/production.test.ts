@@ -49,7 +49,7 @@ it('production counts the editors of the whole cluster as administrators', async
   expect(await applied(sim, small, subject)).toBe('done');
   expect(await demand(sim, subject, 'people.administrators')).toMatchObject({
     is: 'missing',
-    found: 'administrators in effect, who can take all rights: User ci (keelson:editors)',
+    found: 'administrators in effect, who can take all permissions: User ci (keelson:editors)',
     next: expect.stringContaining('access.admins'),
   });
   expect((await demand(sim, subject, 'people.pod-security'))?.found).toMatch(/ in kube-system \(ci\)$/);

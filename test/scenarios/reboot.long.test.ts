@@ -37,7 +37,7 @@ async function cutAt(text: string, cut: Cut): Promise<readonly string[]> {
   return wrong.map((what) => `${cut.at} ${cut.form}: ${what}`);
 }
 
-describe('an interrupted reboot goes on by the same command, and no machine reboots twice', () => {
+describe('an interrupted reboot resumes by the same command, and no machine reboots twice', () => {
   it.each([
     ['3', 5, 240],
     ['stacked-3+1', 29, 620],

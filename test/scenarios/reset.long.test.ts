@@ -512,7 +512,7 @@ describe('a vault whose identity is lost', () => {
     const sim = await running(three);
     const { plan, warnings } = await sim.clock.drive(shownReset(sealed(sim, true), subjectOf(three)));
     expect(warnings.map((w) => [w.code, w.severity])).toEqual([['reset.vault-sealed', 'warning']]);
-    expect(warnings[0]?.message).toMatch(/there is no identity file.*CA key to the folder/);
+    expect(warnings[0]?.message).toMatch(/there is no identity file.*CA key to the directory/);
     expect(plan?.steps.at(-1)?.changes[0]?.summary).toMatch(
       /^move the cluster identity, CA and inventory of .* journals, .* stay/,
     );

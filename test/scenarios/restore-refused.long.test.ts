@@ -60,7 +60,7 @@ describe('cluster.yaml lists other machines than those on which the cluster is',
   it.each([
     ['3', '6-etcd-0-etcd-1-etcd-2'],
     ['stacked-3+1', 'stacked-6+1-cp-0-cp-1-cp-2'],
-  ])('all are new, and the former ones serve: %s to %s', async (before, after) => {
+  ])('all are new, and the old ones serve: %s to %s', async (before, after) => {
     const sim = await runningCluster(shape(before), 1);
     const file = await backUp(sim, shape(before), own);
     sim.reconfigure(configOf(shape(after)));
@@ -70,7 +70,7 @@ describe('cluster.yaml lists other machines than those on which the cluster is',
     expect([written(sim).length, checkMade(sim), sim.check()]).toEqual([1, [], []]);
   });
 
-  it('all are new, and the former ones do not answer, unless they are gone for good', async () => {
+  it('all are new, and the old ones do not answer, unless they are permanently lost', async () => {
     const [before, after] = [shape('3'), shape('6-etcd-0-etcd-1-etcd-2')];
     const sim = await runningCluster(before, 1);
     const file = await backUp(sim, before, own);
@@ -90,10 +90,10 @@ describe('cluster.yaml lists other machines than those on which the cluster is',
   it.each([
     ['a restore has put their data aside', '3', '6-etcd-0-etcd-1-etcd-2'],
     ['a restore has put their data aside', 'stacked-3+1', 'stacked-6+1-cp-0-cp-1-cp-2'],
-    ['the former ones serve restored data', '1', '2-etcd-0'],
-    ['the former ones serve restored data', 'stacked-3+1', 'stacked-6+1-cp-0-cp-1-cp-2'],
+    ['the old ones serve restored data', '1', '2-etcd-0'],
+    ['the old ones serve restored data', 'stacked-3+1', 'stacked-6+1-cp-0-cp-1-cp-2'],
     ['their disks are lost', 'stacked-3+1', 'stacked-6+1-cp-0-cp-1-cp-2'],
-  ])('all are new, and the former ones have the keys: %s (%s to %s)', async (what, before, after) => {
+  ])('all are new, and the old ones have the keys: %s (%s to %s)', async (what, before, after) => {
     const sim = await runningCluster(shape(before), 1);
     const file = await backUp(sim, shape(before), own);
     const former = sim.etcd.serving();

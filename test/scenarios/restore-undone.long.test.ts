@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => own[Symbol.asyncDispose]());
 
-/** A cluster that a restore has stopped. The last `dead` members are gone for good, and there is one write since the backup. */
+/** A cluster that a restore has stopped. The last `dead` members are permanently lost, and there is one write since the backup. */
 async function interrupted(of: Shape, dead: number): Promise<SimCluster> {
   const sim = await runningCluster(of, 1);
   const file = await backUp(sim, of, own);

@@ -72,7 +72,7 @@ describe('a machine that does not answer', () => {
     expect([checkMade(sim), sim.violations]).toEqual([[], []]);
   });
 
-  it('is refused with another one, because they could go on as the old cluster, unless both are gone for good', async () => {
+  it('is refused with another one, because they could go on as the old cluster, unless both are permanently lost', async () => {
     const sim = await runningCluster(shape, 1);
     const file = await backUp(sim, shape, own);
     sim.ending = true;
@@ -239,10 +239,10 @@ it('what a restore replaces is saved first, and is the way back until apply has 
   sim.ending = true;
   sim.stopClients();
   expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
-  expect(await saveFirst(sim, shape, own)).toMatchObject({ isWayBack: false });
+  expect(await saveFirst(sim, shape, own)).toMatchObject({ isRollback: false });
   expect(await putBack(sim, shape)).toBe('nothing-to-do');
   expect(await lastSaved('lab', own.folder)).toBe(first?.file);
-  expect(await saveFirst(sim, shape, own)).toMatchObject({ isWayBack: true });
+  expect(await saveFirst(sim, shape, own)).toMatchObject({ isRollback: true });
   expect(await lastSaved('lab', own.folder)).not.toBe(first?.file);
 });
 

@@ -40,7 +40,7 @@ async function cutOffWorker(sim: SimCluster): Promise<void> {
   await sim.clock.advance(120_000);
 }
 
-it('an administrator loses his rights although a worker is not Ready', async () => {
+it('an administrator loses his permissions although a worker is not Ready', async () => {
   const sim = await withLeaver(small);
   await cutOffWorker(sim);
   const end = await applied(sim, small, having(small, STAY));
@@ -54,7 +54,7 @@ it('rights are revoked before the first step of an upgrade', async () => {
   const sim = await withLeaver(old);
   const next = having({ ...old, version: 'v1.36.3' }, STAY);
   const { steps } = await planned(sim, next);
-  expect(steps[0]).toMatchObject({ title: 'revoke the rights of leaver (keelson:admins)', needs: [] });
+  expect(steps[0]).toMatchObject({ title: 'revoke the permissions of leaver (keelson:admins)', needs: [] });
   expect(steps.map(({ kind }) => kind)).toContain('control-plane-upgraded');
   expect([await applied(sim, old, next), admins(sim), sim.check()]).toEqual(['done', ['oncall'], []]);
 });
@@ -94,7 +94,7 @@ it('a cluster.yaml with a forbidden change revokes nothing', async () => {
   expect([end, admins(sim)]).toEqual([expect.stringMatching(/^change\..*in effect for leaver/), ['oncall', 'leaver']]);
 });
 
-it('a saved plan without the first step still runs, and names who has rights when it ends early', async () => {
+it('a saved plan without the first step still runs, and names who has permissions when it ends early', async () => {
   const sim = await withLeaver(small);
   const subject = having(small, STAY);
   await cutOffWorker(sim);
@@ -109,24 +109,24 @@ it('a saved plan without the first step still runs, and names who has rights whe
   expect(admins(sim)).toEqual(['oncall']);
 });
 
-it('somebody who is promoted keeps his rights until he gets the greater ones', async () => {
+it('somebody who is promoted keeps his permissions until he gets the greater ones', async () => {
   const sim = await runningCluster(small, 1);
   await applied(sim, small, having(small, { access: { editors: ['up', 'down'] } }));
   const { steps } = await planned(sim, having(small, { access: { admins: ['up'], viewers: ['down'] } }));
-  expect(steps[0]?.title).toBe('revoke the rights of down (keelson:editors)');
+  expect(steps[0]?.title).toBe('revoke the permissions of down (keelson:editors)');
 });
 
 it('the plan lists the other bindings of a name that goes', async () => {
   const sim = await withLeaver(small);
   byHand(sim, binding('default/mine', 'admin', 'leaver', 'oncall'), binding('other', 'view', 'guest'));
   expect((await planned(sim, having(small, STAY))).said).toEqual([
-    'User leaver keeps the rights of other bindings: default/mine (admin)',
+    'User leaver keeps the permissions of other bindings: default/mine (admin)',
   ]);
   byHand(sim, binding('default/mine', 'admin', 'oncall'));
   expect((await planned(sim, having(small, STAY))).said).toEqual([]);
 });
 
-it('a run that ends early gives the rights that replace the revoked ones, and no others', async () => {
+it('a run that ends early gives the permissions that replace the revoked ones, and no others', async () => {
   const sim = await runningCluster(small, 1);
   const shop = { name: 'shop' };
   await applied(sim, small, having(small, { access: { admins: ['old'], editors: ['ci'] }, namespaces: [shop] }));
@@ -140,6 +140,6 @@ it('a run that ends early gives the rights that replace the revoked ones, and no
   expect(await applied(sim, small, subject)).toMatch(/^node\.not-ready/);
   expect(granted()).toEqual(['new keelson:admins', 'ci shop/keelson:editors']);
   expect((await planned(sim, subject)).steps.flatMap(({ changes }) => changes.map(({ summary }) => summary))).toEqual(
-    expect.arrayContaining(['editors in shop: other comes', 'viewers everywhere: guest comes']),
+    expect.arrayContaining(['editors in shop: add other', 'viewers everywhere: add guest']),
   );
 });

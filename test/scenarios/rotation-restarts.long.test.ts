@@ -76,7 +76,7 @@ describe('members restart in the first pass', () => {
     expect(await startsIn(sim, three, { subject })).toEqual([3, 0]);
   });
 
-  it('when the former CA expires within a year', async () => {
+  it('when the old CA expires within a year', async () => {
     const sim = await runningCluster(three, 33);
     const subject = withPki(three, { caValidity: '8000h' });
     for (let pass = 0; pass < 3; pass += 1) await onePass(sim, three, { subject });
@@ -84,7 +84,7 @@ describe('members restart in the first pass', () => {
   });
 });
 
-describe('while the former CA vouches for the new one', () => {
+describe('while the old CA cross-signs the new one', () => {
   async function afterTwoPasses(shape: Shape, seed: number): Promise<SimCluster> {
     const sim = await runningCluster(shape, seed);
     for (let pass = 0; pass < 2; pass += 1) expect(await startsIn(sim, shape)).toEqual([0, 0]);
@@ -143,7 +143,7 @@ describe('while the former CA vouches for the new one', () => {
     await expectOver(sim);
   });
 
-  it('status warns 90 days before the former CA expires', async () => {
+  it('status warns 90 days before the old CA expires', async () => {
     const sim = await runningCluster(three, 38);
     const subject = withPki(three, { caValidity: '9000h' });
     for (let pass = 0; pass < 5; pass += 1) await onePass(sim, three, pass < 3 ? { subject } : {});

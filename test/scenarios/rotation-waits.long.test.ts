@@ -17,7 +17,7 @@ async function keep(sim: SimCluster, shape: Shape, options = {}): Promise<string
   return describeApplied(await sim.clock.drive(apply(sim.process(), shape, options)));
 }
 
-it('a rotation goes on when the former CA has expired meanwhile, and cannot be undone any more', async () => {
+it('a rotation goes on when the old CA has expired meanwhile, and cannot be undone any more', async () => {
   const sim = await runningCluster(three, 21);
   const { config, ...rest } = subjectOf(three);
   const pki = { ...config.spec.pki, caValidity: '48h' };
@@ -35,7 +35,7 @@ it('a rotation goes on when the former CA has expired meanwhile, and cannot be u
   expect(await keep(sim, three)).toBe('nothing-to-do');
 });
 
-it('status says when the former CA expires', async () => {
+it('status says when the old CA expires', async () => {
   const sim = await runningCluster(three, 22);
   await onePass(sim, three);
   const { ports, exit } = sim.process();
@@ -45,7 +45,7 @@ it('status says when the former CA expires', async () => {
   expect(rotations({ view, locks: [] } as never)).toMatchObject([
     {
       code: 'status.rotation',
-      message: expect.stringMatching(/pass 1 of 3 has begun; the former CA expires on 20\d\d-/),
+      message: expect.stringMatching(/pass 1 of 3 has begun; the old CA expires on 20\d\d-/),
     },
   ]);
 });

@@ -67,7 +67,7 @@ describe.each(['stacked-3+1', 'external-3+2+1'])('the keys that encrypt Secrets 
     }
     expect(new Set(held(sim))).toEqual(new Set([undefined]));
     expect((await restoreAnew(sim, shape, file, own, subject))?.plan.result.ok).toBe(true);
-    // A worker joins when the API no longer takes the former one for alive.
+    // A worker joins when the API no longer takes the old one for alive.
     for (let tries = 0; tries < 5 && (await applied(sim)) !== 'nothing-to-do'; tries += 1)
       await sim.clock.advance(20_000);
     expect(await applied(sim)).toBe('nothing-to-do');

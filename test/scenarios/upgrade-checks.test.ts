@@ -182,7 +182,7 @@ it('cgroup v1, with which the new kubelet does not start', () => {
   expect(found({ view: old })).toEqual([expect.stringMatching(/^error check\.cgroup cp-0: /)]);
 });
 
-it('a disk without room for programs and images', () => {
+it('a disk without room for binaries and images', () => {
   const own = facts.machines.get(cp);
   if (own?.disks.is !== 'known') throw new Error('its disks are unknown');
   const disks = new Map([...own.disks.value].map(([path, disk]) => [path, { ...disk, availableBytes: 200 * 2 ** 20 }]));

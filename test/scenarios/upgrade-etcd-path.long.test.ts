@@ -125,7 +125,7 @@ it('a member that still runs etcd 3.5 is told only its next version, whatever it
   ]);
 });
 
-it('an upgrade that is given up after that leaves the former etcd', async () => {
+it('an upgrade that is given up after that leaves the old etcd', async () => {
   const sim = await runningCluster(at('stacked-3+1', 'v1.36.3'), 1);
   const isPatched = () => etcdOn(sim).filter((version) => version === '3.6.11').length === 2;
   expect(await applyUntil(sim, at('stacked-3+1', 'v1.37.3'), isPatched)).toBe(true);

@@ -128,7 +128,7 @@ describe('before another minor version, the plan says', () => {
     expect(await foundIn(sim, at(TO))).toEqual([
       'error drain.alone worker-0: nothing would create these pods on worker-0 again: default/by-hand',
       'error drain.budget worker-0: default/twice on worker-0 can never be evicted, because it has several PodDisruptionBudgets: one and two',
-      'error drain.budget worker-0: PodDisruptionBudget default/single lets no pod leave, because it wants 1 healthy, and there are 1: single on worker-0',
+      'error drain.budget worker-0: PodDisruptionBudget default/single allows no eviction, because it wants 1 healthy, and there are 1: single on worker-0',
       'warning drain.local-data -: 1 pod loses what is in emptyDir volumes: default/cache on worker-0',
     ]);
     // A patch version moves no pod.
@@ -245,7 +245,7 @@ describe('before another minor version, the plan says', () => {
       expect(found).toContainEqual(
         expect.objectContaining({
           message: 'kube-scheduler on cp-0 does not work: its process does not run',
-          action: expect.stringMatching(/^Run keelson apply: the interrupted upgrade goes on/),
+          action: expect.stringMatching(/^Run keelson apply: the interrupted upgrade resumes/),
         }),
       );
     },

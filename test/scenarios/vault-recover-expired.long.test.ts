@@ -136,7 +136,7 @@ it.each(['issue', 'drop'])(
   },
 );
 
-it('a recovery between two passes of a stacked etcd names the commands after which nobody trusts the former CA', async () => {
+it('a recovery between two passes of a stacked etcd names the commands after which nobody trusts the old CA', async () => {
   const shape = shapeOf('stacked-1+1', 'preinstalled');
   const sim = await runningCluster(shape, 1);
   const members = membership(sim);

@@ -57,18 +57,18 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
       textOn(sim, host, paths.kubernetesCa).startsWith(signer(sim, 'kubernetes-ca')),
     );
   const moments = [
-    { when: 'a control plane still has the former keys', isThere: hasKeys, behind: ['cp-2'], vouches: true },
-    { when: 'all have the new keys, and none serves with them', isThere: hasKeys, behind: [], vouches: false },
-    { when: 'two serve with them', isThere: (sim: SimCluster) => serves(sim, 'cp-1'), behind: [], vouches: true },
+    { when: 'a control plane still has the old keys', isThere: hasKeys, behind: ['cp-2'], crossSigns: true },
+    { when: 'all have the new keys, and none serves with them', isThere: hasKeys, behind: [], crossSigns: false },
+    { when: 'two serve with them', isThere: (sim: SimCluster) => serves(sim, 'cp-1'), behind: [], crossSigns: true },
     {
       when: 'only the kubelets are left',
       isThere: (sim: SimCluster) => serves(sim, 'cp-2'),
       behind: [],
-      vouches: true,
+      crossSigns: true,
     },
   ];
 
-  it.each(moments)('comes back with the rotation when $when', async ({ isThere, behind, vouches }) => {
+  it.each(moments)('comes back with the rotation when $when', async ({ isThere, behind, crossSigns }) => {
     const sim = await runningCluster(stacked, 1);
     const former = signer(sim, 'kubernetes-ca');
     await onePass(sim, stacked, all);
@@ -80,7 +80,9 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
     const next = clusterKeyNames.map((name) => signer(sim, name));
     sim.vault = emptyVault();
     expect(await recover(sim, stacked)).toMatchObject({
-      findings: [{ code: 'recover.rotation', action: expect.stringMatching(vouches ? /end\.$/ : /new kubeconfigs/) }],
+      findings: [
+        { code: 'recover.rotation', action: expect.stringMatching(crossSigns ? /end\.$/ : /new kubeconfigs/) },
+      ],
       resume: 'keelson rotate kubernetes-ca front-proxy-ca service-account-key',
     });
     expect(codeOf(await onePass(sim, stacked, { ...all, undo: true }))).toBe('rotate.direction');
@@ -88,7 +90,7 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
     expect(sim.check()).toEqual([]);
     expect(textOn(sim, 'cp-0', paths.kubernetesCa)).toContain(former);
     const [, ...chain] = certificatesIn(textOn(sim, 'cp-2', SERVED));
-    expect(chain.some((one) => one !== former && chainsTo(one, former))).toBe(vouches);
+    expect(chain.some((one) => one !== former && chainsTo(one, former))).toBe(crossSigns);
     expect(describeApplied(await rotate(sim, stacked, all))).toBe('done');
     await expectSettled(sim);
     expect(clusterKeyNames.map((name) => signer(sim, name))).toEqual(next);

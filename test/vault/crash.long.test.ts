@@ -97,7 +97,7 @@ async function endsOf(scenario: Scenario): Promise<Ends> {
 
 async function expectOldOrNew(scenario: Scenario, home: string, ends: Ends): Promise<'old' | 'new'> {
   const state = await stateAt(home);
-  // A retirement takes the parts away one by one. The last one is the record that makes the folder a vault.
+  // A retirement takes the parts away one by one. The last one is the record that makes the directory a vault.
   if (scenario === 'retire' && state.is === 'open') expect(state.identity).toEqual(identity);
   // Between two CAs there may be none, but never halves of both.
   else if (scenario === 'changeEtcdCa' && state.is === 'open' && state.caCertificate === undefined)

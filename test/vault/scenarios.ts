@@ -28,7 +28,7 @@ export type Scenario =
   | 'reseal'
   | 'retire';
 
-/** Returns the vault in a test's folder. The folder also holds the CA that is stored, the identity and a second recipient. */
+/** Returns the vault in a test's directory. The directory also holds the CA that is stored, the identity and a second recipient. */
 export function vaultAt(home: string, fs?: FileSystem): Vault {
   return createVault({
     folder: join(home, 'vault'),

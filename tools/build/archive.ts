@@ -14,7 +14,7 @@ export async function writeArchive(path: string, name: string, entries: readonly
   await pipeline(Readable.from(tarBytes(below)), createGzip(), createWriteStream(path));
 }
 
-/** Returns the files of the package's folder, in the order of their names. */
+/** Returns the files of the package's directory, in the order of their names. */
 export function programEntries(folder: string): readonly TarEntry[] {
   const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
   return paths

@@ -20,7 +20,7 @@ const published = [
 const contents = ['bin/keelson', 'docs', 'schema', 'LICENSE', 'README.md'];
 const built = ['bin.js', 'chunks', 'lib', 'THIRD-PARTY-NOTICES.txt'];
 
-/** Makes the folder that is published, from the checkout and the built files. */
+/** Makes the directory that is published, from the checkout and the built files. */
 export function assemblePackage(root: string, to: string): void {
   rmSync(to, { recursive: true, force: true });
   mkdirSync(join(to, 'dist'), { recursive: true });

@@ -20,7 +20,7 @@ export function isBuilt(root: string): boolean {
   return !sourcesOf(root).some((path) => statSync(path).mtimeMs > built);
 }
 
-// Folders count as well: a folder that lost a file is younger.
+// Folders count as well: a directory that lost a file is younger.
 function sourcesOf(root: string): string[] {
   const source = join(root, 'src');
   const below = readdirSync(source, { recursive: true, encoding: 'utf8' }).map((path) => join(source, path));

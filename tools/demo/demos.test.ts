@@ -113,7 +113,7 @@ describe('what to try next', () => {
     }
   });
 
-  it.each(demos)('can be pasted twice with the demo $name: files are written to its own folder', (demo) => {
+  it.each(demos)('can be pasted twice with the demo $name: files are written to its own directory', (demo) => {
     const { folder } = placesOf(demo);
     const written = [...whatNext('/keelson', demo).matchAll(/^.* --out (\S+)/gm)];
     expect(written.length).toBe(demo.etcdFile === undefined ? 1 : 0);

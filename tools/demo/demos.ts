@@ -2,7 +2,7 @@ import type { BundleContent } from '../../lab/bundle/index.ts';
 
 /** A cluster that `make demo` makes; TOPOLOGY chooses it. Each has machines, vault and places of its own, so that several can be up. */
 export interface Demo {
-  /** The name of the lab, and of the folder below ~/.cache/keelson that the configuration names. */
+  /** The name of the lab, and of the directory below ~/.cache/keelson that the configuration names. */
   name: string;
   configFile: string;
   content: BundleContent;

@@ -6,7 +6,7 @@ import type { Software } from './software.ts';
 
 const GiB = 2 ** 30;
 
-/** Estimates in GiB: a machine with its programs and images, and a bundle with the machines' base image. A build also fills Go's caches. */
+/** Estimates in GiB: a machine with its binaries and images, and a bundle with the machines' base image. A build also fills Go's caches. */
 const SIZES = {
   etcd: { machine: 0.5, releases: 1.5, build: 5 },
   cluster: { machine: 2, releases: 3, build: 8 },

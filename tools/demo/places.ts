@@ -18,7 +18,7 @@ export interface Places {
   /** The demo's own copies of its examples, which may be edited. */
   config: string;
   etcdConfig: string;
-  /** Links to the bundle's folder and to the lab's key. */
+  /** Links to the bundle's directory and to the lab's key. */
   bundle: string;
   sshKey: string;
   vault: string;
@@ -57,12 +57,12 @@ export function removePlaces(demo: Pick<Demo, 'name'>, from = { env: process.env
 export function linkTo(target: string, link: string): void {
   mkdirSync(dirname(link), { recursive: true, mode: 0o700 });
   // `force` alone follows no link, so a target is never removed.
-  if (lstatSync(link, { throwIfNoEntry: false })?.isDirectory()) throw new Error(`${link} is a folder, not a link`);
+  if (lstatSync(link, { throwIfNoEntry: false })?.isDirectory()) throw new Error(`${link} is a directory, not a link`);
   rmSync(link, { force: true });
   symlinkSync(target, link);
 }
 
-/** Copies the demo's examples into its folder, where a person may edit them. Copies that are there stay: they say how the demo is now. */
+/** Copies the demo's examples into its directory, where a person may edit them. Copies that are there stay: they say how the demo is now. */
 export function copyExamples(root: string, demo: Pick<Demo, 'name' | 'configFile' | 'etcdFile'>, home?: string): void {
   const { folder, config, etcdConfig, vault } = placesOf(demo, home);
   mkdirSync(folder, { recursive: true, mode: 0o700 });

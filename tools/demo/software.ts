@@ -22,7 +22,7 @@ export function chooseSoftware(given: string, demo: Pick<Demo, 'etcdFile'>): Cho
   return { is: 'refused', why };
 }
 
-/** Makes the bundle as a person would, and returns its folder, or the exit code. `args` are further ones, such as mirrors. */
+/** Makes the bundle as a person would, and returns its directory, or the exit code. `args` are further ones, such as mirrors. */
 export async function bundleOfReleases(
   root: string,
   content: Demo['content'],

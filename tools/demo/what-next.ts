@@ -21,7 +21,7 @@ ${demo === demos[0] ? ofEtcd(demo) : demo.etcdFile === undefined ? ofCluster(dem
 }
 
 function ofEtcd(demo: Demo): string {
-  // With the demo goes the key that opens the backup, so that it lies in the demo's folder.
+  // With the demo goes the key that opens the backup, so that it lies in the demo's directory.
   const backup = `${placesOf(demo).folder}/demo.backup`;
   return `\
   npm run lab -- ssh demo etcd-1 -- chmod 644 /etc/kubernetes/pki/etcd/server.key

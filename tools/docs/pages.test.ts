@@ -33,7 +33,7 @@ describe('pages', () => {
     expect(findings((page, file) => page.links.flatMap((l) => linkProblem(l.target, l.line, page, file)))).toEqual([]);
   });
 
-  it('name files and folders of the project that exist', () => {
+  it('name files and directories of the project that exist', () => {
     expect(
       findings((page) =>
         page.codes

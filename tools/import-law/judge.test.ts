@@ -26,7 +26,7 @@ function judge(files: Readonly<Record<string, string>>): string[] {
 const model = { 'src/model/ids.ts': 'export const a = 1;\n' };
 
 describe('which folder may import which', () => {
-  it('lets a folder import what stands before it, and itself', () => {
+  it('lets a directory import what stands before it, and itself', () => {
     expect(
       judge({
         ...model,
@@ -94,7 +94,7 @@ describe('which folder may import which', () => {
     expect(judge(files)).toEqual([]);
   });
 
-  it('denies a folder until it is listed, and imports from it', () => {
+  it('denies a directory until it is listed, and imports from it', () => {
     expect(
       judge({
         ...model,
@@ -102,8 +102,8 @@ describe('which folder may import which', () => {
         'src/engine/x.ts': "import '../newcomer/a.ts';\n",
       }),
     ).toEqual([
-      'src/engine/x.ts:1: src/newcomer/a.ts is in a folder that is not listed in tools/import-law/table.ts',
-      'src/newcomer/a.ts:1: this folder is not listed in tools/import-law/table.ts',
+      'src/engine/x.ts:1: src/newcomer/a.ts is in a directory that is not listed in tools/import-law/table.ts',
+      'src/newcomer/a.ts:1: this directory is not listed in tools/import-law/table.ts',
     ]);
   });
 
@@ -139,7 +139,7 @@ describe('which folder may import which', () => {
       'src/bin.test.ts': "import './bin.ts';\n",
       'src/other.test.ts': '',
     };
-    expect(judge(files)).toEqual(['src/other.test.ts:1: this folder is not listed in tools/import-law/table.ts']);
+    expect(judge(files)).toEqual(['src/other.test.ts:1: this directory is not listed in tools/import-law/table.ts']);
   });
 });
 
@@ -203,8 +203,8 @@ describe('packages and Node modules', () => {
   it('refuses packages that are not listed, also by a path below them', () => {
     const code = "import { z } from 'zod';\nimport '@bufbuild/protobuf/wire';\nimport 'commander/esm.mjs';\n";
     expect(judge({ 'src/config/a.ts': code })).toEqual([
-      'src/config/a.ts:2: the package @bufbuild/protobuf is not listed for this folder',
-      'src/config/a.ts:3: the package commander is not listed for this folder',
+      'src/config/a.ts:2: the package @bufbuild/protobuf is not listed for this directory',
+      'src/config/a.ts:3: the package commander is not listed for this directory',
     ]);
   });
 

@@ -16,10 +16,10 @@ export interface Verdict {
   readonly violations: readonly Violation[];
 }
 
-/** Folders that hold no source. Hidden ones are left out as well. */
+/** Directories that hold no source. Hidden ones are left out as well. */
 const ignored = new Set(['node_modules', 'dist', 'coverage']);
 
-/** Judges all TypeScript below a folder by the law. */
+/** Judges all TypeScript below a directory by the law. */
 export function judgeTree(root: string, law: Law): Verdict {
   const files = sourcesBelow(root, '').sort();
   const violations = files.flatMap((file) => judgeFile(root, file, law));
@@ -39,7 +39,7 @@ function sourcesBelow(root: string, folder: string): string[] {
 function judgeFile(root: string, file: string, law: Law): Violation[] {
   const isTest = file.startsWith('src/') && file.endsWith('.test.ts');
   const home = areaOf(isTest ? file.replace(/(\.e2e)?\.test\.ts$/, '.ts') : file, law);
-  if (home === undefined) return [{ file, line: 1, what: 'this folder is not listed in tools/import-law/table.ts' }];
+  if (home === undefined) return [{ file, line: 1, what: 'this directory is not listed in tools/import-law/table.ts' }];
   const area = isTest ? law.tests : law.areas[home];
   if (area === undefined) return [];
   const use = readModule(file, readFileSync(join(root, file), 'utf8'));
@@ -94,7 +94,7 @@ function judgePackage(area: Area, specifier: string): string | undefined {
   const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
   return area.packages === 'any' || area.packages.includes(name)
     ? undefined
-    : `the package ${name} is not listed for this folder`;
+    : `the package ${name} is not listed for this directory`;
 }
 
 function judgeOwn(importer: Importer, specifier: string, names: readonly string[]): string | undefined {
@@ -103,7 +103,7 @@ function judgeOwn(importer: Importer, specifier: string, names: readonly string[
   if (target.startsWith('..')) return `${specifier} is outside of the project`;
   if (!existsSync(join(root, target))) return `${specifier}: no such file`;
   const other = areaOf(target, law);
-  if (other === undefined) return `${target} is in a folder that is not listed in tools/import-law/table.ts`;
+  if (other === undefined) return `${target} is in a directory that is not listed in tools/import-law/table.ts`;
   const allowed = other === home || area.imports.some((entry) => holds(entry, target));
   if (!allowed) return `${home} may not import ${target}`;
   if (isTest || !file.startsWith('src/')) return undefined;

@@ -10,7 +10,7 @@ export interface Area {
   readonly pure: boolean | readonly string[];
 }
 
-/** A module, or some names of it, that only a part of those modules may import that may import its folder. */
+/** A module, or some names of it, that only a part of those modules may import that may import its directory. */
 export interface Fence {
   readonly file: string;
   /** By default all names of the module. */
@@ -29,7 +29,7 @@ export interface Law {
 }
 
 /**
- * The folders of the pipeline: each may import those before it. `desired` says what must be true. That follows from the configuration and from what the vault,
+ * The directories of the pipeline: each may import those before it. `desired` says what must be true. That follows from the configuration and from what the vault,
  * a port, knows; part of it is rendered text.
  */
 const core = [
@@ -45,7 +45,7 @@ const core = [
   'plan',
   'engine',
 ].map((name) => `src/${name}`);
-/** The etcd of pods goes through the same floors in a folder of its own. No floor of the core but the engine may import it. */
+/** The etcd of pods goes through the same floors in a directory of its own. No floor of the core but the engine may import it. */
 const pods = ['render', 'facts', 'state', 'steps', 'plan'].map((name) => `src/etcd-cluster/${name}`);
 const adapters = ['host', 'pki', 'etcd', 'kube', 'vault'].map((name) => `src/${name}`);
 

@@ -18,7 +18,7 @@ import { sum, type Tally } from './vitest-report.ts';
 
 /** Files without Kubernetes clusters mostly wait. */
 const LANES = 3;
-/** From here on a deadline can be missed for want of processors: in some ten seconds others had a quarter of them. */
+/** From here on a deadline can be missed for want of CPUs: in some ten seconds others had a quarter of them. */
 const STOLEN = 25;
 
 const passed: Tally = { passed: 1, failed: 0, skipped: 0, problems: [] };
@@ -70,7 +70,7 @@ async function runLane(options: EndToEndOptions, left: string[]): Promise<readon
     const first = await runFile(options, file);
     const again = first.tally.failed > 0 && first.stolen >= STOLEN;
     if (again) {
-      say(`${file} is run once more: while it failed, others took up to ${first.stolen} % of the processors away`);
+      say(`${file} is run once more: while it failed, others took up to ${first.stolen} % of the CPUs away`);
       for (const problem of first.tally.problems) say(`        ${problem}`);
     }
     tallies.push(again ? (await runFile(options, file)).tally : first.tally);
@@ -78,7 +78,7 @@ async function runLane(options: EndToEndOptions, left: string[]): Promise<readon
   return tallies;
 }
 
-/** With what others took of the processors, of 100. */
+/** With what others took of the CPUs, of 100. */
 async function runFile({ root, deadline }: EndToEndOptions, file: string): Promise<{ tally: Tally; stolen: number }> {
   const started = performance.now();
   const timeoutMs = Math.min(limitOf(file) * 60_000, deadline - started);

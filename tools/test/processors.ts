@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** Ticks of all processors since the computer's start, as the first line of /proc/stat has them: see proc_stat(5). */
+/** Ticks of all CPUs since the computer's start, as the first line of /proc/stat has them: see proc_stat(5). */
 export interface Ticks {
   readonly used: number;
   readonly idle: number;
@@ -8,7 +8,7 @@ export interface Ticks {
   readonly stolen: number;
 }
 
-/** The use of all processors in the watched time, in percent. */
+/** The use of all CPUs in the watched time, in percent. */
 export interface ProcessorUse {
   readonly busy: number;
   /** The share that others took away in the worst ten seconds. */
@@ -32,7 +32,7 @@ export function useOf(readings: readonly Ticks[]): ProcessorUse {
   return { busy: part(first, last).used, stolen: Math.max(0, ...stolen) };
 }
 
-/** Watches the processors until the returned function is called. */
+/** Watches the CPUs until the returned function is called. */
 export function watchProcessors(): () => ProcessorUse {
   const readings: Ticks[] = [];
   const read = (): void => {

@@ -13,7 +13,7 @@ export interface VitestRun {
   /** vitest's reporter. `verbose` is shown at once; the output of `dot` is kept back and returned. */
   readonly reporter: 'dot' | 'verbose';
   readonly timeoutMs?: number;
-  /** Leaves most of the processors to others, but always gets a little: whoever gets none for half a minute meets time limits. */
+  /** Leaves most of the CPUs to others, but always gets a little: whoever gets none for half a minute meets time limits. */
   readonly yields?: boolean;
 }
 

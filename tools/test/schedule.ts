@@ -1,4 +1,4 @@
-/** Rough minutes on two quiet processors. They give the order of files, their time limits and the parts of a release, and need not be exact. */
+/** Rough minutes on two quiet CPUs. They give the order of files, their time limits and the parts of a release, and need not be exact. */
 const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-faults.release.e2e.test.ts': 25,
   'test/e2e/own-kernel.release.e2e.test.ts': 25,
@@ -50,10 +50,10 @@ export function longestFirst(files: readonly string[]): string[] {
   return files.toSorted((a, b) => minutesOf(b) - minutesOf(a) || (a < b ? -1 : 1));
 }
 
-/** These files wait for Kubernetes' own time limits, and leave half of the processors idle. */
+/** These files wait for Kubernetes' own time limits, and leave half of the CPUs idle. */
 const IDLEST = ['test/e2e/cluster.e2e.test.ts', 'test/e2e/etcd-set.e2e.test.ts'];
 
-/** Puts the files that leave processors idle first, and keeps the order otherwise. */
+/** Puts the files that leave CPUs idle first, and keeps the order otherwise. */
 export function idlestFirst(files: readonly string[]): string[] {
   return files.toSorted((a, b) => Number(IDLEST.includes(b)) - Number(IDLEST.includes(a)));
 }

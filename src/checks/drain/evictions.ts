@@ -61,7 +61,7 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
       ? `it wants ${desiredHealthy} healthy, and there are ${expectedPods}`
       : 'some of its pods are not ready';
     const places = list(pods.map((pod) => `${pod.name} on ${pod.host}`));
-    const message = `PodDisruptionBudget ${namespace}/${name} lets no pod leave, because ${why}: ${places}`;
+    const message = `PodDisruptionBudget ${namespace}/${name} allows no eviction, because ${why}: ${places}`;
     const [host, ...others] = new Set(pods.map((pod) => pod.host));
     const details = { action: WITH_ROOM, ...(host === undefined || others.length > 0 ? {} : { host }) };
     // An operator that owns a budget usually opens it when the node is cordoned, as for the primary of a database.

@@ -24,7 +24,7 @@ interface Room {
 /** Matches the programs that an upgrade stores on a machine in the new version, beside the installed ones. */
 const WAITING = /\/(?:kubeadm|kubelet|kubectl)$/;
 
-/** Returns the free disk space that the installation, and later the running cluster, need in each folder. */
+/** Returns the free disk space that the installation, and later the running cluster, need in each directory. */
 export function rooms({ id, view, member, node, facts }: Subject): Room[] {
   const { dataDir } = view.desired.config.spec.etcd;
   const { software } = view.desired;
@@ -57,7 +57,7 @@ export function rooms({ id, view, member, node, facts }: Subject): Room[] {
   if (change !== null && facts.files?.text.get(paths.upgradePrepared)?.includes(`${change.to} `) !== true) {
     const waiting = software.bundle.manifest.files.filter(({ install }) => WAITING.test(install));
     const bytes = sum(waiting.map((f) => f.sizeBytes));
-    found.push({ path: paths.stateDirectory, need: bytes, want: bytes, what: 'programs that wait for the upgrade' });
+    found.push({ path: paths.stateDirectory, need: bytes, want: bytes, what: 'binaries that wait for the upgrade' });
   }
   const placed = facts.artefacts ?? new Map<string, string>();
   const folders = Map.groupBy(

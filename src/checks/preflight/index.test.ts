@@ -128,7 +128,7 @@ const cases: readonly Case[] = [
   },
   {
     code: 'check.os',
-    when: 'the bundle’s programs do not start there',
+    when: 'the bundle’s binaries do not start there',
     bad: {
       software: withBundle,
       facts: {

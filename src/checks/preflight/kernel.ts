@@ -1,7 +1,7 @@
 import { list } from '../../model/text.ts';
 import { hasJoined, isIgnored, ofEachHost } from './types.ts';
 
-/** The controllers of cgroup v2 that kubeadm demands. Source: validators/types_unix.go of k8s.io/system-validators. */
+/** The controllers of cgroup v2 that kubeadm requires. Source: validators/types_unix.go of k8s.io/system-validators. */
 const CONTROLLERS = ['cpu', 'cpuset', 'memory', 'pids'];
 
 /** Finds what kubeadm, or the first pod, would find only after the machine was changed. */

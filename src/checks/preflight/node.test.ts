@@ -44,7 +44,7 @@ const machineIs = (change: Partial<MachineFacts>, spec: string): Scene =>
 
 const packages = { source: 'packages', repository: { url: 'https://packages.example/', signingKey: '' } } as const;
 
-/** On worker-0 containerd looks for plug-ins in Debian's folder and has the configuration `text`. */
+/** On worker-0 containerd looks for plug-ins in Debian's directory and has the configuration `text`. */
 function configured(source: 'packages' | 'preinstalled', text: string): Scene {
   const runtime = { is: 'containerd', cgroupDriver: 'cgroupfs', sandboxImage: '', restrictsOomScore: false } as const;
   return bare({
@@ -142,16 +142,16 @@ const cases: readonly Case[] = [
   },
   {
     code: 'check.processors',
-    when: 'a control plane has one processor',
+    when: 'a control plane has one CPU',
     bad: brings('cp-0', { cpus: 1 }),
-    says: ['error cp-0: cp-0 has one processor; a control plane needs 2'],
+    says: ['error cp-0: cp-0 has one CPU; a control plane needs 2'],
     good: brings('worker-0', { cpus: 1 }),
   },
   {
     code: 'check.processors',
     when: 'and kubeadm need not mind',
     bad: brings('cp-0', { cpus: 1 }, { spec: `${STACKED}\n  kubeadm: { ignorePreflightErrors: [numcpu] }` }),
-    says: ['warning cp-0: cp-0 has one processor; a control plane needs 2'],
+    says: ['warning cp-0: cp-0 has one CPU; a control plane needs 2'],
     good: brings('cp-0', { cpus: 2 }),
   },
   {

@@ -17,9 +17,7 @@ export const processors = ofEachHost('check.processors', (subject, say) => {
   const cpus = preflight.fitness?.cpus ?? CPUS;
   if (node?.role !== 'control-plane' || cpus >= CPUS) return [];
   const severity = isIgnored(subject, 'NumCPU') ? 'warning' : 'error';
-  return [
-    say(severity, `${id} has ${cpus === 1 ? 'one processor' : `${cpus} processors`}; a control plane needs ${CPUS}`),
-  ];
+  return [say(severity, `${id} has ${cpus === 1 ? 'one CPU' : `${cpus} CPUs`}; a control plane needs ${CPUS}`)];
 });
 
 export const memory = ofEachHost('check.memory', (subject, say) => {

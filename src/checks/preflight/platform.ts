@@ -3,7 +3,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { nextBoot } from '../../state/next-boot.ts';
 import { list, said, span } from '../text.ts';
 import {
@@ -198,13 +198,13 @@ interface Limits {
  * Limits for the clock skew between a machine and the operator's computer, whose clock dates the certificates. The limits are strict before the bootstrap,
  * because a clock can then be corrected without risk.
  */
-const BEFORE_FOUNDING: Limits = { warnMs: 1_000, refuseMs: 30_000 };
+const BEFORE_BOOTSTRAP: Limits = { warnMs: 1_000, refuseMs: 30_000 };
 const RUNNING: Limits = { warnMs: 30_000, refuseMs: 300_000 };
 
 export const clock = ofEachHost('check.clock', ({ id, view, preflight }, say) => {
   if (preflight.clock === undefined) return [];
   const { earliestMs, latestMs } = preflight.clock;
-  const { warnMs, refuseMs } = isFounded(view.desired.cluster.phase) ? RUNNING : BEFORE_FOUNDING;
+  const { warnMs, refuseMs } = isBootstrapped(view.desired.cluster.phase) ? RUNNING : BEFORE_BOOTSTRAP;
   // The measurement gives a range. `certainMs` is the smallest clock skew within that range.
   const certainMs = earliestMs > 0 ? earliestMs : Math.min(latestMs, 0);
   if (Math.abs(certainMs) <= warnMs) return [];

@@ -18,7 +18,7 @@ const NAMES: Readonly<Record<string, string>> = {
   overlay: 'packets of pods from other nodes',
   routers: 'other VRRP groups on the network',
   usersEndpoint: 'the connection to the endpoint',
-  fitness: 'its processors, memory and networks',
+  fitness: 'its CPUs, memory and networks',
 };
 
 /** Reports facts that could not be read. Machines that could not be reached at all are reported by other findings. */

@@ -7,7 +7,7 @@ import type { ProductionInput, Verdict } from './types.ts';
 const named = (grants: readonly LiveGrant[]): string =>
   grants.map((grant) => `${subjectText(grant)} (${bindingText(grant)})`).join(', ');
 
-/** Names everybody who has all rights or can take them, apart from the administrators of cluster.yaml. */
+/** Names everybody who has all permissions or can take them, apart from the administrators of cluster.yaml. */
 export function administrators({ view: { desired }, grants }: ProductionInput): Verdict {
   if (grants === null) return NO_API;
   const others = otherAdministrators(desired, grants);
@@ -20,7 +20,7 @@ export function administrators({ view: { desired }, grants }: ProductionInput): 
   const [full, inEffect] = [others.filter(allowsEverything), others.filter((grant) => !allowsEverything(grant))];
   const found = [
     ...(full.length === 0 ? [] : [`others may do everything, too: ${named(full)}`]),
-    ...(inEffect.length === 0 ? [] : [`administrators in effect, who can take all rights: ${named(inEffect)}`]),
+    ...(inEffect.length === 0 ? [] : [`administrators in effect, who can take all permissions: ${named(inEffect)}`]),
   ].join('; ');
   // Many operators cannot work without the right to create pods in every namespace.
   if (full.length === 0 && inEffect.every(({ subject }) => subject.kind === 'ServiceAccount'))

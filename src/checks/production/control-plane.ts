@@ -35,7 +35,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
       if (length >= 3) return { is: 'met', found: `${length} control planes` };
       return {
         is: 'missing',
-        found: length === 1 ? 'one control plane: while it is away, nobody can change anything' : 'two control planes',
+        found: length === 1 ? 'one control plane: while it is down, nobody can change anything' : 'two control planes',
         next:
           config.spec.controlPlane?.endpoint === undefined
             ? 'make a new cluster with controlPlane.endpoint and three control planes; this one cannot get more'

@@ -23,7 +23,7 @@ export const peopleDemands: readonly DemandCheck[] = [
   {
     id: 'people.authorization',
     part: 'people',
-    demand: 'different rights for different people',
+    demand: 'different permissions for different people',
     judge: ({ config }) =>
       config.spec.access === undefined && config.spec.namespaces === undefined
         ? {
@@ -31,7 +31,7 @@ export const peopleDemands: readonly DemandCheck[] = [
             found: 'every kubeconfig that keelson writes is an administrator’s',
             next: 'namespaces: [{ name: shop, editors: [ci-shop], podSecurity: baseline }]',
           }
-        : { is: 'met', found: 'cluster.yaml says who may do what' },
+        : { is: 'met', found: 'cluster.yaml defines the role bindings' },
   },
   {
     id: 'people.admission',

@@ -11,7 +11,7 @@ const confines = (level: string | undefined): boolean => level === 'baseline' ||
 export function podSecurity({ view: { desired }, use, grants }: ProductionInput): Verdict {
   if (use === null || grants === null) return NO_API;
   const { namespaces = [], controlPlane } = desired.config.spec;
-  // A program with rights in the whole cluster is a matter for the demand for known administrators.
+  // A program with permissions in the whole cluster is a matter for the demand for known administrators.
   const editors = ordinaryGrants(desired, grants).filter(
     ({ power, subject, namespace }) =>
       power !== 'less' && (namespace !== undefined || subject.kind !== 'ServiceAccount'),

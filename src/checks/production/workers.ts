@@ -45,7 +45,7 @@ export const workerDemands: readonly DemandCheck[] = [
     demand: 'hardware that the workloads need',
     judge: () => ({
       is: 'yours',
-      found: 'keelson cannot know which pods need fast disks or graphics processors',
+      found: 'keelson cannot know which pods need fast disks or GPUs',
       next: 'mark such machines with labels and taints in hosts',
     }),
   },
@@ -64,7 +64,7 @@ function loadOf(workers: readonly NodeUse[]): (lost: NodeUse) => Room {
   return (lost) => ({ cpu: cpu(lost), memory: memory(lost) });
 }
 
-/** Judges the loss that hurts most. The node with the most memory need not be the one with the most processors. */
+/** Judges the loss that hurts most. The node with the most memory need not be the one with the most CPUs. */
 function enough({ nodes }: LiveUse): Verdict {
   const workers = nodes.filter(({ takesPods }) => takesPods);
   const without = loadOf(workers);
@@ -78,7 +78,7 @@ function enough({ nodes }: LiveUse): Verdict {
       next: 'hosts: add machines with roles: [worker]',
     };
   const { name, cpu, memory } = worst;
-  const found = `without ${name}, pods ask for ${memory} % of the memory that is left, and for ${cpu} % of the processors`;
+  const found = `without ${name}, pods ask for ${memory} % of the memory that is left, and for ${cpu} % of the CPUs`;
   if (Math.max(cpu, memory) <= 100) return { is: 'met', found };
   return { is: 'missing', found, next: 'hosts: add a machine with roles: [worker]' };
 }

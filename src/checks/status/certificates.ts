@@ -11,7 +11,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { type ParsedCertificate, tryParseCertificate } from '../../model/x509.ts';
 import type { Reply } from '../../ports/etcd-admin.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/certificates.ts';
 import { list, said, span } from '../text.ts';
 import { lostData } from './data.ts';
@@ -235,7 +235,7 @@ function lasting(ms: number): string {
  * reports expired certificates.
  */
 export const certificatesDamaged: StatusCheck = ({ view, plan }) => {
-  if (!isFounded(view.desired.cluster.phase)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase)) return [];
   return view.desired.members.flatMap(({ host }): Finding[] => {
     if (lostData(view, host) !== null) return [];
     const faults = certificateFaults(view, host).filter(({ is }) => is !== 'expired');

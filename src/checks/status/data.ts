@@ -1,7 +1,7 @@
 import type { HostFacts, View } from '../../facts/types.ts';
 import type { HostRecord } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { isBetween } from '../../state/set-aside-data.ts';
@@ -50,7 +50,7 @@ export function lostData(view: View, host: HostId): string | null {
   const data = view.facts.hosts.get(host)?.etcdData;
   if (!view.desired.members.some((member) => member.host === host) || isToJoin(view, host)) return null;
   if (data?.is !== 'known' || data.value.is === 'data' || formerDataDir(view, host) !== null) return null;
-  if (!isFounded(view.desired.cluster.phase) && recordedClusterId(view, host) === null) return null;
+  if (!isBootstrapped(view.desired.cluster.phase) && recordedClusterId(view, host) === null) return null;
   if (isBetween(view, host)) return 'a restore that is not finished has moved its data away';
   const { dataDir } = view.desired.config.spec.etcd;
   if (data.value.is === 'foreign') return `its data is gone: ${dataDir} contains something that is not from etcd`;

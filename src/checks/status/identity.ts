@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import { type EtcdPhase, isFounded } from '../../ports/vault.ts';
+import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
 import { list, said } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import type { StatusCheck } from './types.ts';
@@ -84,7 +84,7 @@ export const founding: StatusCheck = ({ view }) => {
 };
 
 const VAULT_OR_MACHINES =
-  'If there was a vault, put its folder back, or name it with --vault. Otherwise make the machines reachable: run keelson hosts trust, then keelson check.';
+  'If there was a vault, put its directory back, or name it with --vault. Otherwise make the machines reachable: run keelson hosts trust, then keelson check.';
 
 /** Matches the planner's refusals that describe a problem of the machines. Other refusals concern only the plan. */
 const STATE = /^safety\.(?:data-gone|all-data-gone|foreign-|machine-id|twin|vault-old|cluster-id)/;
@@ -151,7 +151,7 @@ export const unopened: StatusCheck = ({ view }) => {
 /** Finds members of a bootstrapped cluster that report another cluster id than the vault's. */
 export const clusterId: StatusCheck = ({ view, cluster }) => {
   const ours = view.desired.cluster.etcdClusterId;
-  if (ours === null || !isFounded(view.desired.cluster.phase)) return [];
+  if (ours === null || !isBootstrapped(view.desired.cluster.phase)) return [];
   const strangers = cluster.clusterIds.filter((id) => id !== ours);
   if (strangers.length === 0) return [];
   const message = `members belong to etcd cluster ${strangers.join(', ')}, but the vault has ${ours}`;

@@ -123,4 +123,4 @@ function withLoad(found: Finding, view: View): Finding {
 }
 
 const LESS_TO_DO =
-  'The machine is overloaded. Run top there to see what uses its processors, or add processors. Then run keelson status again.';
+  'The machine is overloaded. Run top there to see what uses its CPUs, or add CPUs. Then run keelson status again.';

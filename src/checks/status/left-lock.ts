@@ -26,7 +26,7 @@ export const leftLock: StatusCheck = ({ locks, now }) => {
       'warning',
       `${hosts} locked for ${days < 2 ? span(age) : plural(days, 'day')} by run ${run} (${who})${ended}`,
       {
-        action: `If that run is gone for good, run keelson unlock ${run}`,
+        action: `If that run has died, run keelson unlock ${run}`,
       },
     );
   });

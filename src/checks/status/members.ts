@@ -2,7 +2,7 @@ import type { EtcdEndpointFacts, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { list, plural, said } from '../text.ts';
 import { GO_ON, lostData } from './data.ts';
@@ -11,7 +11,7 @@ import type { MemberReport, ObservedCluster, StatusCheck, StatusInput } from './
 
 /** Whether silent members are reported individually. This requires that the cluster is bootstrapped, and that its members could be queried. */
 function running({ view, cluster }: StatusInput): boolean {
-  return cluster.asked && isFounded(view.desired.cluster.phase);
+  return cluster.asked && isBootstrapped(view.desired.cluster.phase);
 }
 
 /** Finds unhealthy members. A member is skipped if another finding reports its problem. */
@@ -127,7 +127,7 @@ function progress(member: MemberReport, leader: MemberReport | undefined): numbe
 /** Finds problems of quorum and leadership, and reports only the most serious one. */
 export const quorum: StatusCheck = ({ view, cluster }) => {
   const endpoints = view.facts.etcd.is === 'known' ? [...view.facts.etcd.value.endpoints.values()] : [];
-  if (!isFounded(view.desired.cluster.phase) || endpoints.length === 0) return [];
+  if (!isBootstrapped(view.desired.cluster.phase) || endpoints.length === 0) return [];
   const { healthy, needed, voters } = cluster.quorum;
   if (cluster.clusterIds.length > 1) {
     return [

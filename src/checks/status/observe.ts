@@ -4,7 +4,7 @@ import type { EtcdEndpointFacts, View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import type { EtcdFailure, EtcdMember } from '../../ports/etcd-admin.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { damageOf } from '../../state/lost-member.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isMember, isToJoin } from '../../state/new-member.ts';
@@ -45,7 +45,7 @@ export function observe(view: View): ObservedCluster {
     counted.filter((m) => m.role === 'voter' && m.health === health).length;
   const [healthy, unknown] = [having('healthy'), having('unknown')];
   // During the bootstrap, members that do not run yet are no problem.
-  const founded = isFounded(view.desired.cluster.phase);
+  const founded = isBootstrapped(view.desired.cluster.phase);
   const asked = answered.length > 0 || (endpoints.size > 0 && outOfReach < needed);
   return {
     asked,

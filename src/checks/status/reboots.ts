@@ -20,7 +20,7 @@ export const reboots: StatusCheck = ({ view, locks }) => {
   const left = view.desired.machines.flatMap(({ id }) => (machineFacts(view, id)?.bootId === boots[id] ? [id] : []));
   const what = left.length === 0 ? 'all its machines have booted' : `${list(left)} did not reboot yet`;
   const words = of === 'all' ? ' --all' : of === 'asked' ? '' : ` ${of.replaceAll(',', ' ')}`;
-  const action = `Run keelson reboot${words}: it goes on where it has stopped.`;
+  const action = `Run keelson reboot${words}: it resumes where it has stopped.`;
   return [
     ...asking,
     finding('status.reboot-left', 'info', `a reboot${requestAge(view, request)} was interrupted: ${what}`, { action }),

@@ -45,7 +45,7 @@ export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: 
     return [finding('status.rotation', 'info', `the rotation of etcd’s CA is being undone ${since}`, { action })];
   }
   const former = tryParseCertificate((pass === 'trust' ? caCertificate : rotation.other) ?? '');
-  const end = former === null ? '' : `; the former CA expires on ${former.notAfter.slice(0, 10)}`;
+  const end = former === null ? '' : `; the old CA expires on ${former.notAfter.slice(0, 10)}`;
   const number = NUMBERS[pass];
   const message = `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`;
   const endsSoon = now !== null && hasEnded(rotation.other, new Date(now.getTime() + WARNS_MS));

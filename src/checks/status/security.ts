@@ -10,7 +10,7 @@ function notListed(what: string): Finding {
   return finding('check.unknown', 'info', message, { action: 'Run keelson status again.' });
 }
 
-/** Finds administrators that cluster.yaml does not know. ServiceAccounts count only in keelson's own bindings, because many operators need such rights. */
+/** Finds administrators that cluster.yaml does not know. ServiceAccounts count only in keelson's own bindings, because many operators need such permissions. */
 export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) => {
   if (grants === null) return [notListed('the role bindings')];
   const isListed = grantedBy(desired.rights);

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { isUp } from '../../state/fact.ts';
 import { wrongNodeName } from '../../state/kubelet-flags.ts';
 import { presentMembers } from '../../state/new-member.ts';
@@ -17,7 +17,7 @@ import type { StatusCheck, StatusInput } from './types.ts';
 /** Finds machines on which the kubelet or containerd has stopped. The control plane itself notices this only after nearly a minute. */
 export const services: StatusCheck = (input) => {
   const { view, kubernetes } = input;
-  if (!isFounded(view.desired.cluster.phase)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase)) return [];
   const joined = kubernetes?.made === false ? [] : view.desired.nodes.filter(({ host }) => isNode(view, host));
   const hosts = new Set([...presentMembers(view), ...joined].map(({ host }) => host));
   return [...hosts].flatMap((host) => [...stoppedServices(input, host), ...nextBoot(view, host)]);

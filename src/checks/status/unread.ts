@@ -14,7 +14,7 @@ const NAMES: Readonly<Record<HostFactName, string>> = {
   images: 'its images',
   manifests: 'the etcd manifest of its kubeadm',
   etcdProcess: 'etcd’s process',
-  artefacts: 'the programs of the bundle',
+  artefacts: 'the binaries of the bundle',
   foundSoftware: 'programs in the place of those from the bundle',
   etcdData: 'etcd’s data',
   node: 'its part in Kubernetes',

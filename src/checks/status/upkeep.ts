@@ -2,7 +2,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type Drift, driftIn } from '../../plan/drift.ts';
 import type { PlanResult } from '../../plan/types.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
 import { list, plural, said } from '../text.ts';
 import { behind } from './behind.ts';
@@ -15,7 +15,7 @@ import type { StatusCheck } from './types.ts';
  */
 export const drift: StatusCheck = (input) => {
   const { view, plan, kubernetes } = input;
-  if (!isFounded(view.desired.cluster.phase)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase)) return [];
   // The steps of an upgrade are no drift: `status.behind` tells about them.
   const isTold = plan.ok && behind(input).length > 0;
   if (isTold && versionChangeOf(view) !== null) return [];

@@ -88,7 +88,7 @@ function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): 
   }
   if (discovery !== null)
     return { why: said(discovery), action: 'Run kubectl get apiservices, and repair those that are not available.' };
-  const start = 'Start the program that owns the finalizer, so that it can clean up. If that program is gone for good';
+  const start = 'Start the program that owns the finalizer, so that it can clean up. If that program was uninstalled';
   if (contentFinalizers !== null)
     return {
       why: `objects in it have finalizers: ${said(contentFinalizers.slice(contentFinalizers.indexOf(':') + 1))}`,

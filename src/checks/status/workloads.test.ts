@@ -68,10 +68,10 @@ it.each<[string, Seen, string[]]>([
   ['none is', { workloads: [dns(0)] }, ['error none of the 2 pods of coredns is ready']],
   ['CoreDNS is scaled down', { workloads: [{ ...dns(0), wanted: 0 }] }, ['warning CoreDNS is scaled to 0 replicas']],
   [
-    'administrators have no rights',
+    'administrators have no permissions',
     { lacking: ['ClusterRoleBinding kubeadm:cluster-admins'] },
     [
-      'error the ClusterRoleBinding kubeadm:cluster-admins is missing: admin.conf and the files from keelson kubeconfig have no rights',
+      'error the ClusterRoleBinding kubeadm:cluster-admins is missing: admin.conf and the files from keelson kubeconfig have no permissions',
     ],
   ],
   ['a node has none', { workloads: [proxy(3)] }, ['error kube-proxy is ready on 3 of 4 nodes']],

@@ -94,7 +94,7 @@ function missing({ desired, facts }: View): readonly Finding[] {
         finding(
           'status.workload',
           'error',
-          `the ClusterRoleBinding ${RIGHTS} is missing: admin.conf and the files from keelson kubeconfig have no rights`,
+          `the ClusterRoleBinding ${RIGHTS} is missing: admin.conf and the files from keelson kubeconfig have no permissions`,
           {
             action: `With the file of keelson kubeconfig --super-admin: kubectl create clusterrolebinding ${RIGHTS} --clusterrole=cluster-admin --group=${RIGHTS}.`,
           },

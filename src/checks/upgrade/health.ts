@@ -19,7 +19,7 @@ export const health: UpgradeCheck = ({ view, change }) => {
   const begun = mustGoOn(view, change);
   const severity = begun ? 'warning' : 'error';
   const action = begun
-    ? 'Run keelson apply: the interrupted upgrade goes on, and begins with this machine.'
+    ? 'Run keelson apply: the interrupted upgrade resumes, and begins with this machine.'
     : `If the machine was only busy, run the same command again. Otherwise write spec.kubernetesVersion: ${change.from} again and run keelson apply, which repairs it. Upgrade then.`;
   const members = view.desired.members.flatMap(({ host }) => {
     const why = isToJoin(view, host) ? null : memberHealth(view, host);

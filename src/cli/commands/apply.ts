@@ -54,7 +54,7 @@ export function namesTyped(session: Session): Pick<Asks, 'name'> {
 /** Asks the user to type the machine's name, because a removed machine cannot be added back with its data. */
 async function typeName(session: Session, host: HostId): Promise<true> {
   const prompter = session.ask(`--remove ${host}, and --yes`);
-  const question = `Type ${host} to apply this plan, and to take that machine out of the cluster for good`;
+  const question = `Type ${host} to apply this plan, and to take that machine out of the cluster permanently`;
   if (await isTyped(prompter, question, host)) return true;
   throw new KeelsonError('usage', `${host} was not typed`, { action: 'Nothing was changed.' });
 }

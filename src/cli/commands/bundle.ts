@@ -71,8 +71,8 @@ function reportLines(report: BundleReport): string[] {
     ...way.map(lineOf),
     lineOf(report),
     way.length === 0
-      ? `next: keelson init --bundle ${word(directory)}, or name the folder in spec.software.bundle`
-      : `next: write ${kubernetesVersion} into spec.kubernetesVersion, and this last folder into spec.software.bundle`,
+      ? `next: keelson init --bundle ${word(directory)}, or name the directory in spec.software.bundle`
+      : `next: write ${kubernetesVersion} into spec.kubernetesVersion, and this last directory into spec.software.bundle`,
   ];
 }
 

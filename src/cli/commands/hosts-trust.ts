@@ -105,7 +105,7 @@ async function mayReplace(
 ): Promise<void> {
   if (names.length === 0 || session.options.yes) return;
   const prompter = session.ask('--yes');
-  const question = `${which} ${names.join(', ')} gone for good? What it held is given up, and the one that answers now takes its place.`;
+  const question = `${which} ${names.join(', ')} permanently lost? What it held is given up, and the one that answers now takes its place.`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'nothing was recorded', {
       action:

@@ -70,7 +70,7 @@ async function answersOf(session: Session, given: Given): Promise<ClusterAnswers
     ...(word(given.bundle) === undefined ? {} : { bundle: word(given.bundle) ?? '' }),
   } as const;
   const complete = name !== undefined && machines;
-  // If answers are missing, `askRest` also asks for the bundle's folder. So a missing folder is no error in that case.
+  // If answers are missing, `askRest` also asks for the bundle's directory. So a missing folder is no error in that case.
   if (complete || preset.source !== 'bundle') checkBundle(preset.source, word(given.bundle));
   if (!complete) return askRest(session, { name, hosts, machines }, preset, given);
   checkVirtualIp(hosts, word(given.virtualIp));

@@ -86,7 +86,7 @@ async function renderManifests(
     ...(options.founded
       ? []
       : [
-          `      when all members are ready: ${nextCommand(session.options, 'apply')}, so that a lost volume never founds a second cluster`,
+          `      when all members are ready: ${nextCommand(session.options, 'apply')}, so that a lost volume never bootstraps a second cluster`,
         ]),
     ...(report.secrets.length === 0
       ? []
@@ -94,7 +94,7 @@ async function renderManifests(
     ...(report.role === null
       ? []
       : [
-          `The rights that keelson needs are in ${join(report.directory, report.role.file)}. To give them to somebody:`,
+          `The permissions that keelson needs are in ${join(report.directory, report.role.file)}. To give them to somebody:`,
           `      kubectl create rolebinding ${report.role.name} --role=${report.role.name} --user=NAME --namespace=${config.metadata.namespace}`,
         ]),
   ]);

@@ -40,7 +40,7 @@ export function checkName(given: string | null, cluster: string): void {
 export async function askName(
   session: Session,
   cluster: string,
-  what = 'This removes etcd’s data and keys for good.',
+  what = 'This removes etcd’s data and keys permanently.',
 ): Promise<void> {
   const prompter = session.ask(`--confirm ${cluster}`);
   const question = `${what} Type the cluster’s name (${cluster}) to go on`;

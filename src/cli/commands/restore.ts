@@ -95,7 +95,7 @@ async function trustMachines(session: Session, open: TargetOptions, isUnpacked: 
       'host.key-changed',
       `the vault has other host keys for ${list(changed.map(({ host, place }) => host ?? place))}`,
       {
-        action: `If the former machines are permanently lost, run ${nextCommand(session.options, 'hosts trust --replace-all')}. Then run the same command again.`,
+        action: `If the old machines are permanently lost, run ${nextCommand(session.options, 'hosts trust --replace-all')}. Then run the same command again.`,
       },
     );
   const { scan, recorded } = await trustHosts(session, open, all, true);

@@ -85,7 +85,7 @@ async function rotateVault(session: Session, hasMore: boolean): Promise<number> 
   await session.print(document('VaultSealed', report), () => [
     `The secrets in ${report.folder} have fresh keys. These can open them:`,
     ...report.recipients.map((recipient) => `  ${recipient}`),
-    'Old copies of the folder can still be opened by everybody who could before.',
+    'Old copies of the directory can still be opened by everybody who could before.',
   ]);
   return 0;
 }

@@ -9,7 +9,7 @@ export interface Candidate {
 
 export interface Completion {
   candidates: readonly Candidate[];
-  /** Whether the shell should also offer file names or folder names. */
+  /** Whether the shell should also offer file names or directory names. */
   also: 'files' | 'folders' | 'nothing';
 }
 

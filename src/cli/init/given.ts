@@ -12,7 +12,7 @@ export const SOURCES = ['packages', 'bundle', 'preinstalled'] as const;
 /** Throws if `--source bundle` is given without `--bundle`, or if `--bundle` is given with another source. */
 export function checkBundle(source: ClusterAnswers['source'], bundle: string | undefined): void {
   if (source === 'bundle' && bundle === undefined)
-    throw new KeelsonError('usage', '--source bundle needs --bundle DIR, the folder of the bundle', {
+    throw new KeelsonError('usage', '--source bundle needs --bundle DIR, the directory of the bundle', {
       action: 'Give --bundle DIR, or another --source: packages, preinstalled.',
     });
   if (source !== 'bundle' && bundle !== undefined)

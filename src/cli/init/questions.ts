@@ -98,13 +98,13 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     await ask('--user', 'SSH login name on the machines', preset.user, (user) => ({ user }));
   if (given.source === undefined) {
     const among = SOURCES.join(', ');
-    await ask('--source', `Where programs come from: ${among}`, preset.source, (answer) => {
+    await ask('--source', `Where the software comes from: ${among}`, preset.source, (answer) => {
       const chosen = source(answer);
       if (chosen === undefined) throw new Error(`Write one of ${among}`);
       return { source: chosen };
     });
   }
   if (answers.source === 'bundle' && given.bundle === undefined)
-    await ask('--bundle', 'Folder of the bundle', './bundle', (bundle) => ({ bundle }));
+    await ask('--bundle', 'Directory of the bundle', './bundle', (bundle) => ({ bundle }));
   return answers;
 }

@@ -169,7 +169,7 @@ const Pods = z
           .meta({ description: 'What a member may use at most.', examples: [{ memory: '4Gi' }] }),
       })
       .prefault({ requests: { cpu: '200m', memory: '512Mi' } })
-      .meta({ description: 'Processors and memory of each member.' }),
+      .meta({ description: 'CPU and memory of each member.' }),
     user: wholeNumber(1, 2 ** 31 - 1)
       .optional()
       .meta({

@@ -56,14 +56,14 @@ const Login = z
   })
   .meta({
     description:
-      'The company’s login, by OpenID Connect. Its people are `login:NAME` here and in Kubernetes, and its groups `group:NAME`. Tokens may have any asymmetric signature, such as ES256, if `ca`, `requiredClaims` or `spec.hardening` is set; otherwise only RS256.',
+      'Single sign-on by OpenID Connect (OIDC). Its people are `login:NAME` here and in Kubernetes, and its groups `group:NAME`. Tokens may have any asymmetric signature, such as ES256, if `ca`, `requiredClaims` or `spec.hardening` is set; otherwise only RS256.',
   });
 
-/** The cluster-wide access rights of users and groups. */
+/** The cluster-wide access permissions of users and groups. */
 export const Access = z
   .strictObject({
     login: Login.optional(),
-    admins: subjects('Who may do everything: Kubernetes’ role `cluster-admin`.', ['oncall']),
+    admins: subjects('The administrators, with Kubernetes’ role `cluster-admin`.', ['oncall']),
     editors: subjects(
       'Who may change what runs in every namespace: the role `edit`. They are administrators in effect, because they can read Secrets and run privileged pods in kube-system.',
       ['ci'],
@@ -72,14 +72,14 @@ export const Access = z
   })
   .meta({
     description:
-      'Who may do what everywhere. A plain name is a person or program with a certificate of `keelson kubeconfig --user`; `group:NAME` and `login:NAME` come from the company’s login. Who is no longer named loses his rights with the next apply.',
+      'Role bindings (RBAC) for the whole cluster. A plain name is a person or program with a certificate of `keelson kubeconfig --user`; `group:NAME` and `login:NAME` come from OIDC. A name that is removed loses its permissions with the next apply.',
   });
 
 const room = byteQuantity({ min: '1Mi', max: '8000T' });
 
 const Quota = z
   .strictObject({
-    cpu: processors.optional().meta({ description: 'Processors that all pods may ask for together.', examples: [40] }),
+    cpu: processors.optional().meta({ description: 'CPUs that all pods may ask for together.', examples: [40] }),
     memory: room.optional().meta({ description: 'Memory that all pods may ask for together.', examples: ['160Gi'] }),
     storage: room.optional().meta({ description: 'Storage that all claims may ask for together.', examples: ['2Ti'] }),
     pods: wholeNumber(0, 1_000_000)
@@ -87,17 +87,16 @@ const Quota = z
       .meta({ description: 'Number of pods.', examples: [200] }),
   })
   .meta({
-    description:
-      'What the namespace may use. A container that asks for no processor or memory counts with 100m and 128Mi.',
+    description: 'What the namespace may use. A container that asks for no CPU or memory counts with 100m and 128Mi.',
   });
 
-/** A namespace with its access rights and its resource quota. */
+/** A namespace with its access permissions and its resource quota. */
 export const Namespace = z.strictObject({
   name: dnsLabel.meta({
     description: 'Name of the namespace. `apply` makes it, and never deletes it.',
     examples: ['shop'],
   }),
-  admins: subjects('Who may do everything in it, also give others rights: the role `admin`.', ['shop-lead']),
+  admins: subjects('The namespace’s administrators, who may also grant permissions: the role `admin`.', ['shop-lead']),
   editors: subjects('Who may change what runs in it: the role `edit`.', ['ci-shop']),
   viewers: subjects('Who may see everything in it but Secrets: the role `view`.', ['auditor']),
   quota: Quota.optional(),

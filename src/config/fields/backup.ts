@@ -30,7 +30,8 @@ const schedule = backupSchedule.meta({
 /** The fields that give the location of a remote backup target. */
 const remote = {
   url: sshFolder.optional().meta({
-    description: 'With `kind: ssh`: user, server and folder, as scp takes them, or as ssh://USER@SERVER:PORT/FOLDER.',
+    description:
+      'With `kind: ssh`: user, server and directory, as scp takes them, or as ssh://USER@SERVER:PORT/FOLDER.',
     examples: ['backup@10.0.0.9:/srv/etcd'],
   }),
   endpoint: backupEndpoint.optional().meta({
@@ -39,7 +40,7 @@ const remote = {
   }),
   bucket: backupBucket.optional().meta({ description: 'With `kind: s3`: the bucket.', examples: ['etcd'] }),
   prefix: backupPrefix.optional().meta({
-    description: 'With `kind: s3`: the folder in the bucket.',
+    description: 'With `kind: s3`: the directory in the bucket.',
     examples: ['lab/'],
   }),
   region: backupRegion.optional().meta({

@@ -4,7 +4,7 @@ import { byteQuantity, operatorPath } from './grammar.ts';
 
 /** The volume in which a component finds the files of `controlPlane.files`. */
 export const FILES_VOLUME = { name: 'keelson-files', mountPath: '/etc/kubernetes/files' } as const;
-/** The volume into which the API server writes its audit log. The folder has the same path on the machine. */
+/** The volume into which the API server writes its audit log. The directory has the same path on the machine. */
 export const AUDIT_VOLUME = { name: 'keelson-audit', mountPath: '/var/log/kubernetes/audit' } as const;
 
 const fileName = z

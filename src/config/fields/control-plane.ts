@@ -69,7 +69,7 @@ const extraVolumes = (of: ControlPlaneComponentName) =>
     )
     .default([])
     .meta({
-      description: 'Folders and files of the machine that the container sees: what a flag names must be mounted.',
+      description: 'Directories and files of the machine that the container sees: what a flag names must be mounted.',
       examples: [
         [{ name: 'audit', hostPath: '/var/log/kubernetes', mountPath: '/var/log/kubernetes', readOnly: false }],
       ],

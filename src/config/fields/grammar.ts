@@ -49,7 +49,7 @@ const NAME =
   '(?!\\.{1,2}(?:/|$))[\\p{L}\\p{M}\\p{N}_.@+][\\p{L}\\p{M}\\p{N}_.@+=,:-]*(?: +[\\p{L}\\p{M}\\p{N}_.@+=,:-]+)*';
 const HOST_PATH = '(?:/[A-Za-z0-9_][A-Za-z0-9_.-]*)+';
 
-/** A DNS label by RFC 1123. It is valid as the name of a Kubernetes node, and safe as the name of a folder. */
+/** A DNS label by RFC 1123. It is valid as the name of a Kubernetes node, and safe as the name of a directory. */
 export const dnsLabel = text(
   new RegExp(`^${LABEL}$`),
   'is not a DNS label',
@@ -166,10 +166,10 @@ export const backupSchedule = text(/^[\x20-\x7e]+$/, 'is not a schedule', 'write
   },
 );
 
-/** A folder on an SSH server, in the notation of scp or as a URL. */
+/** A directory on an SSH server, in the notation of scp or as a URL. */
 export const sshFolder = text(
   new RegExp(`^(?:${USER}@${HOST}:|ssh://${USER}@${HOST}${PORT}(?=/))${HOST_PATH}/?$`),
-  'is not a folder on an SSH server',
+  'is not a directory on an SSH server',
   'write user, server and an absolute path, such as backup@10.0.0.9:/srv/etcd, or ssh://backup@10.0.0.9:2222/srv/etcd',
 );
 
@@ -195,7 +195,7 @@ export const backupRegion = text(
 
 export const backupPrefix = text(
   /^[A-Za-z0-9_][A-Za-z0-9_.-]*(?:\/[A-Za-z0-9_][A-Za-z0-9_.-]*)*\/?$/,
-  'is not a folder in a bucket',
+  'is not a directory in a bucket',
   'write it without a slash in front, with letters, digits, dots, dashes and underscores',
 );
 
@@ -592,7 +592,7 @@ export const issuerTerm = text(
   'use letters, digits and _ . : / @ -',
 );
 
-const notProcessors = said('is not a number of processors', 'write 40, 0.5 or 500m');
+const notProcessors = said('is not a number of CPUs', 'write 40, 0.5 or 500m');
 
 /** A number of CPUs in the notation of Kubernetes: `40`, `0.5`, `500m`. */
 export const processors = z

@@ -3,7 +3,7 @@ import { type Fields, isMap } from '../../model/fields.ts';
 import { documentProblems } from '../yaml/yaml-problems.ts';
 import { reservedKubeletFields } from './reserved-fields.ts';
 
-/** A file in the folder that kubeadm gets as `patches.directory`. */
+/** A file in the directory that kubeadm gets as `patches.directory`. */
 export interface PatchFile {
   /** The name of the file: `kube-apiserver0+merge.yaml`. */
   name: string;

@@ -9,7 +9,7 @@ interface ReservedVolume {
 const withCertificates = ['apiServer', 'controllerManager'] as const;
 
 /**
- * Volumes in kubeadm's own manifests, some of which kubeadm adds only when the machine has the folder. Users may not reuse their names or paths: a volume with
+ * Volumes in kubeadm's own manifests, some of which kubeadm adds only when the machine has the directory. Users may not reuse their names or paths: a volume with
  * the same name would replace kubeadm's, and the kubelet refuses two volumes at the same path.
  * https://github.com/kubernetes/kubernetes/blob/v1.36.3/cmd/kubeadm/app/phases/controlplane/volumes.go
  */

@@ -40,7 +40,7 @@ export const loginNeeded: ConfigRule = (draft) => {
           : {
               code: 'config.access' as const,
               path: [...path, role, index],
-              message: `${quote(name)} comes from the company’s login, and cluster.yaml names none`,
+              message: `${quote(name)} comes from OIDC, and cluster.yaml has no login`,
               action:
                 'add spec.access.login with its issuer and client, or write a plain name, which gets a certificate',
             },

@@ -59,7 +59,7 @@ export const backupPlaces: ConfigRule = ({ spec }) => {
           code,
           path: [...path, 'path'],
           message: 'is in etcd’s own data directory',
-          action: 'name a folder on another disk, which all machines of etcd mount',
+          action: 'name a directory on another disk, which all machines of etcd mount',
         },
       ];
     return [];

@@ -22,7 +22,7 @@ const required: readonly Required[] = [
     flag: 'authorization-mode',
     has: ['Node', 'RBAC'],
     lacks: ['AlwaysAllow', 'AlwaysDeny'],
-    why: 'would give everybody all rights, or take the rights of nodes away',
+    why: 'would give everybody all permissions, or take the permissions of nodes away',
   },
   {
     of: 'apiServer',

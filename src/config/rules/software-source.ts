@@ -12,7 +12,7 @@ export const softwareSource: ConfigRule = (draft) => {
   const code = 'config.software-source';
   const found = [];
   if (source === 'bundle' && !('bundle' in software)) {
-    const action = 'add bundle: with the path of the folder';
+    const action = 'add bundle: with the path of the directory';
     found.push({ code, path: [...path, 'source'], message: 'is bundle, but no bundle is named', action } as const);
   }
   for (const [field, owner] of [

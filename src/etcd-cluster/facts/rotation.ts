@@ -9,7 +9,7 @@ import { isReady } from './conditions.ts';
 import { memberEndpoint } from './members.ts';
 import type { OldTrust } from './trust.ts';
 
-/** What new connections to one TLS port of a ready member have shown. */
+/** The results of test connections to one TLS port of a ready member. */
 export interface PortFact {
   pod: string;
   port: number;

@@ -5,7 +5,7 @@ import type { SetLeaf } from '../render/certificates.ts';
 import { podNames } from '../render/names.ts';
 import { sameForm, wantedForm } from '../render/tls-form.ts';
 import { haveFormerCa, isTrustCut, outdatedLeaves, ownLeaves, replacedLeaves } from '../state/certificates.ts';
-import { afterFounding, failedFounding, foundingEndsNow } from '../state/founding.ts';
+import { afterBootstrap, failedBootstrap, foundingEndsNow } from '../state/founding.ts';
 import {
   areTakenAway,
   hasNewSettings,
@@ -67,7 +67,7 @@ function candidates(view: SetView): Candidate[] {
   ];
 }
 
-/** Returns the steps that apply the StatefulSet and what it needs. They restart no member of a founded etcd. */
+/** Returns the steps that apply the StatefulSet and what it needs. They restart no member of a running etcd. */
 function objectSteps(view: SetView): Candidate[] {
   const { desired } = view;
   // Backups come last, because they need the members' final TLS settings.
@@ -83,13 +83,13 @@ function objectSteps(view: SetView): Candidate[] {
       : []),
     ...ownLeaves(view).map(issued),
     trust,
-    { step: setBegunAnew, params: {}, why: 'the founding has failed, and etcd.yaml was changed since' },
+    { step: setBegunAnew, params: {}, why: 'the bootstrap has failed, and etcd.yaml was changed since' },
     // A failed bootstrap loses its StatefulSet in the step before, even if the StatefulSet already has the new settings.
-    { ...object(set, 'it makes the members'), view: failedFounding(view) === null ? view : withoutSet(view) },
+    { ...object(set, 'it makes the members'), view: failedBootstrap(view) === null ? view : withoutSet(view) },
   ];
 }
 
-/** Returns the steps that change the members of a founded etcd, one at a time. */
+/** Returns the steps that change the members of a running etcd, one at a time. */
 function memberSteps(view: SetView): Candidate[] {
   const { desired } = view;
   const pods = podNames(desired.config);
@@ -211,7 +211,7 @@ export function planSet(view: SetView, config: Digest, now: string): PlanResult 
   const refusals = setRefusals(view);
   if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
   const ending = foundingEndsNow(view) ? [{ ...foundingEnds, view }] : [];
-  const then = ending.length > 0 ? afterFounding(view) : view;
+  const then = ending.length > 0 ? afterBootstrap(view) : view;
   const first = neededFirst(then);
   const isLast =
     first.length === 0 && sameForm(view.desired.tls, wantedForm(view.desired.config)) && !haveFormerCa(view);

@@ -69,7 +69,7 @@ const nodesGone: Refusal = (view) => {
       ? (['set.volumes-gone', `${reset}. If this etcd had data, restore a backup by its name`] as const)
       : (['set.quorum-lost', `restore a backup. Only if this etcd has never had data, ${reset}`] as const);
   return [
-    finding(code, 'error', message, { action: `Bring the nodes back. If they are gone for good, ${otherwise}.` }),
+    finding(code, 'error', message, { action: `Bring the nodes back. If they are permanently lost, ${otherwise}.` }),
   ];
 };
 
@@ -116,7 +116,7 @@ export const oldVault: Refusal = (view) => {
   });
   if (ahead === undefined) return [];
   const message = `Secret ${ahead.secret} has other CAs than this copy of the vault says: the CA was rotated after the copy was made`;
-  return [finding('safety.vault-old', 'error', message, { action: 'Take the newest copy of the vault folder.' })];
+  return [finding('safety.vault-old', 'error', message, { action: 'Take the newest copy of the vault directory.' })];
 };
 
 /** Refuses to leave keelson's CA in the middle of its rotation, when members may not trust the same CAs. */

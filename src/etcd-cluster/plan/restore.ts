@@ -14,7 +14,7 @@ export interface SetRestore {
   /** The time at which the restore was requested. It distinguishes this restore from an interrupted one. */
   at: string;
   /**
-   * The folder into which a reset would have archived the vault of the backup's cluster. If the folder exists (`isThere`), this etcd is that cluster's
+   * The directory into which a reset would have archived the vault of the backup's cluster. If the directory exists (`isThere`), this etcd is that cluster's
    * successor and may restore its backups.
    */
   retired?: { folder: string; isThere: boolean };
@@ -30,7 +30,7 @@ export function planSetRestore(view: SetView, config: Digest, now: string, resto
   const { file, bytes, createdAt, revision } = backup;
   const params = { file, bytes: String(bytes), createdAt, revision, token: at };
   const intent = { kind: 'restore', backup, destroyed: [] } as const;
-  const candidates = [{ step: setRestored, params, why: 'all members begin anew together' }];
+  const candidates = [{ step: setRestored, params, why: 'all members are created again together' }];
   const warnings = [finding('restore.loses', 'warning', `everything that was written since ${createdAt} is lost`)];
   return { ...sealed(view, candidates, intent, config, now), warnings };
 }

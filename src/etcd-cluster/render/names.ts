@@ -1,6 +1,6 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { Speech } from './tls-form.ts';
+import type { TlsMode } from './tls-form.ts';
 
 export const ports = { client: 2379, peer: 2380, metrics: 8080 } as const;
 
@@ -44,7 +44,7 @@ export function claimsOf(claims: readonly KubeObject[], pod: string): KubeObject
 }
 
 /** Returns the URL at which other members reach this member. Pods in the same namespace can resolve the short name. */
-export function peerUrl({ metadata }: Pick<EtcdClusterConfig, 'metadata'>, pod: string, peers: Speech): string {
+export function peerUrl({ metadata }: Pick<EtcdClusterConfig, 'metadata'>, pod: string, peers: TlsMode): string {
   return `${peers === 'tls' ? 'https' : 'http'}://${pod}.${metadata.name}:${ports.peer}`;
 }
 

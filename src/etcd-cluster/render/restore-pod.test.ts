@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Returns the commands of both containers with a shell, with the pod's paths below this test's folder. */
+/** Returns the commands of both containers with a shell, with the pod's paths below this test's directory. */
 function commandsOf(hasLogVolume: boolean): { receive: string[]; replace: string[] } {
   const spec = '{ version: v3.6.8, storage: { size: 8Gi } }';
   const text = `apiVersion: keelson.dev/v1alpha1\nkind: EtcdCluster\nmetadata: { name: etcd }\nspec: ${spec}\n`;

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { shellFile } from '../../model/shell-file.ts';
 import { metadataOf, peerUrl } from './names.ts';
 import { imageOf, membersSecurity } from './stateful-set.ts';
-import type { Speech } from './tls-form.ts';
+import type { TlsMode } from './tls-form.ts';
 import { toolContainer, toolMetadata } from './tool-container.ts';
 
 /** The container that receives the snapshot, and the path where it expects the file. */
@@ -16,7 +16,7 @@ export interface RestoredMember {
   pod: string;
   /** All members of the restored cluster. */
   all: readonly string[];
-  peers: Speech;
+  peers: TlsMode;
   /** Whether the write-ahead log has a separate volume. */
   hasLogVolume: boolean;
   token: string;

@@ -3,13 +3,13 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { quantityText } from '../../model/quantity.ts';
 import { bootstrapKeys } from './bootstrap.ts';
 import { metadataOf, namesOf, ports, selector } from './names.ts';
-import { ETCD, issuersNote, type Speech, type TlsForm } from './tls-form.ts';
+import { ETCD, issuersNote, type TlsForm, type TlsMode } from './tls-form.ts';
 
 /** The annotation that records etcd's version. It is needed because an image tag may not contain the version. */
 export const VERSION = 'keelson.dev/etcd-version';
 const IMAGE_REPOSITORY = 'quay.io/coreos/etcd';
 const CERTIFICATES = '/etc/etcd/certs';
-/** The folder with the client certificate in pods. */
+/** The directory with the client certificate in pods. */
 export const CLIENT_CERTIFICATES = `${CERTIFICATES}/client`;
 /** The default user id of the members, which also owns their volumes. It has no user name. */
 const USER = 65532;
@@ -174,7 +174,7 @@ function environment(config: EtcdClusterConfig, { clients }: TlsForm): Record<st
 }
 
 /** Returns the items when the port uses certificates, otherwise an empty list. */
-function withTls<T>(speech: Speech, ...items: readonly T[]): readonly T[] {
+function withTls<T>(speech: TlsMode, ...items: readonly T[]): readonly T[] {
   return speech === 'plain' ? [] : items;
 }
 

@@ -8,12 +8,12 @@ import { namesOf } from './names.ts';
  * On the client port, `both` means that clients can connect with or without TLS. On the peer port, `both` means that a member listens without TLS, but has a
  * certificate with which it can connect to members that require TLS.
  */
-export type Speech = 'plain' | 'both' | 'tls';
+export type TlsMode = 'plain' | 'both' | 'tls';
 
 /** The members' TLS settings at one moment: the mode of each port, and the issuers. */
 export interface TlsForm {
-  clients: Speech;
-  peers: Speech;
+  clients: TlsMode;
+  peers: TlsMode;
   /**
    * The issuers of the certificates, such as `Issuer/etcd-ca` or `keelson`; empty without TLS. The first one issues the members' certificates. The second one,
    * if any, is only trusted. The same issuer is listed twice while its CA is being replaced.
@@ -57,7 +57,7 @@ function issuerOf(config: EtcdClusterConfig): string {
   return issuer === 'certManager' ? `Issuer/${namesOf(config).ca.name}` : `${issuer.kind}/${issuer.name}`;
 }
 
-function speech(isOn: boolean): Speech {
+function speech(isOn: boolean): TlsMode {
   return isOn ? 'tls' : 'plain';
 }
 
@@ -97,7 +97,7 @@ export function presentForm(ofSet: TlsForm, ofPods: readonly TlsForm[]): TlsForm
 
 /** Whether members with these two TLS settings can connect to each other, and serve the same clients. */
 function areCompatible(one: TlsForm, other: TlsForm): boolean {
-  const speak = (a: Speech, b: Speech) => a === b || a === 'both' || b === 'both';
+  const speak = (a: TlsMode, b: TlsMode) => a === b || a === 'both' || b === 'both';
   // Whether the first member trusts the second member's certificate. A member trusts all issuers in its list, and has its own certificate from the first of
   // them.
   const trusts = ({ issuers }: TlsForm, { issuers: [issuer] }: TlsForm) =>
@@ -130,7 +130,7 @@ function nextIssuers(now: readonly string[], [wanted]: readonly string[], isCaNe
   return other === wanted ? [wanted, present] : [present, wanted];
 }
 
-function between(now: Speech, wanted: Speech): Speech {
+function between(now: TlsMode, wanted: TlsMode): TlsMode {
   return now === wanted || now === 'both' ? wanted : 'both';
 }
 

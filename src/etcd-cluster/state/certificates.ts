@@ -49,7 +49,7 @@ function normalIp(text: string): string {
   return ip === null ? text : formatIp(ip);
 }
 
-/** Whether members reject each other's certificates: the issuer has a new CA, and some members trust only the former one. */
+/** Whether members reject each other's certificates: the issuer has a new CA, and some members trust only the old one. */
 export function refuseOneAnother(view: SetView): boolean {
   return setFacts(view).oldTrust.some(({ refuses }) => refuses.includes('peers'));
 }
@@ -68,7 +68,7 @@ export function haveFormerCa(view: SetView): boolean {
   return tls.issuers[0] === `Issuer/${namesOf(config).ca.name}` && isCaNew(config, setFacts(view).secrets);
 }
 
-/** Returns the certificates that the former CA has issued, while members trust both CAs. None if the issuer has got a third CA, which no member trusts. */
+/** Returns the certificates that the old CA has issued, while members trust both CAs. None if the issuer has got a third CA, which no member trusts. */
 export function outdatedLeaves(view: SetView): readonly SetLeaf[] {
   const { config, tls } = view.desired;
   const { secrets } = setFacts(view);

@@ -7,7 +7,7 @@ import { findsItsLog } from './settings.ts';
 /** The volume claims of one bootstrap are assumed to be created within this time of each other. */
 const TOGETHER_MS = 60_000;
 
-interface FailedFounding {
+interface FailedBootstrap {
   /** The claims whose volumes have never had data. Claims without a volume come last. */
   empty: readonly KubeObject[];
   /** Whether members may already have data, although etcd.yaml now describes a different set of members. */
@@ -43,7 +43,7 @@ function isOutdated(view: SetView): boolean {
 }
 
 /** Returns the view as it is once the bootstrap is marked as complete. */
-export function afterFounding(view: SetView): SetView {
+export function afterBootstrap(view: SetView): SetView {
   const bootstrap = `ConfigMap ${namesOf(view.desired.config).bootstrap}`;
   const objects = view.desired.objects.filter((object) => keyOf(object) !== bootstrap);
   return { ...view, desired: { ...view.desired, founded: true, objects } };
@@ -53,7 +53,7 @@ export function afterFounding(view: SetView): SetView {
  * Detects an unfinished bootstrap that cannot finish because etcd.yaml has changed in the meantime. Returns its leftovers; null when there is no such
  * bootstrap.
  */
-export function failedFounding(view: SetView): FailedFounding | null {
+export function failedBootstrap(view: SetView): FailedBootstrap | null {
   const { live } = statefulSetIn(view);
   const { claims, pods } = setFacts(view);
   if (view.desired.founded || hasBegun(view)) return null;

@@ -4,7 +4,7 @@ import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { readPods, type SetView } from '../facts/view.ts';
-import { failedFounding } from '../state/founding.ts';
+import { failedBootstrap } from '../state/founding.ts';
 import { statefulSetIn } from '../state/set.ts';
 import { removeObject } from './writes.ts';
 
@@ -21,10 +21,10 @@ export const setBegunAnew = defineStep<Record<string, never>, Readonly<Record<st
   attempts: 3,
   settleMs: 60_000,
   parse: noParams,
-  title: () => 'begin the founding anew, with the settings of now',
+  title: () => 'restart the bootstrap, with the current settings',
   reads: () => ['kube'],
   judge: (_params, view): Check => {
-    const failed = failedFounding(view);
+    const failed = failedBootstrap(view);
     if (failed === null) return { is: 'satisfied' };
     const { name } = view.desired.config.metadata;
     if (failed.mayHoldData) {
@@ -45,7 +45,7 @@ export const setBegunAnew = defineStep<Record<string, never>, Readonly<Record<st
   },
   apply: async (_params, world, view, on) => {
     const { live } = statefulSetIn(view);
-    const { empty = [] } = failedFounding(view) ?? {};
+    const { empty = [] } = failedBootstrap(view) ?? {};
     if (live !== null) await removeObject(world, on, live);
     const wait = { withinMs: GONE_MS, everyMs: POLL_MS, mayStop: false };
     const why = await waitUntil(world, wait, async () => {

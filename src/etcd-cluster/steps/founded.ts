@@ -11,7 +11,7 @@ export const setFounded = defineStep<Record<string, never>, Readonly<Record<stri
   attempts: 5,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'let no member start without data from now on',
+  title: () => 'forbid members to start without data',
   reads: () => ['kube'],
   judge: (_params, { desired: { founded, config } }): Check => {
     const { name } = foundedObject(config, 'none').metadata;

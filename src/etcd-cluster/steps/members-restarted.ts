@@ -28,7 +28,7 @@ import { removeObject } from './writes.ts';
 /**
  * Gives the new settings to stopped members that a rolling update would never reach. `pods` lists them, separated by commas. The step stops no member that serves.
  *
- * A lower partition would also restart the members above these. So the StatefulSet is made anew: the controller then forgets the former settings, and creates
+ * A lower partition would also restart the members above these. So the StatefulSet is created again: the controller then forgets the old settings, and creates
  * every missing pod with the new ones.
  */
 export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, SetView>({

@@ -42,7 +42,7 @@ export const setObject = defineStep<{ object: string }, { object: string }, SetV
       is: 'needed',
       title: change.summary,
       changes: [change],
-      ...(fact.anew ? { effect: 'It is made anew, because its volumes cannot be changed. The pods stay.' } : {}),
+      ...(fact.anew ? { effect: 'It is created again, because its volumes cannot be changed. The pods stay.' } : {}),
       ...(fact.live?.kind === 'StatefulSet' ? effectOf(view, fact.live) : {}),
     };
   },

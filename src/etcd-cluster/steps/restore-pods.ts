@@ -65,11 +65,11 @@ export async function proveRestore(
       const wait = { withinMs: TRIAL_MS, mayStop: true };
       await untilPod(world, on, trial, wait, async (pod) => {
         const why = hasEnded(pod) ? null : whyWaiting(pod);
-        return why === null || (nodeName !== undefined && lacksRoom(why)) ? null : `it waits: ${why}`;
+        return why === null || (nodeName !== undefined && lacksSpace(why)) ? null : `it waits: ${why}`;
       });
     } catch (error) {
       if (!(error instanceof KeelsonError) || error.code !== 'kube.refused') throw error;
-      if (!lacksRoom(error.message)) throw new KeelsonError('set.restore-pod', error.message, { cause: error });
+      if (!lacksSpace(error.message)) throw new KeelsonError('set.restore-pod', error.message, { cause: error });
     } finally {
       await removePod(world, on, trial);
     }
@@ -81,7 +81,7 @@ export async function proveRestore(
  * needs less than a member. A quota error hides no other error, because the API server checks the quota last. The text is matched because neither the quota nor
  * the scheduler gives an error code.
  */
-function lacksRoom(said: string): boolean {
+function lacksSpace(said: string): boolean {
   return /exceeded quota|Insufficient (?:cpu|memory|ephemeral-storage)|Too many pods/.test(said);
 }
 

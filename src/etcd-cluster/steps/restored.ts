@@ -52,7 +52,7 @@ export const setRestored = defineStep<Params, Params, SetView>({
       if (typeof value !== 'string') throw new KeelsonError('internal', 'a planned restore does not name its backup');
     return { file, bytes, createdAt, revision, token } as Params;
   },
-  title: ({ createdAt }) => `bring back the data of ${createdAt}`,
+  title: ({ createdAt }) => `restore the data of ${createdAt}`,
   reads: () => ['kube'],
   judge: ({ token }, view): Check => {
     const members = membersToRestore(view);

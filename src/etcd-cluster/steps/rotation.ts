@@ -10,12 +10,12 @@ import { setFacts } from '../state/set.ts';
 
 type None = Record<string, never>;
 
-/** What a pass does to the members. */
+/** The effect of a pass on the members. */
 const toMembers: Readonly<Record<Word, readonly string[]>> = {
   trust: ['create a CA, its key sealed in the vault', 'members restart one by one to trust it'],
   issue: ['the new CA signs from now on; nothing restarts'],
-  drop: ['members restart one by one, and then refuse the former CA', 'this pass cannot be undone'],
-  'issue-back': ['the former CA signs from now on; nothing restarts'],
+  drop: ['members restart one by one, and then refuse the old CA', 'this pass cannot be undone'],
+  'issue-back': ['the old CA signs from now on; nothing restarts'],
   'drop-back': ['members that know the new CA restart one by one, and then refuse it'],
 };
 
@@ -25,11 +25,11 @@ function toClients(to: Word, secret: string): readonly string[] {
   const before = (what: string) => `before the next pass, clients must load ${what} of Secret ${secret} again`;
   const renewed = [lose('trust both CAs'), before('tls.crt and tls.key')];
   return {
-    trust: ['all clients go on working', before('ca.crt')],
+    trust: ['all clients keep working', before('ca.crt')],
     issue: renewed,
     drop: [lose(`have loaded their certificate from Secret ${secret} since pass 2`)],
     'issue-back': renewed,
-    'drop-back': [lose('have a certificate of the former CA')],
+    'drop-back': [lose('have a certificate of the old CA')],
   }[to];
 }
 
@@ -65,7 +65,7 @@ export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
   // A kubelet updates mounted Secrets about once a minute.
   settleMs: 300_000,
   parse: noParams,
-  title: () => 'connect to every member, and see that it has this pass',
+  title: () => 'verify this pass on every member',
   reads: () => ['kube'],
   judge: (_params, view): Check => {
     const changes = passLacks(view).map((summary) => ({ summary }));

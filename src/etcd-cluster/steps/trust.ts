@@ -13,7 +13,7 @@ export const setTrust = defineStep<Record<string, never>, Readonly<Record<string
   attempts: 5,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'say whose certificates members trust',
+  title: () => 'publish the CAs that members trust',
   reads: () => ['kube'],
   judge: (_params, view): Check => {
     const { now, wanted, missing } = setFacts(view).trust;

@@ -12,7 +12,7 @@ export const setUpdatesHeld = defineStep<Record<string, never>, Readonly<Record<
   attempts: 5,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'keep the controller from restarting members by itself',
+  title: () => 'stop the StatefulSet from restarting members by itself',
   reads: () => ['kube'],
   judge: (_params, view): Check => {
     const { live } = statefulSetIn(view);

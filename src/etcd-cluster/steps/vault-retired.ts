@@ -15,6 +15,6 @@ export const setVaultRetired = defineStep<Record<string, never>, Readonly<Record
   judge: (_params, view): Check =>
     setFacts(view).ca === null
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: 'move the CA to a folder retired-… of the vault' }] },
+      : { is: 'needed', changes: [{ summary: 'move the CA to a directory retired-… of the vault' }] },
   apply: async (_params, { vault, note }) => note(`kept in ${await vault.retire()}`),
 });

@@ -12,7 +12,7 @@ type Disks = Pick<PreflightFacts, 'disks'>;
  * Reads the free disk space on reachable machines, by default on those of etcd. The preflight reads this fact too, but `status` and restores need it without
  * the rest of the preflight.
  */
-export async function gatherRoom(
+export async function gatherDiskSpace(
   view: View,
   hosts: ReadonlyMap<HostId, ReadHost>,
   clock: Clock,

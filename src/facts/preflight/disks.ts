@@ -7,10 +7,10 @@ import type { DiskFact } from './types.ts';
 
 export const RUNTIME_DIRECTORY = '/var/lib/containerd';
 export const KUBELET_DIRECTORY = '/var/lib/kubelet';
-/** The folder for the configuration files of Kubernetes and etcd. */
+/** The directory for the configuration files of Kubernetes and etcd. */
 export const CONFIG_DIRECTORY = '/etc/kubernetes';
 
-/** Lists every folder that keelson, or a program that it sets up, writes to. */
+/** Lists every directory that keelson, or a program that it sets up, writes to. */
 export function writtenFolders(desired: Desired): string[] {
   const installs =
     desired.software.source === 'bundle' ? desired.software.bundle.manifest.files.map((f) => folderOf(f.install)) : [];

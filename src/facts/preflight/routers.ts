@@ -1,5 +1,5 @@
 import { heardRouters } from '../../ports/commands/load-balancer.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { heardRoutersIn } from '../load-balancer.ts';
 import { defineProbe, lines, only } from '../probe.ts';
 import type { HeardRouter } from './types.ts';
@@ -13,7 +13,7 @@ const LISTEN_SECONDS = 3.3;
  */
 export const routersProbe = defineProbe<readonly HeardRouter[]>({
   commands: ({ loadBalancer, cluster }, on) => {
-    if (loadBalancer?.kind !== 'haproxy-keepalived' || isFounded(cluster.phase)) return [];
+    if (loadBalancer?.kind !== 'haproxy-keepalived' || isBootstrapped(cluster.phase)) return [];
     const self = loadBalancer.hosts.find(({ host }) => host === on);
     return self === undefined ? [] : [heardRouters(self.address, LISTEN_SECONDS)];
   },

@@ -98,7 +98,7 @@ export interface OverlayFact {
 export interface PreflightFacts {
   clock: Fact<ClockFact>;
   listeners: Fact<readonly Listener[]>;
-  /** The file system of each requested folder. The key is the folder's path. */
+  /** The file system of each requested folder. The key is the directory's path. */
   disks: Fact<ReadonlyMap<string, DiskFact>>;
   /** The duration of each synchronous write in milliseconds. */
   fsync: Fact<readonly number[]>;

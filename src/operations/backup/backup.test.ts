@@ -123,8 +123,8 @@ describe('a backup', () => {
   });
 
   it.each([
-    ['a folder', () => folder],
-    ['a file in a folder that is not there', () => join(folder, 'none', 'lab.backup')],
+    ['a directory', () => folder],
+    ['a file in a directory that is not there', () => join(folder, 'none', 'lab.backup')],
   ])('is refused before the work begins when it is to become %s', async (_what, place) => {
     file = place();
     await expect(backUp(undefined, true)).rejects.toMatchObject({ code: 'backup.unwritten' });

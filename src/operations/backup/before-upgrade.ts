@@ -55,7 +55,8 @@ export async function verifiedBackup(backup: Promise<BackupReport>, identityFile
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;
     // The usual advice names --out, which apply does not have.
-    const advice = error.code === 'backup.unwritten' ? 'Make room in that folder, or make it writable.' : error.action;
+    const advice =
+      error.code === 'backup.unwritten' ? 'Free disk space in that directory, or make it writable.' : error.action;
     const action = `${advice} To upgrade without a backup, give --skip-backup.`;
     throw new KeelsonError(error.code, error.message, { ...error.details, action });
   }

@@ -227,7 +227,7 @@ export async function placeFor(
   const path = out ?? `${cluster}-${at.slice(0, 16).replace(/\D/g, '')}.backup`;
   const found = await stat(path).catch(() => null);
   if (found?.isDirectory() === true)
-    throw new KeelsonError('backup.unwritten', `${path} is a folder, not a file`, { where: path });
+    throw new KeelsonError('backup.unwritten', `${path} is a directory, not a file`, { where: path });
   if (found !== null && !force)
     throw new KeelsonError('usage', `${path} already exists`, {
       where: path,

@@ -6,7 +6,7 @@ import { cannotWrite } from '../../model/file-error.ts';
 import { backupTexts, CONFIGURATION, FILES } from '../../vault/backup.ts';
 
 /**
- * Extracts cluster.yaml and the files that it refers to from a backup into a folder, and returns their paths. Never replaces an existing file. Other files in
+ * Extracts cluster.yaml and the files that it refers to from a backup into a directory, and returns their paths. Never replaces an existing file. Other files in
  * the backup are ignored, because the backup may come from an untrusted source.
  */
 export async function openBackup(file: string, folder: string, identityFile: string): Promise<readonly string[]> {
@@ -17,7 +17,7 @@ export async function openBackup(file: string, folder: string, identityFile: str
   const named = new Set(stringsIn(value).map((path) => normalize(path)));
   for (const [path, text] of Object.entries(files)) {
     const plain = normalize(path);
-    // cluster.yaml names either the file itself or the folder that contains it.
+    // cluster.yaml names either the file itself or the directory that contains it.
     if (named.has(plain) || named.has(dirname(plain))) texts.set(path, text);
   }
   const places = [...texts].map(([path, text]) => ({ place: join(folder, inside(path)), text }));
@@ -25,7 +25,7 @@ export async function openBackup(file: string, folder: string, identityFile: str
     if ((await stat(place).catch(() => null)) !== null)
       throw new KeelsonError('usage', `${place} already exists`, {
         where: place,
-        action: 'Choose an empty folder, or one that does not exist yet.',
+        action: 'Choose an empty directory, or one that does not exist yet.',
       });
   for (const { place, text } of places) {
     try {
@@ -45,8 +45,8 @@ function stringsIn(value: unknown): readonly string[] {
 }
 
 /**
- * Maps a path from cluster.yaml to a path inside the output folder. For example, `../cni/calico.yaml` becomes `outside/cni/calico.yaml`. Paths that begin with
- * a dot are also moved to `outside/`: the output folder may be a home folder, where a shell could run such a file.
+ * Maps a path from cluster.yaml to a path inside the output directory. For example, `../cni/calico.yaml` becomes `outside/cni/calico.yaml`. Paths that begin with
+ * a dot are also moved to `outside/`: the output directory may be a home directory, where a shell could run such a file.
  */
 function inside(path: string): string {
   const plain = normalize(path);

@@ -11,7 +11,7 @@ import { verifyBackup } from './verify.ts';
 
 export interface RestoreRequest {
   file: string;
-  /** Machines that do not answer, and that the user has declared gone for good. */
+  /** Machines that do not answer, and that the user has declared permanently lost. */
   destroyed: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 import { paths } from '../../desired/paths.ts';
-import { gatherRoom } from '../../facts/preflight/disk-space.ts';
+import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
@@ -19,7 +19,7 @@ export async function withRoom(
   const { result, view } = made;
   if (!result.ok) return made;
   const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
-  const room = await gatherRoom(view, hosts, ports.clock, signal);
+  const room = await gatherDiskSpace(view, hosts, ports.clock, signal);
   const first = result.plan.steps.find(({ kind }) => kind === etcdDataBrought.kind)?.on;
   const { dataDir } = view.desired.config.spec.etcd;
   const refusals = [...room].flatMap(([host, { disks }]): Finding[] => {

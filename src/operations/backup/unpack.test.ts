@@ -62,7 +62,7 @@ async function backUp(path: string, configuration = CONFIGURATION): Promise<stri
 
 beforeAll(() => vaultIn('lost').create({ clusterUid, clusterToken: 'token', createdAt, etcd: { phase: 'new' } }));
 
-it('an empty folder gets cluster.yaml and the vault, and learns of a theft when a later backup comes', async () => {
+it('an empty directory gets cluster.yaml and the vault, and learns of a theft when a later backup comes', async () => {
   const [older, options] = [await backUp('saved/older.backup'), { file: join(home, 'empty/cluster.yaml'), identity }];
   expect(await unpackBackup(older, options)).toMatchObject({
     files: expect.arrayContaining([options.file]),

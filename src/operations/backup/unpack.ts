@@ -47,7 +47,7 @@ async function takeVault(file: string, options: OpenOptions, located: Located | 
   return files.length === 0 ? null : { files, folder, createdAt };
 }
 
-/** Records the thefts that other backups of the cluster in this folder know. The vault of an older backup has the stolen keys, and does not know it. */
+/** Records the thefts that other backups of the cluster in this directory know. The vault of an older backup has the stolen keys, and does not know it. */
 async function learnThefts(located: Located, folder: string): Promise<void> {
   const vault = openVault(located);
   // The restore says what is wrong with a vault that does not open.

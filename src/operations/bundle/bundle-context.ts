@@ -4,16 +4,16 @@ import type { Computer } from './kubeadm-images.ts';
 import type { Together } from './parallel.ts';
 import type { Architecture, BundleContent } from './releases.ts';
 
-/** The shared context of the functions that add programs and images to a bundle. */
+/** The shared context of the functions that add binaries and images to a bundle. */
 export interface Making {
   readonly kubernetesVersion: string;
   readonly architecture: Architecture;
   readonly content: BundleContent;
   /** Images that the user has requested, besides those of kubeadm. */
   readonly further: readonly string[];
-  /** The bundle's folder. */
+  /** The bundle's directory. */
   readonly folder: string;
-  /** The intact files and images that an earlier run has left in the bundle's folder. */
+  /** The intact files and images that an earlier run has left in the bundle's directory. */
   readonly kept: Pick<BundleManifest, 'files' | 'images'>;
   /** Other complete bundles. Their files are reused instead of downloaded again. */
   readonly beside: readonly Bundle[];

@@ -56,7 +56,7 @@ async function manifestOf(directory = out): Promise<BundleManifest> {
 }
 
 describe('a bundle from releases', () => {
-  it('holds programs and images that are what bundle.json says, and nothing else', async () => {
+  it('holds binaries and images that are what bundle.json says, and nothing else', async () => {
     await publish('amd64', 'cluster');
     const report = await create({ content: 'cluster' });
     const manifest = await manifestOf();
@@ -262,7 +262,7 @@ describe('a bundle is refused', () => {
     await expect(create({ mirrors: ['dl.k8.io=http://127.0.0.1'] })).rejects.toMatchObject({ code: 'usage' });
   });
 
-  it('while another run works in the folder', async () => {
+  it('while another run works in the directory', async () => {
     await publish();
     let second: Promise<unknown> | undefined;
     served.fault = () => {

@@ -80,7 +80,7 @@ export async function createBundle(
   checkVersion(request.kubernetesVersion);
   if (request.from === undefined && request.through === undefined) return makeBundle(request, signal, surroundings);
   const folder = resolve(request.out);
-  // Rejects before any download if the folder contains other files or a different bundle.
+  // Rejects before any download if the directory contains other files or a different bundle.
   await previousBundle(folder, request);
   const way: BundleReport[] = [];
   for (const { kubernetesVersion, directory } of await wayOf({ ...request, folder }, signal, surroundings)) {
@@ -113,7 +113,7 @@ function mirrorsOf({ mirrors, images }: BundleRequest): Mirrors {
   return parseMirrors(mirrors, [...new Set([...HOSTS, ...further])]);
 }
 
-/** Makes the bundle for one version of Kubernetes. In a multi-minor upgrade, `whole` is the folder of the final version's bundle. */
+/** Makes the bundle for one version of Kubernetes. In a multi-minor upgrade, `whole` is the directory of the final version's bundle. */
 async function makeBundle(
   request: BundleRequest,
   signal: AbortSignal,
@@ -205,7 +205,7 @@ async function isBundle(folder: string): Promise<boolean> {
 }
 
 /**
- * Creates and locks the bundle's folders. Moves `bundle.json` away, so that the bundle is invalid until the work is complete. Returns a function that releases
+ * Creates and locks the bundle's directories. Moves `bundle.json` away, so that the bundle is invalid until the work is complete. Returns a function that releases
  * the lock.
  */
 async function openFolder(folder: string): Promise<() => Promise<void>> {

@@ -18,7 +18,7 @@ export interface Wanted {
 }
 
 export interface Store {
-  /** The folder of fetched files. A complete file is named by its SHA-256. */
+  /** The directory of fetched files. A complete file is named by its SHA-256. */
   readonly folder: string;
   readonly patience: Patience;
   /** Called with the size of each piece that arrives. */

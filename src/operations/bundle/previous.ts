@@ -5,19 +5,19 @@ import { digestFile } from '../../files/digest.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
 
-/** The folder for fetched files, below the bundle's folder. It exists until the bundle is complete. */
+/** The directory for fetched files, below the bundle's directory. It exists until the bundle is complete. */
 export const WORK = '.unfinished';
 export const MANIFEST = 'bundle.json';
 
 type Wanted = Pick<BundleManifest, 'kubernetesVersion' | 'architecture'>;
 
-/** Returns the manifest of the bundle that is already in the folder, or null. Rejects if the folder contains other files or a different bundle. */
+/** Returns the manifest of the bundle that is already in the directory, or null. Rejects if the directory contains other files or a different bundle. */
 export async function previousBundle(folder: string, wanted: Wanted): Promise<BundleManifest | null> {
   const all = await readdir(folder).catch((error: NodeJS.ErrnoException): string[] => {
     if (error.code === 'ENOENT') return [];
     throw new KeelsonError('usage', cannotRead(folder, error), {
       where: folder,
-      action: 'Choose another folder with --out.',
+      action: 'Choose another directory with --out.',
     });
   });
   // Ignores the subfolder with the bundles for intermediate versions, because they are made before the main bundle.
@@ -28,18 +28,18 @@ export async function previousBundle(folder: string, wanted: Wanted): Promise<Bu
     if (names.length === 0 || names.includes(WORK)) return null;
     throw new KeelsonError('usage', `${folder} holds other files`, {
       where: folder,
-      action: 'Choose an empty or a new folder with --out.',
+      action: 'Choose an empty or a new directory with --out.',
     });
   }
   if (found.kubernetesVersion === wanted.kubernetesVersion && found.architecture === wanted.architecture) return found;
   throw new KeelsonError(
     'usage',
     `${folder} holds a bundle of Kubernetes ${found.kubernetesVersion} for ${found.architecture}, which a cluster may still need`,
-    { where: folder, action: 'Choose another folder with --out, or remove that one.' },
+    { where: folder, action: 'Choose another directory with --out, or remove that one.' },
   );
 }
 
-/** Returns the manifest of the bundle in a folder; null if the folder has no complete bundle. */
+/** Returns the manifest of the bundle in a directory; null if the directory has no complete bundle. */
 export async function bundleIn(folder: string): Promise<BundleManifest | null> {
   return readManifest(join(folder, MANIFEST));
 }

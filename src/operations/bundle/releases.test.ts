@@ -34,7 +34,7 @@ const [a, b] = ['a'.repeat(64), 'b'.repeat(64)];
 it.each([
   ['the digest alone', a],
   ['what sha256sum writes', `${b}  runc.amd64\n${a} *runc.arm64\n`],
-  ['names with a folder', `${a}  ./releases/runc.arm64\n`],
+  ['names with a directory', `${a}  ./releases/runc.arm64\n`],
   [
     'a signed list',
     `-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n${b}  runc.amd64\n${a}  runc.arm64\n-----BEGIN PGP SIGNATURE-----\n\niQ\n`,

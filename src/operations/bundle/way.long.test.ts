@@ -76,7 +76,7 @@ async function versionsIn(directory: string): Promise<readonly string[]> {
   return Promise.all([...way.map((name) => join(directory, 'way', name)), directory].map(wholeVersion));
 }
 
-it('one folder holds the newest release of each minor version on the way, and fetches and stores what they share once', async () => {
+it('one directory holds the newest release of each minor version on the way, and fetches and stores what they share once', async () => {
   const report = await create();
   expect(await versionsIn(out)).toEqual(['v1.34.9', 'v1.35.6', 'v1.36.3']);
   expect(report).toMatchObject({

@@ -10,7 +10,7 @@ import { type Mirrors, mirrored } from './mirrors.ts';
 import { bundleIn } from './previous.ts';
 import { type Patience, persistently, Refused } from './retry.ts';
 
-/** An intermediate version of a multi-minor upgrade, and the folder of its bundle. */
+/** An intermediate version of a multi-minor upgrade, and the directory of its bundle. */
 export interface Stop {
   readonly kubernetesVersion: string;
   readonly directory: string;
@@ -71,7 +71,7 @@ export async function stopsOf(
   return stops;
 }
 
-/** Lists the bundles in the subfolders of `folder`. An incomplete bundle has no manifest, so its version is taken from its folder's name. */
+/** Lists the bundles in the subfolders of `folder`. An incomplete bundle has no manifest, so its version is taken from its directory's name. */
 async function present(folder: string): Promise<readonly Stop[]> {
   const names = await readdir(folder).catch((): string[] => []);
   const stops = await Promise.all(

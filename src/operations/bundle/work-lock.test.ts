@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-it('keeps the folder from a run in another container, whose process cannot be seen', async () => {
+it('keeps the directory from a run in another container, whose process cannot be seen', async () => {
   const file = join(folder, 'owner.json');
   const own = await thisOperator('bundle create');
   writeFileSync(file, JSON.stringify({ ...own, operatorPidNamespace: 'pid:[4026532201]' }));

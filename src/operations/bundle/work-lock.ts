@@ -23,7 +23,7 @@ export async function claim(folder: string): Promise<() => Promise<void>> {
         'bundle.busy',
         `process ${owner.pid} on ${owner.operator}, which cannot be seen from here, is making this bundle`,
         {
-          action: `Wait until that process has ended, or choose another folder with --out. If the process is gone, remove ${file}.`,
+          action: `Wait until that process has ended, or choose another directory with --out. If the process is gone, remove ${file}.`,
         },
       );
     return writeFile(file, own).catch(unwritten(file));

@@ -17,6 +17,10 @@ export async function authenticationFindings(
   signal.throwIfAborted();
   if (read?.is !== 'failed' || read.reason !== 'permission') return [];
   return [
-    finding('set.authentication', 'warning', `authentication is on, and user ${config.metadata.name} has no rights`),
+    finding(
+      'set.authentication',
+      'warning',
+      `authentication is on, and user ${config.metadata.name} has no permissions`,
+    ),
   ];
 }

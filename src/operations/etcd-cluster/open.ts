@@ -48,7 +48,7 @@ export interface EtcdClusterContext extends AsyncDisposable {
   text: string;
   configDigest: Digest;
   identityFile: string;
-  /** The folder of the vault and the journals. */
+  /** The directory of the vault and the journals. */
   folder: string;
   kube: KubeApi;
   etcd: EtcdAdmin;

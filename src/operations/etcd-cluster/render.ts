@@ -12,7 +12,7 @@ import { checkFolder, write } from '../render.ts';
 export interface RenderedObject {
   kind: string;
   name: string;
-  /** The path below the report's folder. */
+  /** The path below the report's directory. */
   file: string;
 }
 
@@ -28,7 +28,7 @@ export interface EtcdClusterRenderReport {
 export interface RenderEtcdClusterOptions {
   config: EtcdClusterConfig;
   directory: string;
-  /** Whether to write into the folder even if it is not empty. */
+  /** Whether to write into the directory even if it is not empty. */
   force: boolean;
   /** Whether etcd is already bootstrapped. If true, the manifests stop members without data from starting, which prevents a second bootstrap. */
   founded: boolean;
@@ -51,7 +51,7 @@ export async function renderEtcdCluster({
   const all = [...(founded ? [owned(config, foundedObject(config, 'none'))] : []), ...etcdSetObjects(config)];
   const made = all.map((object, index) => {
     const { kind, metadata } = object;
-    // The file names are numbered, because kubectl applies the files of a folder in alphabetical order.
+    // The file names are numbered, because kubectl applies the files of a directory in alphabetical order.
     const number = String(index + 1).padStart(2, '0');
     const file = join('manifests', `${number}-${kind.toLowerCase()}-${metadata.name}.yaml`);
     return { object, rendered: { kind, name: metadata.name, file } };

@@ -56,7 +56,7 @@ const DESCRIBE = 'The table shows the reason. kubectl describe pod shows more.';
 const UNTOLD = finding(
   'set.not-ready',
   'error',
-  'a member waits for a node. keelson cannot tell whether its old node is gone for good, because you may read neither nodes nor volumes',
+  'a member waits for a node. keelson cannot tell whether its old node is permanently lost, because you may read neither nodes nor volumes',
 );
 
 /** Reads the state of an etcd on Kubernetes from the API and the members. */

@@ -33,7 +33,7 @@ export async function readComponentFiles(
 
 async function readOne(path: string, folder: string, field: string): Promise<string> {
   const file = resolvePath(path, folder);
-  const action = `Correct ${field} in cluster.yaml: the path is relative to the folder of cluster.yaml.`;
+  const action = `Correct ${field} in cluster.yaml: the path is relative to the directory of cluster.yaml.`;
   const unreadable = (cause: unknown): never => {
     throw new KeelsonError('config.unreadable', cannotRead(file, cause), { where: file, action, cause });
   };

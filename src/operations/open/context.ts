@@ -30,7 +30,7 @@ export interface OpenOptions {
   /** The path of cluster.yaml; `-` for standard input, whose content is then in `text`. */
   file: string;
   text?: string;
-  /** The vault's folder; by default `.keelson/<cluster>` beside the file. */
+  /** The vault's directory; by default `.keelson/<cluster>` beside the file. */
   vault?: string;
   /** The path of the age identity file. */
   identity?: string;
@@ -67,7 +67,7 @@ export interface Located {
   config: ClusterConfig;
   /** The configuration file's original text. */
   text: string;
-  /** The folder to which paths in the configuration are relative. */
+  /** The directory to which paths in the configuration are relative. */
   folder: string;
   vaultFolder: string;
   identityFile: string;
@@ -124,7 +124,7 @@ export async function locate(options: OpenOptions): Promise<Located> {
   return { config, text, folder, vaultFolder, identityFile, knownHostsFile: join(vaultFolder, 'known_hosts') };
 }
 
-/** Returns the SSH settings of each machine in the configuration and in `former`. Relative paths of identity files are resolved from the configuration's folder. */
+/** Returns the SSH settings of each machine in the configuration and in `former`. Relative paths of identity files are resolved from the configuration's directory. */
 export function hostTargets({ config, folder }: Located, former: readonly FormerHost[] = []): SshTarget[] {
   const { hosts, ssh: ofAll } = config.spec;
   return [

@@ -33,7 +33,7 @@ describe('factCache', () => {
     expect(readdirSync(join(home, '.cache/keelson/facts'))).toHaveLength(1);
   });
 
-  it('says nothing of a folder that cannot be written to', async () => {
+  it('says nothing of a directory that cannot be written to', async () => {
     writeFileSync(join(home, '.cache'), 'a file');
     const cache = factCache('/a', { env: {}, home });
     await cache.write('x');

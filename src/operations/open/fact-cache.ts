@@ -12,7 +12,7 @@ interface Place {
 }
 
 /**
- * Returns the path of the fact cache, in the user's cache folder. Each vault has its own file. The folder must be private to the user, because it also contains
+ * Returns the path of the fact cache, in the user's cache directory. Each vault has its own file. The directory must be private to the user, because it also contains
  * Node's compile cache.
  */
 export function factCacheFile(vaultFolder: string, from: Place = here()): string {

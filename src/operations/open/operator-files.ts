@@ -178,7 +178,7 @@ async function readNamedBytes(file: string, field: string): Promise<Buffer> {
   } catch (error) {
     throw new KeelsonError('config.unreadable', cannotRead(file, error), {
       where: file,
-      action: `Correct ${field} in cluster.yaml: the path is relative to the folder of cluster.yaml. Or put the file there.`,
+      action: `Correct ${field} in cluster.yaml: the path is relative to the directory of cluster.yaml. Or put the file there.`,
       cause: error,
     });
   }

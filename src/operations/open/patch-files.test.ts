@@ -71,10 +71,10 @@ describe('patches', () => {
     const refused: unknown = await readPatches(config('worker'), folder).catch((error: unknown) => error);
     expect(refused instanceof KeelsonError && refused.message.split('\n')).toEqual([
       'patches for kubeadm cannot be used:',
-      './patches/old: is not a file; patches must be directly in this folder',
+      './patches/old: is not a file; patches must be directly in this directory',
       './patches/etcd.yaml: spec.volumes cannot be patched: keelson needs this value to create and check etcd',
       expect.stringContaining('./patches/kube-apiserver.yml: is not a valid name for a patch'),
-      './worker/corednsdeployment.yaml: is for the whole cluster: it belongs in the folder of spec.kubeadm.patches',
+      './worker/corednsdeployment.yaml: is for the whole cluster: it belongs in the directory of spec.kubeadm.patches',
       './worker/kube-scheduler.yaml: is for a control plane, and worker-0 is a worker',
     ]);
   });
@@ -104,7 +104,7 @@ describe('patches', () => {
     });
   });
 
-  it('in a folder that is not there are an error, and none are none', async () => {
+  it('in a directory that is not there are an error, and none are none', async () => {
     await expect(readPatches(config(), folder)).rejects.toMatchObject({
       code: 'config.unreadable',
       message: `${join(folder, 'patches')} does not exist`,

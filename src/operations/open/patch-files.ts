@@ -55,7 +55,7 @@ export async function readPatches(
     const byName = new Map([...(common?.files ?? []), ...(own?.files ?? [])].map((file) => [file.name, file]));
     const files = [...byName.values()].filter((file) => concerns(file, node));
     if (files.length > 0) patches[node.host] = files.sort((a, b) => (a.name < b.name ? -1 : 1));
-    // Machines with the same folder have the same kubelet settings.
+    // Machines with the same directory have the same kubelet settings.
     if (lenient || problems.length > 0 || asked.has(path)) continue;
     asked.add(path);
     for (const { patch, ...problem } of kubeletProblems(config, files)) {
@@ -115,7 +115,7 @@ function takesMetricsPort(file: PatchFile): string | null {
 function notOfMachine(file: PatchFile, node: Node): string | null {
   const target = targetOf(file);
   if (target === 'corednsdeployment' || target === 'kubeproxydaemonset')
-    return 'is for the whole cluster: it belongs in the folder of spec.kubeadm.patches';
+    return 'is for the whole cluster: it belongs in the directory of spec.kubeadm.patches';
   return target === undefined || concerns(file, node) ? null : `is for a control plane, and ${node.name} is a worker`;
 }
 
@@ -135,7 +135,7 @@ async function readFolder(path: string, base: string, problems: string[]): Promi
       file,
       stat(file).then((found) => ({ size: found.size, isFile: found.isFile() })),
     );
-    if (!kind.isFile) problems.push(`${path}/${name}: is not a file; patches must be directly in this folder`);
+    if (!kind.isFile) problems.push(`${path}/${name}: is not a file; patches must be directly in this directory`);
     else if (size > MAX_BYTES) problems.push(`${path}/${name}: is too long for a patch`);
     else files.push({ name, content: await reading(file, readFile(file, 'utf8')) });
   }

@@ -9,12 +9,12 @@ export function resolvePath(path: string, folder: string): string {
   return isAbsolute(found) ? found : resolve(folder, found);
 }
 
-/** Replaces a `~` that stands alone or before a `/` with the home folder. */
+/** Replaces a `~` that stands alone or before a `/` with the home directory. */
 export function withHome(path: string): string {
   return path === '~' || path.startsWith('~/') ? join(homeFolder(), path.slice(1)) : path;
 }
 
-/** Returns HOME, else the home folder from the system's user database. Throws if there is none, as may happen in a container. */
+/** Returns HOME, else the home directory from the system's user database. Throws if there is none, as may happen in a container. */
 export function homeFolder(): string {
   try {
     return homedir();
@@ -41,7 +41,7 @@ export async function fileToReplace(path: string): Promise<string> {
     const target = found.code === 'ENOENT' ? await readlink(path).catch(() => null) : null;
     return target === null ? path : fileToReplace(resolve(await realpath(dirname(path)), target));
   }
-  // If the path is a folder, the later attempt to write reports the problem.
+  // If the path is a directory, the later attempt to write reports the problem.
   if (found.isFile() || found.isDirectory()) return realpath(path);
   throw new KeelsonError('usage', `${path} is a device or a pipe, not a file that keelson can replace`, {
     where: path,

@@ -47,7 +47,7 @@ async function readSoftware(config: ClusterConfig, folder: string, offline: bool
   const held = manifest.kubernetesVersion;
   if (held !== kubernetesVersion) {
     const message = `${file} contains Kubernetes ${held}, but the configuration has ${kubernetesVersion}`;
-    const action = `Set spec.kubernetesVersion to ${held}. Or create a bundle of ${kubernetesVersion} in another folder (keelson bundle create), and write that folder into spec.software.bundle.`;
+    const action = `Set spec.kubernetesVersion to ${held}. Or create a bundle of ${kubernetesVersion} in another directory (keelson bundle create), and write that directory into spec.software.bundle.`;
     throw new KeelsonError('software.bundle', message, { where: file, action });
   }
   if (needsFlannel(config) && !manifest.files.some(({ install }) => install === FLANNEL_PLUGIN)) {
@@ -83,7 +83,7 @@ async function readManifest(file: string): Promise<BundleManifest> {
   );
 }
 
-/** Reads the nested bundles for the intermediate versions of a multi-minor upgrade. A folder without `bundle.json` is incomplete, and is skipped. */
+/** Reads the nested bundles for the intermediate versions of a multi-minor upgrade. A directory without `bundle.json` is incomplete, and is skipped. */
 async function readWay(directory: string): Promise<readonly Bundle[]> {
   const folder = join(directory, WAY);
   const names = await readdir(folder).catch((): string[] => []);

@@ -12,7 +12,7 @@ export interface TypedPath {
 
 /**
  * Expands `~` in a path from the command line or the environment, because shells do not expand it in `--vault=~/lab`. Earlier versions of keelson created a
- * folder literally named `~` instead. If `kept` is true and the path exists in that folder, it is still used.
+ * folder literally named `~` instead. If `kept` is true and the path exists in that directory, it is still used.
  */
 export function typedPath(typed: string, kept: boolean): TypedPath {
   const [first = ''] = typed.split('/');
@@ -20,9 +20,13 @@ export function typedPath(typed: string, kept: boolean): TypedPath {
   const here = resolve(typed);
   if (first !== '~') {
     if (first === typed || existsSync(resolve(first))) return { path: typed };
-    throw new KeelsonError('usage', `keelson cannot find ${typed}: only the shell knows the home folder of ${first}`, {
-      action: `Write the whole path, or ./${typed} for a folder of that name.`,
-    });
+    throw new KeelsonError(
+      'usage',
+      `keelson cannot find ${typed}: only the shell knows the home directory of ${first}`,
+      {
+        action: `Write the whole path, or ./${typed} for a directory of that name.`,
+      },
+    );
   }
   const path = withHome(typed);
   if (!kept || here === path || !existsSync(here)) return { path };
@@ -32,9 +36,9 @@ export function typedPath(typed: string, kept: boolean): TypedPath {
 function noteOf(here: string, path: string): string {
   const folder = dirname(path);
   const make = existsSync(folder) ? '' : `mkdir -p ${quote(folder)} && `;
-  return `${here} is used: an earlier version took ~ for the name of a folder. Move it: ${make}mv ${quote(here)} ${quote(path)}`;
+  return `${here} is used: an earlier version took ~ for the name of a directory. Move it: ${make}mv ${quote(here)} ${quote(path)}`;
 }
 
 function noteOfBoth(here: string, path: string): string {
-  return `${here} is used: an earlier version took ~ for the name of a folder. ${path} is there as well, and is not looked at. To use that one: mv ${quote(here)} ${quote(`${here}.old`)}`;
+  return `${here} is used: an earlier version took ~ for the name of a directory. ${path} is there as well, and is not looked at. To use that one: mv ${quote(here)} ${quote(`${here}.old`)}`;
 }

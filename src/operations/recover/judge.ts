@@ -13,7 +13,7 @@ import { standardPolicy } from '../../plan/policy.ts';
 import { ownership } from '../../plan/refusals/ownership.ts';
 import { twins } from '../../plan/refusals/twins.ts';
 import type { ClusterIdentity, Inventory, VaultState } from '../../ports/vault.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { possibleServers } from '../../state/encrypting-servers.ts';
 import { markOn } from '../../state/key-files.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
@@ -64,7 +64,7 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
         'error',
         `the vault is that of cluster ${uid}, and the machines belong to ${other.clusterUid}`,
         {
-          action: 'If these are the right machines, move the vault’s folder away, and run the same command again.',
+          action: 'If these are the right machines, move the vault’s directory away, and run the same command again.',
         },
       ),
     ]);
@@ -153,7 +153,7 @@ function uidOf({ desired }: View, records: ReadonlyMap<HostId, HostRecord>, rema
   const all = [...records.values()];
   const first = all.find(({ clusterName }) => clusterName === desired.cluster.name) ?? all[0];
   if (first === undefined) return null;
-  const known = identity !== null && isFounded(identity.etcd.phase) ? identity.clusterUid : undefined;
+  const known = identity !== null && isBootstrapped(identity.etcd.phase) ? identity.clusterUid : undefined;
   return inventory?.clusterUid ?? known ?? first.clusterUid;
 }
 

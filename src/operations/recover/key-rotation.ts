@@ -34,7 +34,7 @@ export interface FoundRotation {
   back?: true;
   stolen?: true;
   keys: ReadonlyMap<ClusterKeyName, BothKeys>;
-  /** The certificate with which the former Kubernetes CA vouches for the new one; the former CA if it has to be made again; null if neither is to be had. */
+  /** The certificate with which the old Kubernetes CA cross-signs the new one; the old CA if it has to be made again; null if neither is to be had. */
   cross: string | Held | null;
 }
 
@@ -60,7 +60,7 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
     });
     if (first === undefined || second === undefined) return [];
     if (first.on !== null) return [[name, { signs: first, other: second }] as const];
-    // A new key that has reached no control plane has signed nothing. On the way back both keys have signed.
+    // A new key that has reached no control plane has signed nothing. In a rollback both keys have signed.
     return mark.back === true ? [[name, { signs: second, other: first }] as const] : [];
   });
   if (keys.length === 0) return null;
@@ -92,7 +92,7 @@ export function rotationFinding(found: FoundRotation): Finding {
   const message = `a rotation of ${what} is in progress: the new vault trusts both keys until it has ended`;
   const isAlone = found.keys.has('kubernetes-ca') && found.back !== true && found.cross === null;
   const alone =
-    ' The former CA cannot vouch for the new one: people need new kubeconfigs at once, and pods of your own that use the API need a restart.';
+    ' The old CA cannot cross-sign the new one: people need new kubeconfigs at once, and pods of your own that use the API need a restart.';
   const action = `After this, run ${commandFor(found)} to its end.${isAlone ? alone : ''}`;
   return finding('recover.rotation', 'warning', message, { action });
 }

@@ -14,7 +14,7 @@ import { firstEnd, type LentClient } from './lost-ca.ts';
 export interface RecoveryPlan {
   cluster: string;
   clusterUid: string;
-  /** The vault's folder. */
+  /** The vault's directory. */
   folder: string;
   /** The reason for the recovery: what is missing or wrong in the current vault. */
   lost: string;
@@ -82,7 +82,7 @@ export function caReplaced({ desired }: View, lent: LentClient | null): Finding 
   const who = desired.controlPlanes.size === 0 ? 'members' : 'members and API servers';
   const message = `${LOST}, and its certificates cannot be used any longer: keelson makes a new CA, which replaces it in one pass`;
   return finding('recover.ca-replaced', 'warning', message, {
-    action: `After this, run keelson rotate etcd-ca. All ${who} restart, and etcd is away meanwhile; its data stays. Other clients of etcd then need new files: keelson certificates client.`,
+    action: `After this, run keelson rotate etcd-ca. All ${who} restart, and etcd is down meanwhile; its data stays. Other clients of etcd then need new files: keelson certificates client.`,
   });
 }
 

@@ -7,7 +7,7 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseCertificate, publicKeySha256 } from '../../model/x509.ts';
 import { authoritiesIn } from '../../ports/rotation.ts';
-import { clusterKeyNames, isFounded, type VaultState } from '../../ports/vault.ts';
+import { clusterKeyNames, isBootstrapped, type VaultState } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import {
   type RecoveredVault,
@@ -27,7 +27,7 @@ import { rotationRecord } from './key-rotation.ts';
 import { endsTooSoon, lentClient, needsNewCa, replaceCa } from './lost-ca.ts';
 import { caReplaced, isCaLost, ownCaLost, planOf, type RecoveryPlan } from './plan.ts';
 
-/** The vault's folder on this computer. */
+/** The vault's directory on this computer. */
 export interface VaultFolder {
   folder: string;
   remains: () => Promise<VaultRemains>;
@@ -121,7 +121,7 @@ function stranded(view: View, now: Date): string | undefined {
   if (rotation?.keyLost !== true || rotation.pass !== 'trust') return undefined;
   if (needsNewCa(view)) return 'a member of etcd needs certificates, and the lost CA cannot issue them';
   return endsTooSoon(view, now)
-    ? 'the certificates of etcd’s lost CA end before the new CA can replace them'
+    ? 'the certificates of etcd’s lost CA expire before the new CA can replace them'
     : undefined;
 }
 
@@ -195,7 +195,7 @@ async function lossOf(subject: Subject, { vault }: Pick<Ports, 'vault'>): Promis
   }
   if (state.is === 'absent') return 'there is no vault';
   if (state.is === 'sealed') return state.because;
-  if (!isFounded(state.identity.etcd.phase)) return 'the vault belongs to no running cluster';
+  if (!isBootstrapped(state.identity.etcd.phase)) return 'the vault belongs to no running cluster';
   if (!state.hasCaKey) return 'the vault has no key of etcd’s CA';
   return hasClusterKeys(subject, state) ? null : 'the vault lacks keys of the control planes';
 }
@@ -216,7 +216,7 @@ function isFirstApply({ desired, facts }: View): boolean {
   const { uid } = desired.cluster;
   return (
     uid !== null &&
-    !isFounded(desired.cluster.phase) &&
+    !isBootstrapped(desired.cluster.phase) &&
     [...facts.hosts.values()].some(
       ({ record }) => record.is === 'known' && record.value.is === 'record' && record.value.record.clusterUid === uid,
     )

@@ -8,7 +8,7 @@ import { balances } from '../../steps/load-balancer/load-balancer-leave.ts';
 import type { PlanRefusal } from './types.ts';
 
 /**
- * Refuses to move the load balancer to other machines before the first apply, or the one after a restore, has finished. keelson clears the former machines only
+ * Refuses to move the load balancer to other machines before the first apply, or the one after a restore, has finished. keelson clears the old machines only
  * in a complete cluster, so they would hold the virtual IP beside the new ones.
  */
 export const abandonedBalancer: PlanRefusal = (view) => {
@@ -21,7 +21,7 @@ export const abandonedBalancer: PlanRefusal = (view) => {
   if (begun.length === 0 || begun.some(({ name }) => desired.machines.some(({ id }) => id === name))) return [];
   const names = list(begun.map(({ name }) => name));
   const message = `${names}, which cluster.yaml no longer lists, may hold the virtual IP, and cannot leave before an apply has finished`;
-  const action = `Add ${names} to cluster.yaml again, and run keelson apply. Afterwards you can change the load balancer. If a machine is gone for good, list a new one under its name.`;
+  const action = `Add ${names} to cluster.yaml again, and run keelson apply. Afterwards you can change the load balancer. If a machine is permanently lost, list a new one under its name.`;
   return [{ ...refusal('load-balancer.unknown-peer', message), action }];
 };
 
@@ -30,7 +30,7 @@ function isBalancer({ desired: { loadBalancer } }: View, on: HostId): boolean {
 }
 
 function stillBalances(host: HostId): Finding {
-  const message = `${host} runs the former load balancer, which cannot move before an apply has finished`;
+  const message = `${host} runs the old load balancer, which cannot move before an apply has finished`;
   const action = 'Take back the change of spec.controlPlane.loadBalancer, and run keelson apply.';
   return { ...refusal('load-balancer.unknown-peer', message, host), action };
 }

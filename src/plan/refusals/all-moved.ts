@@ -1,17 +1,17 @@
 import { finding } from '../../model/finding.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { formerPeerUrl } from '../../state/moved-member.ts';
 import { presentMembers } from '../../state/new-member.ts';
 import type { PlanRefusal } from './types.ts';
 
 /**
- * Refuses to start the members of an etcd when all of them have new addresses. Each member knows only the former addresses of the other members, and without a
- * quorum the member list cannot be updated. One member at its former address is enough, because the others can connect to it.
+ * Refuses to start the members of an etcd when all of them have new addresses. Each member knows only the old addresses of the other members, and without a
+ * quorum the member list cannot be updated. One member at its old address is enough, because the others can connect to it.
  */
 export const allMoved: PlanRefusal = (view) => {
   const members = presentMembers(view);
-  if (!isFounded(view.desired.cluster.phase) || members.length < 2 || currentLists(view).length > 0) return [];
+  if (!isBootstrapped(view.desired.cluster.phase) || members.length < 2 || currentLists(view).length > 0) return [];
   const former = members.map(({ host }) => formerPeerUrl(view, host));
   const [first] = members;
   if (first === undefined || former.includes(null)) return [];

@@ -5,7 +5,7 @@ import { authorityProblems } from '../../model/authority.ts';
 import { refusal } from '../../model/finding.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns } from '../../ports/rotation.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { leafProblems } from '../../state/certificates.ts';
 import type { PlanRefusal } from './types.ts';
 
@@ -17,7 +17,7 @@ export const authority: PlanRefusal = (view) => {
   const { desired, facts } = view;
   if (facts.vault.is === 'unknown') return [];
   const { ca: files } = desired.config.spec.pki;
-  const founded = isFounded(desired.cluster.phase);
+  const founded = isBootstrapped(desired.cluster.phase);
   // During a rotation `caCertificate` holds two CAs, and the signing CA comes first. This is true even in a copy of the vault that has no record of the rotation.
   const [held = null] = certificatesIn(founded ? (desired.caCertificate ?? '') : '');
   const signing = held ?? desired.caCertificate ?? desired.configuredCa;

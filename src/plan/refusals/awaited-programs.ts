@@ -3,7 +3,7 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { awaitedOn, isAwaited } from '../../state/awaited-programs.ts';
 import { situationOf } from '../../state/situation.ts';
-import { hasReached, isControlPlaneAt, isWayBack, kubeletVersion, type VersionChange } from '../../state/upgrade.ts';
+import { hasReached, isControlPlaneAt, isRollback, kubeletVersion, type VersionChange } from '../../state/upgrade.ts';
 import { workersBehind, workersChangeOf } from '../../state/workers-behind.ts';
 import { isSettled } from '../../steps/upgrade/settings-upgraded.ts';
 
@@ -15,7 +15,7 @@ import { isSettled } from '../../steps/upgrade/settings-upgraded.ts';
 export function awaitedPrograms(view: View, change: VersionChange): readonly Finding[] {
   const kubelets = awaitedOn(view, 'kubelet');
   // The version is recorded without the workers, which then are behind.
-  const isDue = isWayBack(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
+  const isDue = isRollback(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }
 
@@ -41,7 +41,7 @@ function nextToInstall(
   const { to } = change;
   if (kubeadms.length > 0) {
     const message = `Kubernetes ${to} begins with its kubeadm, which is not installed on ${kubeadms.join(', ')}`;
-    const leave = isWayBack(change) ? '' : ' Leave the kubelets as they are: keelson says when they follow.';
+    const leave = isRollback(change) ? '' : ' Leave the kubelets as they are: keelson says when they follow.';
     const action = `Install kubeadm ${to} on ${these(kubeadms)}, in any order: no service uses it.${leave} Then run the same command again.`;
     return [{ ...refusal('upgrade.programs-awaited', message), action }];
   }
@@ -49,7 +49,7 @@ function nextToInstall(
   if (next === undefined) return [];
   const message = `the kubelet ${to} comes next on ${next}${others.length === 0 ? '' : `, then on ${others.join(', ')}`}`;
   const isNode = view.desired.nodes.some(({ host }) => host === next);
-  const restarts = isNode ? 'moves the pods away, and restarts it' : 'restarts it together with etcd';
+  const restarts = isNode ? 'drains the node, and restarts it' : 'restarts it together with etcd';
   const action = `Install kubelet ${to} on ${next}, without restarting it, and run the same command again: keelson ${restarts}. Several machines may get it at once.`;
   return [{ ...refusal('upgrade.programs-awaited', message), action }];
 }

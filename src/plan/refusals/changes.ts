@@ -5,7 +5,7 @@ import type { Finding } from '../../model/finding.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { isStaticPod } from '../../state/member-health.ts';
 import { machineChanges } from './machine-changes.ts';
 import type { PlanRefusal } from './types.ts';
@@ -16,7 +16,7 @@ export const changes: PlanRefusal = (view) => {
   const { desired, facts } = view;
   const { configuredCa, caCertificate } = desired;
   const isOther = configuredCa !== null && caCertificate !== null && !isSameCertificate(configuredCa, caCertificate);
-  if (!isFounded(desired.cluster.phase)) {
+  if (!isBootstrapped(desired.cluster.phase)) {
     // The CA in the vault can be replaced only until kubeadm has given it to an API server.
     const held = facts.vault.is === 'known' && facts.vault.value.is === 'open' && facts.vault.value.caCertificate;
     const late = desired.members.find(({ host }) => isBehindApiServer(view, host));

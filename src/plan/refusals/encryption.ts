@@ -61,7 +61,7 @@ export const encryptionChanges: PlanRefusal = (view) => {
 export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { config, encryption, rotation, keyRotation } = view.desired;
   if (undo === true) {
-    const action = 'Run keelson rotate encryption-key to its end. The vault keeps the former key for older backups.';
+    const action = 'Run keelson rotate encryption-key to its end. The vault keeps the old key for older backups.';
     return [finding('rotate.direction', 'error', 'a rotation of the encryption key is not undone', { action })];
   }
   if (config.spec.encryption === undefined) {

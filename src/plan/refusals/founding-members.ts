@@ -7,7 +7,7 @@ import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { list } from '../../model/text.ts';
-import { isFounded, recordedHosts } from '../../ports/vault.ts';
+import { isBootstrapped, recordedHosts } from '../../ports/vault.ts';
 import { kubeadmConfigOn } from '../../state/kubeadm-config.ts';
 import { holdsData } from '../../state/new-member.ts';
 import type { IntentOf } from '../types.ts';
@@ -53,7 +53,7 @@ function unlistedQuorum(view: View): Finding[] {
 /** Whether members may have started, although the first apply has not finished. In this phase no inventory lists the members yet. */
 export function isBeginning(view: View): boolean {
   const { phase } = view.desired.cluster;
-  return phase === 'founding' || (isFounded(phase) && inventoryIn(view) === undefined);
+  return phase === 'founding' || (isBootstrapped(phase) && inventoryIn(view) === undefined);
 }
 
 /** Returns the member list with which a member has started, from the member itself or from its configuration; null when the member has not started yet. */

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { givenUpBy } from '../../state/given-up.ts';
 import { holdsData } from '../../state/new-member.ts';
 import type { PlanRefusal } from './types.ts';
@@ -13,7 +13,7 @@ import type { PlanRefusal } from './types.ts';
  * accepted. It is recognised by the machine's record and by the token in the machine's kubeadm configuration.
  */
 export const founding: PlanRefusal = (view) => {
-  if (isFounded(view.desired.cluster.phase)) return [];
+  if (isBootstrapped(view.desired.cluster.phase)) return [];
   return view.desired.members.flatMap(({ host }) => {
     const facts = view.facts.hosts.get(host);
     if (facts === undefined || facts.etcdData.is === 'unknown') {
@@ -46,7 +46,7 @@ function unknownCluster(view: View, host: HostId, id: string): Finding {
     host,
   );
   if (holdsData(view, host) || givenUpBy(view.desired.cluster.token) === undefined) return found;
-  const action = `Restore the newest copy of the vault folder. If this copy is the newest, ${host} has missed an earlier restore: delete ${paths.record} there, and run the same command again.`;
+  const action = `Restore the newest copy of the vault directory. If this copy is the newest, ${host} has missed an earlier restore: delete ${paths.record} there, and run the same command again.`;
   return { ...found, action };
 }
 

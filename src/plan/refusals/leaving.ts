@@ -6,19 +6,19 @@ import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding, refusal } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
-import { mendable } from '../../state/certificates.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
+import { hasRepairableCertificates } from '../../state/certificates.ts';
 import { clusterOf, isNodeOf } from '../../state/cluster-view.ts';
 import { isKnown } from '../../state/last-applied.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { formerPeerUrl, isUnheard } from '../../state/moved-member.ts';
-import { illVoters } from '../rules/leaving.ts';
+import { unhealthyVoters } from '../rules/leaving.ts';
 import type { PlanRefusal } from './types.ts';
 
 /** Refuses to remove machines that cluster.yaml no longer lists, while their removal is unsafe or impossible. */
 export const leaving: PlanRefusal = (view) => {
   const { desired } = view;
-  if (!isFounded(desired.cluster.phase)) return [];
+  if (!isBootstrapped(desired.cluster.phase)) return [];
   if (!desired.nodes.some(({ role }) => role === 'control-plane')) {
     const [last] = desired.leaving.filter(({ role }) => role === 'control-plane');
     if (last !== undefined) return [lastControlPlane(last)];
@@ -29,7 +29,7 @@ export const leaving: PlanRefusal = (view) => {
     // This check comes first. If another machine now has the address, keelson has not contacted the leaving machine, so the missing answer proves nothing.
     const other = renamed(view, machine);
     if (other.length > 0) return other;
-    const ill = machine.member === null ? [] : illVoters(view, machine.host, (on) => mendedFirst(view, on));
+    const ill = machine.member === null ? [] : unhealthyVoters(view, machine.host, (on) => repairedFirst(view, on));
     return [...ownsEndpoint(view, machine), ...unclear(view, machine), ...alive(view, machine), ...ill];
   });
 };
@@ -38,9 +38,9 @@ export const leaving: PlanRefusal = (view) => {
  * Whether the plan repairs or removes the unhealthy member on `on` before a healthy member leaves. The plan removes the member if it is leaving too. The plan
  * repairs the member if it does not run, if it has another address now, or if other members refuse its certificate.
  */
-function mendedFirst(view: View, on: HostId): boolean {
+function repairedFirst(view: View, on: HostId): boolean {
   const isDown = isUnheard(view, on) || formerPeerUrl(view, on) !== null;
-  return isDown || view.desired.leaving.some(({ host }) => host === on) || mendable(view, on);
+  return isDown || view.desired.leaving.some(({ host }) => host === on) || hasRepairableCertificates(view, on);
 }
 
 function lastControlPlane({ host }: Leaving): Finding {
@@ -101,7 +101,7 @@ function alive(view: View, machine: Leaving): Finding[] {
   if (replaced) {
     const message = `the machine that was ${host} may still run: its node is Ready`;
     const action =
-      'Switch the old machine off for good. If you have just done this, run the same command again in a minute: the cluster has noticed by then.';
+      'Switch the old machine off permanently. If you have just done this, run the same command again in a minute: the cluster has noticed by then.';
     return [{ ...refusal('leave.not-dead', message, host), action }];
   }
   const sign = votes ? 'its member of etcd answers' : 'its node is Ready';

@@ -5,7 +5,7 @@ import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { list } from '../../model/text.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { memberHealth } from '../../state/member-health.ts';
@@ -23,7 +23,7 @@ import type { PlanRefusal } from './types.ts';
  * replaces it only while the other members have a quorum.
  */
 export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
-  if (!isFounded(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
+  if (!isBootstrapped(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
   // A machine that has never been a member has lost nothing. Another refusal reports such a machine.
   if (foundingMembers(view, intent).length > 0) return [];
   const members = presentMembers(view);
@@ -55,7 +55,7 @@ function totalLoss(view: View, { members, gone, aside, former }: Losses): Findin
   if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
   const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
   if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
-  // If cluster.yaml lists only new machines, the former ones must be known to be empty.
+  // If cluster.yaml lists only new machines, the old ones must be known to be empty.
   if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
   const { cluster, config } = view.desired;
   const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;

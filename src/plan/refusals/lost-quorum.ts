@@ -1,7 +1,7 @@
 import type { Member } from '../../desired/types.ts';
 import { refusal } from '../../model/finding.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { currentLists } from '../../state/member-lists.ts';
@@ -15,7 +15,7 @@ import type { PlanRefusal } from './types.ts';
  */
 export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   const { cluster, leaving } = view.desired;
-  if (!isFounded(cluster.phase) || currentLists(view).length > 0) return [];
+  if (!isBootstrapped(cluster.phase) || currentLists(view).length > 0) return [];
   // If all machines in cluster.yaml are new, no member can report etcd's member list. The leaving members are then taken as the voters.
   const former = leaving.flatMap(({ member }) => (member === null ? [] : [member]));
   const all = presentMembers(view).length === 0 ? former : voters(view);
@@ -28,6 +28,6 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   const names = away.map((member) => (gone.includes(member) ? member.host : `the machine that was ${member.host}`));
   const destroyed = gone.length === 0 ? '' : `, with ${gone.map(({ host }) => `--destroyed ${host}`).join(' ')}`;
   const message = `etcd has no quorum without machines that do not answer, and that cluster.yaml does not list: ${names.join(', ')}`;
-  const action = `Bring enough of these machines back with their disks. If they are gone for good, restore a backup: keelson restore${destroyed}.`;
+  const action = `Bring enough of these machines back with their disks. If they are permanently lost, restore a backup: keelson restore${destroyed}.`;
   return [{ ...refusal('safety.quorum', message, away[0]?.host), action }];
 };

@@ -21,7 +21,7 @@ import type { PlanRefusal } from './types.ts';
  */
 export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }) => {
   const known = knownMembers(view);
-  // When a machine was replaced, the old machine is gone for good.
+  // When a machine was replaced, the old machine is permanently lost.
   const replaced = view.desired.leaving.filter((machine) => machine.replaced).map(({ host }) => host);
   const silent = known.filter((host) => !replaced.includes(host) && isSilent(view, host));
   if (silent.length === known.length)

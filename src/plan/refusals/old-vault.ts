@@ -5,7 +5,7 @@ import type { HostId } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { BEFORE_RESTORE } from '../../ports/commands/restore.ts';
 import { isStolen } from '../../ports/history.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { historyOf, historyOn } from '../../state/history.ts';
 import { hasOurRecord } from '../../state/known-machine.ts';
 import { restoredOn } from '../../state/restored-on.ts';
@@ -22,7 +22,7 @@ import type { PlanRefusal } from './types.ts';
 export const oldVault: PlanRefusal = (view) => {
   const { cluster, machines, leaving } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
-  if (!isFounded(phase) || present === null) return [];
+  if (!isBootstrapped(phase) || present === null) return [];
   const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view), ...oldHistory(view)].slice(0, 1);
   if (rotated.length > 0) return rotated;
   const isEnded = (host: HostId): boolean => clustersAside(view, host).includes(present);
@@ -62,7 +62,7 @@ function restoredElsewhere(view: View, present: string): Finding[] {
   if (!known.every((host) => isBetween(view, host) && !hasUnused(view, host))) return [];
   const { dataDir } = config.spec.etcd;
   const message = `a restore has stopped etcd on ${list(known)}, and the restored data is on no machine that cluster.yaml or this copy of the vault knows`;
-  const action = `Take the newest cluster.yaml and vault folder. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
+  const action = `Take the newest cluster.yaml and vault directory. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
   return [{ ...refusal('safety.vault-old', message), action }];
 }
 

@@ -75,6 +75,6 @@ function another(view: View, host: HostId): Finding[] {
     `${host} had the machine ID ${before.machineId} and now has ${machineId}`,
     host,
   );
-  const instead = `If the new machine replaces one that is gone for good, run keelson hosts trust --replace ${host}.`;
+  const instead = `If the new machine replaces one that is permanently lost, run keelson hosts trust --replace ${host}.`;
   return [{ ...found, action: `Put the recorded machine back. ${instead}` }];
 }

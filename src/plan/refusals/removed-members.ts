@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { currentLists, memberLists } from '../../state/member-lists.ts';
 import { holdsData, isMember, presentMembers } from '../../state/new-member.ts';
@@ -7,7 +7,7 @@ import type { PlanRefusal } from './types.ts';
 
 /** Refuses a machine whose member was removed from etcd, while there is no quorum: `apply` can add the member again only with a quorum. */
 export const removedMembers: PlanRefusal = (view) => {
-  if (!isFounded(view.desired.cluster.phase)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase)) return [];
   const lists = memberLists(view);
   if (lists.length === 0 || currentLists(view).length > 0) return [];
   return presentMembers(view).flatMap((member) => {

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
@@ -15,7 +15,7 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
     const message = `a restore of ${cluster.name} from ${cluster.seed.file} has not finished`;
     return [refusal('restore.begun', message)];
   }
-  if (!isFounded(cluster.phase) || cluster.etcdClusterId === null)
+  if (!isBootstrapped(cluster.phase) || cluster.etcdClusterId === null)
     return [refusal('restore.unfounded', `according to the vault, ${cluster.name} was never completely created`)];
   if (backup.clusterUid !== cluster.uid) {
     const message = `${backup.file} is of cluster ${backup.cluster} (${backup.clusterUid}), and the vault of ${cluster.name} (${cluster.uid})`;
@@ -38,6 +38,6 @@ function noFormerMember(view: View): Finding[] {
   if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];
   return silent.map((host) => ({
     ...refusal('host.unreachable', `${host} does not answer, and the machines that do cannot run etcd yet`, host),
-    action: `Bring ${host} back. If it is gone for good, take it out of cluster.yaml, and run the same command again.`,
+    action: `Bring ${host} back. If it is permanently lost, take it out of cluster.yaml, and run the same command again.`,
   }));
 }

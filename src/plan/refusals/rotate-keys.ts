@@ -58,12 +58,12 @@ function wrongDirection({ desired, facts }: View, keyRotation: KeyRotation, undo
   const wrong = (message: string): Finding[] => [{ ...refusal('rotate.direction', message), action }];
   if (back === true) return undo ? [] : wrong('the rotation is being undone');
   if (!undo) return [];
-  if (pass === 'drop') return wrong('the last pass has begun: the former keys are refused already');
-  if (keyRotation.keyLost === true) return wrong('the former keys were lost with the vault, so they cannot sign again');
+  if (pass === 'drop') return wrong('the last pass has begun: the old keys are refused already');
+  if (keyRotation.keyLost === true) return wrong('the old keys were lost with the vault, so they cannot sign again');
   const now = new Date(facts.vault.is === 'known' ? facts.vault.at : 0);
   const ended = [...others].find(
     ([name, other]) =>
       name !== 'service-account' && hasEnded(formerSigns(keyRotation) ? signerOf(desired, name) : other, now),
   );
-  return ended === undefined ? [] : wrong(`the former certificate of ${keyTitles[ended[0]]} has expired`);
+  return ended === undefined ? [] : wrong(`the old certificate of ${keyTitles[ended[0]]} has expired`);
 }

@@ -33,17 +33,14 @@ export function wrongDirection(
     return [refusal('rotate.direction', 'no rotation of etcd’s CA is in progress, so nothing can be undone')];
   if (undo && rotation?.keyLost === true)
     return [
-      refusal(
-        'rotate.direction',
-        'nobody has the key of the former CA any more, so it cannot issue certificates again',
-      ),
+      refusal('rotate.direction', 'nobody has the key of the old CA any more, so it cannot issue certificates again'),
     ];
   if (undo && rotation?.pass === 'drop' && rotation.back !== true)
-    return [refusal('rotate.direction', 'the last pass has begun: members already refuse the former CA')];
+    return [refusal('rotate.direction', 'the last pass has begun: members already refuse the old CA')];
   if (undo && rotation !== undefined && rotation.back !== true && now !== null) {
     const former = formerSigns(rotation) ? (caCertificate ?? '') : rotation.other;
     if (hasEnded(former, now))
-      return [refusal('rotate.direction', 'the former CA of etcd has expired: nobody would accept its certificates')];
+      return [refusal('rotate.direction', 'the old CA of etcd has expired: nobody would accept its certificates')];
   }
   if (!undo && rotation?.back === true) {
     const action = 'Run keelson rotate etcd-ca --undo to its end. Then a new rotation can begin.';

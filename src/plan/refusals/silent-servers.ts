@@ -4,7 +4,7 @@ import { formerServers, hasNoServer } from '../../state/control-plane.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 
 /**
- * Refuses to create a new control plane while the former control planes are merely unreachable. They may still use the same etcd, and hold the virtual IP.
+ * Refuses to create a new control plane while the old control planes are merely unreachable. They may still use the same etcd, and hold the virtual IP.
  * keelson cannot check this, because it reaches no API server.
  */
 export function silentServers(view: View): readonly Finding[] {
@@ -12,6 +12,6 @@ export function silentServers(view: View): readonly Finding[] {
   const [first] = silent;
   if (first === undefined || !hasNoServer(view)) return [];
   const message = `${silent.join(', ')} may still serve the cluster: keelson gets no answer there, and reaches no other API server`;
-  const action = `Make one of these machines reachable, and list it in cluster.yaml. If all are gone for good, write a new machine into cluster.yaml under the name ${first}, and run keelson hosts trust --replace ${first}.`;
+  const action = `Make one of these machines reachable, and list it in cluster.yaml. If all are permanently lost, write a new machine into cluster.yaml under the name ${first}, and run keelson hosts trust --replace ${first}.`;
   return [{ ...refusal('leave.not-dead', message, first), action }];
 }

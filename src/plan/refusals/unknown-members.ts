@@ -1,6 +1,6 @@
 import { refusal } from '../../model/finding.ts';
 import type { EtcdMember } from '../../ports/etcd-admin.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { currentLists, memberLists } from '../../state/member-lists.ts';
 import { isMember } from '../../state/new-member.ts';
 import { isBeginning } from './founding-members.ts';
@@ -18,7 +18,7 @@ export const missedVoters: PlanRefusal = (view, intent) =>
  * machine was then removed from cluster.yaml.
  */
 export const unknownMembers: PlanRefusal = (view) => {
-  if (!isFounded(view.desired.cluster.phase) || isBeginning(view)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase) || isBeginning(view)) return [];
   const { members, leaving } = view.desired;
   const known = [...members, ...leaving.flatMap(({ member }) => (member === null ? [] : [member]))];
   const [list = [], ...others] = memberLists(view);

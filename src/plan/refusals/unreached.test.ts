@@ -14,7 +14,7 @@ function refused(code: ErrorCode, phase: 'new' | 'handed-over') {
   return unreached({ ...view, facts: { ...view.facts, hosts } }, { kind: 'apply' })[0];
 }
 
-it('says of a machine that is away why apply refuses, and what to do', () => {
+it('says of a machine that is down why apply refuses, and what to do', () => {
   const found = refused('host.unreachable', 'handed-over');
   expect(found).toMatchObject({ code: 'host.unreachable', host, message: 'no answer' });
   expect(found?.action).toMatch(

@@ -2,7 +2,7 @@ import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { voters } from '../../state/new-member.ts';
 import { versionChangeOf } from '../../state/upgrade.ts';
@@ -11,7 +11,7 @@ import type { PlanRefusal } from './types.ts';
 /** Refuses while machines cannot be reached, with the reason for each machine: no route, a wrong host key, no login. */
 export const unreached: PlanRefusal = (view, { kind }) => {
   const { desired, facts } = view;
-  const founded = isFounded(desired.cluster.phase);
+  const founded = isBootstrapped(desired.cluster.phase);
   const effect = founded ? effectOf(view) : '';
   return desired.machines.flatMap(({ id: host }) => {
     const fact = facts.hosts.get(host)?.machine;
@@ -27,8 +27,8 @@ export const unreached: PlanRefusal = (view, { kind }) => {
         ? `. If another machine takes its place, run keelson hosts trust --replace ${host}`
         : ', and run the same command again';
     const gone = needsAnother(view, host)
-      ? ` If ${host} is gone for good, let another machine take its place: write its address into cluster.yaml, and run keelson hosts trust --replace ${host}. Or list it under another name. It joins first, and then the upgrade goes on.`
-      : ` If ${host} is gone for good, remove it from cluster.yaml${other}.`;
+      ? ` If ${host} is permanently lost, let another machine take its place: write its address into cluster.yaml, and run keelson hosts trust --replace ${host}. Or list it under another name. It joins first, and then the upgrade goes on.`
+      : ` If ${host} is permanently lost, remove it from cluster.yaml${other}.`;
     return [{ ...found, action: `${found.action} ${effect}${refuses}${founded && canLeave(view, host) ? gone : ''}` }];
   });
 };

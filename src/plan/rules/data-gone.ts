@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import type { SafetyRule } from '../types.ts';
@@ -7,7 +7,7 @@ import { endsMember } from './ends-member.ts';
 
 /** Refuses to start or restart anything on an etcd machine whose data directory is missing or unknown. The rule applies only after the bootstrap. */
 export const dataGone: SafetyRule = (step, view) => {
-  if (!isFounded(view.desired.cluster.phase) || !view.desired.hosts.has(step.on) || endsMember(step)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase) || !view.desired.hosts.has(step.on) || endsMember(step)) return [];
   // A member that has yet to join, or to move its data directory, has no data there yet. The rule is checked again after the join.
   if (isToJoin(view, step.on) || formerDataDir(view, step.on) !== null) return [];
   const data = view.facts.hosts.get(step.on)?.etcdData;

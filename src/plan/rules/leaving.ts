@@ -3,7 +3,7 @@ import type { Finding } from '../../model/finding.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { corruptMembers } from '../../state/corrupt-members.ts';
 import { isSilent, leavingMachine, listedAs } from '../../state/leaving-machine.ts';
@@ -18,7 +18,7 @@ import type { PlannedStep, SafetyRule } from '../types.ts';
 
 /** Returns why a machine may not be removed from etcd, or why its files may not be removed. The facts are read right before the step. */
 export const leaving: SafetyRule = (step, view) => {
-  if (!isFounded(view.desired.cluster.phase)) return [];
+  if (!isBootstrapped(view.desired.cluster.phase)) return [];
   const host = leavingHostOf(step);
   if (step.kind === etcdMemberReplace.kind) return removalProblems(view, step.on);
   if (step.kind === etcdCorrupt.kind)
@@ -55,7 +55,7 @@ export function removalProblems(view: View, host: HostId): readonly Finding[] {
   if (rest.length === voters.length) return [];
   const need = quorumOf(rest.length);
   const healthy = rest.filter((member) => memberHealth(view, member.host) === null).length;
-  if (healthy >= need) return illVoters(view, host);
+  if (healthy >= need) return unhealthyVoters(view, host);
   const message = `without ${host} etcd has ${healthy} healthy of ${rest.length} voters; the quorum is ${need}`;
   return [{ ...refusal('safety.quorum', message, host), ...listAgain(view) }];
 }
@@ -80,7 +80,11 @@ function listAgain(view: View): { action?: string } {
  * Refuses to remove the healthy member on `host` while other voters are unhealthy, with one finding for each of them. Dead voters that also leave are ignored,
  * and so are voters that the plan repairs first (`mended`). If the member itself is unhealthy, its removal does no harm, and only the quorum rule applies.
  */
-export function illVoters(view: View, host: HostId, mended: (on: HostId) => boolean = () => false): readonly Finding[] {
+export function unhealthyVoters(
+  view: View,
+  host: HostId,
+  mended: (on: HostId) => boolean = () => false,
+): readonly Finding[] {
   if (memberHealth(view, host) !== null) return [];
   const dead = new Set(view.desired.leaving.map((machine) => machine.host).filter((on) => isSilent(view, on)));
   return votersOf(view).flatMap((member): Finding[] => {

@@ -1,5 +1,5 @@
 import { refusal } from '../../model/finding.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { damageElsewhere } from '../../state/certificates.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { voters } from '../../state/new-member.ts';
@@ -8,7 +8,8 @@ import { endsMember } from './ends-member.ts';
 
 /** A healthy member may be disturbed only while all other members are healthy. An unhealthy member may be repaired while another one is unhealthy. */
 export const othersHealthy: SafetyRule = (step, view) => {
-  if (endsMember(step) || !isFounded(view.desired.cluster.phase) || memberHealth(view, step.on) !== null) return [];
+  if (endsMember(step) || !isBootstrapped(view.desired.cluster.phase) || memberHealth(view, step.on) !== null)
+    return [];
   return voters(view)
     .filter((m) => m.host !== step.on)
     .flatMap((m) => {

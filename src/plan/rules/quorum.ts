@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
 import { mayStopEtcd } from '../../state/history.ts';
 import { isUnheard } from '../../state/moved-member.ts';
@@ -22,7 +22,7 @@ function etcdGoesOn(step: PlannedStep, view: View): boolean {
  * reach it, or too few members run for a quorum anyway.
  */
 export const quorum: SafetyRule = (step, view) => {
-  if (endsMember(step) || !isFounded(view.desired.cluster.phase)) return [];
+  if (endsMember(step) || !isBootstrapped(view.desired.cluster.phase)) return [];
   if (traitsOf(step).besideEtcd === true) return [];
   // A single member has no quorum to keep. The person who approves the plan accepts that etcd is unavailable for a moment.
   if (voters(view).length === 1) return [];

@@ -34,7 +34,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
   const hosts = inOrder(view, request).filter((on) => intent.held?.includes(on) !== true);
   if (hosts.length === 0) return found;
   const params = requestParams(request);
-  let last = [add(rebootBegun, OPERATOR, [], 'an interrupted reboot goes on, and reboots no machine twice', params)];
+  let last = [add(rebootBegun, OPERATOR, [], 'an interrupted reboot resumes, and reboots no machine twice', params)];
   const isWorker = (on: HostId): boolean =>
     view.desired.nodes.some(({ host, role }) => host === on && role === 'worker');
   const bring = (on: HostId, after: readonly string[], why: string): string =>

@@ -104,6 +104,6 @@ function unknownMachines(view: View): Finding[] {
 function vaultWarnings({ facts }: View): Finding[] {
   if (facts.vault.is !== 'known' || facts.vault.value.is !== 'sealed') return [];
   const code = 'reset.vault-sealed';
-  const message = `the vault cannot be opened (${facts.vault.value.because.replace(/\.$/, '')}), but a reset works without it: keelson moves the encrypted cluster identity and CA key to the folder retired-… of the vault, where they stay`;
+  const message = `the vault cannot be opened (${facts.vault.value.because.replace(/\.$/, '')}), but a reset works without it: keelson moves the encrypted cluster identity and CA key to the directory retired-… of the vault, where they stay`;
   return [{ code, severity: 'warning', message, action: errorCodes[code].action }];
 }

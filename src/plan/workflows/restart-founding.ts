@@ -22,7 +22,7 @@ export function restartStages(view: View, desire: Policy['desire']): readonly St
 
   const end = candidateList();
   const stopped = hosts.map((on) => end.add(foundingStop, on, [], 'no quorum may come about meanwhile'));
-  const emptied = hosts.map((on) => end.add(foundingClear, on, stopped, 'a founding begins with empty members'));
+  const emptied = hosts.map((on) => end.add(foundingClear, on, stopped, 'a bootstrap begins with empty members'));
   const begin = candidateList();
   const why = 'members of two foundings can then never mix';
   const restarts = begin.add(foundingRestart, OPERATOR, emptied, why, { hosts: hosts.join(',') });

@@ -3,7 +3,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { OPERATOR } from '../../model/ids.ts';
 import { certificatesIn } from '../../model/trusted.ts';
 import { formerSigns, nextPass, type Rotation, type RotationState, trustedIn } from '../../ports/rotation.ts';
-import { canVouch, lacking } from '../../state/rotation.ts';
+import { canCrossSign, lacking } from '../../state/rotation.ts';
 import { traitsOf } from '../../steps/registry.ts';
 import { wordOf } from '../../steps/rotation/pass-words.ts';
 import { rotationEnded } from '../../steps/rotation/rotation-ended.ts';
@@ -30,10 +30,13 @@ export function rotationStages(view: View, { undo, stolen }: IntentOf<'rotate'>)
   if (to === null) return [];
   if (to === 'ended') return afterEnd(view, ending(view, []));
   const { found, add } = candidateList();
-  const vouches = rotation === undefined && stolen !== true && canVouch(view);
-  const params = { to: wordOf(to), ...(vouches ? { cross: 'yes' as const } : {}) };
+  const crossSigns = rotation === undefined && stolen !== true && canCrossSign(view);
+  const params = { to: wordOf(to), ...(crossSigns ? { cross: 'yes' as const } : {}) };
   const moved = add(rotationMoved, OPERATOR, [], 'every command then knows which CA signs', params);
-  return [{ view, candidates: found }, ...passStages(viewAt(view, to, vouches ? NOT_MADE : rotation?.cross), [moved])];
+  return [
+    { view, candidates: found },
+    ...passStages(viewAt(view, to, crossSigns ? NOT_MADE : rotation?.cross), [moved]),
+  ];
 }
 
 function passStages(view: View, after: readonly string[]): readonly Stage[] {

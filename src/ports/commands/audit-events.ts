@@ -17,7 +17,7 @@ export interface AuditFilter {
 
 /**
  * Prints the newest `most` matching events of the audit log in `folder` and of its rotated files. Each line is an event in JSON, without bodies and annotations.
- * The line `oldest TIME` comes first, unless the log is empty. Prints only `absent` if the folder does not exist.
+ * The line `oldest TIME` comes first, unless the log is empty. Prints only `absent` if the directory does not exist.
  */
 export function auditEvents(folder: string, filter: AuditFilter, most: number): ReadCommand {
   const { since, until, verb, user, namespace, resource } = filter;

@@ -44,7 +44,7 @@ for n in kube-apiserver kube-scheduler; do { echo "$n"; cat "$f"; } >"$KUBEADM_I
     rmSync(join(folder, 'log'));
     const again = run(componentManifests('kind: x\n', stderr.trim()));
     expect([again.status, again.stdout, existsSync(join(folder, 'log'))]).toEqual([77, '', false]);
-    // The stamp differs if another folder of CAs exists, or another kubeadm.
+    // The stamp differs if another directory of CAs exists, or another kubeadm.
     expect(run(componentManifests('kind: x\n', stderr.trim().replace(/.$/, '?'))).status).toBe(0);
   });
 

@@ -2,7 +2,7 @@ import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script } from '../command.ts';
 import { isPatched, KUBEADM_ANSWERS } from './etcd.ts';
 
-/** Folders of the machine's trusted CAs. kubeadm mounts those that exist, so its manifests depend on them. */
+/** Directories of the machine's trusted CAs. kubeadm mounts those that exist, so its manifests depend on them. */
 const AUTHORITIES = [
   '/etc/pki/ca-trust',
   '/etc/pki/tls/certs',
@@ -13,7 +13,7 @@ const AUTHORITIES = [
 
 /**
  * Prints `NAME|BASE64` for the manifests of the API server, controller manager and scheduler. The machine's own kubeadm generates them from a configuration on
- * stdin. Like `etcdManifest`, the command writes only into a temporary folder, which it removes.
+ * stdin. Like `etcdManifest`, the command writes only into a temporary directory, which it removes.
  *
  * The command prints a stamp to stderr, which identifies kubeadm's binary and the `AUTHORITIES` that exist. If the stamp equals `known`, the command generates
  * no manifests, and exits with {@link SAME_KUBEADM}.

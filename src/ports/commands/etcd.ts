@@ -12,13 +12,13 @@ export const SAME_KUBEADM = 77;
 export const KUBEADM_ANSWERS = [0, 1, 3, SAME_KUBEADM, NOT_INSTALLED];
 
 /**
- * Prints the static pod manifest that the machine's own kubeadm generates from a configuration on stdin. kubeadm writes only into a temporary folder under
- * /run. The command removes that folder, because a read command must leave no files.
+ * Prints the static pod manifest that the machine's own kubeadm generates from a configuration on stdin. kubeadm writes only into a temporary directory under
+ * /run. The command removes that directory, because a read command must leave no files.
  *
  * The command prints a stamp of kubeadm's binary to stderr. If the stamp equals `known`, the command prints no manifest, and exits with {@link SAME_KUBEADM}.
  * This saves time: starting kubeadm costs 30 ms of CPU time, and a run needs the manifest often.
  *
- * Patches may follow the configuration (`withPatches`). The command writes them to a temporary folder, and points the configuration at that folder.
+ * Patches may follow the configuration (`withPatches`). The command writes them to a temporary directory, and points the configuration at that directory.
  *
  * Source: `kubeadm init phase etcd local --dry-run` with KUBEADM_INIT_DRYRUN_DIR (cmd/kubeadm/app/constants).
  */
@@ -37,7 +37,7 @@ export function isPatched(config: string): string {
 }
 
 /**
- * Prints `PID|ARGUMENTS|CGROUPS|INIT_CGROUPS|MOVED` for each etcd process that sees the same folder at `dataDir` as the machine does (`has_folder`). This
+ * Prints `PID|ARGUMENTS|CGROUPS|INIT_CGROUPS|MOVED` for each etcd process that sees the same directory at `dataDir` as the machine does (`has_folder`). This
  * includes processes in containers.
  * - ARGUMENTS: the null-separated arguments of the process, in base64
  * - CGROUPS: the cgroups of the process, in base64

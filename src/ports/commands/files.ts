@@ -41,7 +41,7 @@ export function readTexts(paths: readonly string[]): ReadCommand {
   return readCommand('read-texts', script(text, paths), { outputLimit: 4 * 1024 * 1024 });
 }
 
-/** Prints `TYPE|MODE|OWNER|PATH` for everything in the folders, two levels deep, up to 2000 entries. Prints nothing for a missing folder. */
+/** Prints `TYPE|MODE|OWNER|PATH` for everything in the directories, two levels deep, up to 2000 entries. Prints nothing for a missing folder. */
 export function listDirectories(paths: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './list-directories.sh');
   return readCommand('list-directories', script(text, paths));
@@ -53,7 +53,7 @@ export function publicKeys(paths: readonly string[]): ReadCommand {
   return readCommand('public-keys', script(text, paths));
 }
 
-/** Makes a folder that belongs to root, and its parents with mode 0755. Sets the mode of a folder that exists. */
+/** Makes a directory that belongs to root, and its parents with mode 0755. Sets the mode of a directory that exists. */
 export function makeDirectory(path: string, mode: string): WriteCommand {
   return writeCommand('make-directory', ['install', '-d', '-o', 'root', '-g', 'root', '-m', mode, '--', path]);
 }
@@ -68,7 +68,7 @@ export function closeFile(path: string): WriteCommand {
   return writeCommand('close-file', ['chmod', '600', '--', path]);
 }
 
-/** Removes files and folders with their content. Callers may pass only paths that keelson created. */
+/** Removes files and directories with their content. Callers may pass only paths that keelson created. */
 export function removePaths(paths: readonly string[]): WriteCommand {
   return writeCommand('remove-paths', script(shellFile(import.meta.url, './remove-paths.sh'), paths), {
     timeoutMs: 60_000,

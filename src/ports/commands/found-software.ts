@@ -3,7 +3,7 @@ import { type ReadCommand, readCommand, script } from '../command.ts';
 
 /**
  * Finds software that was installed before keelson, at the paths where a bundle's software is installed. Prints `program=PATH|SHA256` for each file at these
- * paths that is not in keelson's list of placed files, and `state=FOLDER` if containerd has stored anything in that folder.
+ * paths that is not in keelson's list of placed files, and `state=FOLDER` if containerd has stored anything in that directory.
  */
 export function foundSoftware(stamps: string, state: string, programs: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './found-software.sh');

@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const log = join(folder, 'log');
 
 function program(name: string, text: string): void {
-  // A background process of the last case may be starting the former file, which cannot be written then.
+  // A background process of the last case may be starting the old file, which cannot be written then.
   rmSync(join(folder, name), { force: true });
   writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
 }

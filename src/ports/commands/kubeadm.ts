@@ -75,7 +75,7 @@ export function kubeadmKubeconfigs(names: readonly string[], config: string, tru
 }
 
 /**
- * The folder where kubeadm issues an API server's new certificates before they replace the old ones. In its usual folder kubeadm would keep existing
+ * The directory where kubeadm issues an API server's new certificates before they replace the old ones. In its usual folder kubeadm would keep existing
  * certificates.
  */
 export const ISSUED = '/run/keelson/issued';

@@ -118,7 +118,7 @@ describe.runIf(process.platform === 'linux').each(['dash', 'bash'])('the lock un
       const words = ['--reuid=65534', '--regid=65534', '--clear-groups', 'bash', '-c', `${prefix} exec "$@"`, 'bash'];
       return spawnSync('setpriv', [...words, shell, ...lockState(directory).argv.slice(1)]).status;
     };
-    // The user nobody may not enter the parent folder.
+    // The user nobody may not enter the parent directory.
     expect(ask('')).toBe(74);
     chmodSync(join(directory, '..'), 0o755);
     chmodSync(directory, 0o755);

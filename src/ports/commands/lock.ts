@@ -4,7 +4,7 @@ import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../command.ts';
 import type { LockHolder, LockMark, LockState, RunningUnit, Superseded } from '../host.ts';
 
-/** The folder with the fencing number. It must survive a reboot, because without the fencing number a previous lock holder could write again. */
+/** The directory with the fencing number. It must survive a reboot, because without the fencing number a previous lock holder could write again. */
 export const STATE_DIRECTORY = '/var/lib/keelson';
 
 /** Reads the fencing number, the lock's holder, the last write, and keelson's units on the machine. */

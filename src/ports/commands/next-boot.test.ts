@@ -20,7 +20,7 @@ function mask(unit: string): void {
   symlinkSync('/dev/null', join(folder, 'etc/systemd/system', unit));
 }
 
-/** Runs the lines with the folders of a machine below a scratch folder. */
+/** Runs the lines with the directories of a machine below a scratch folder. */
 function said(): readonly string[] {
   const text = shellFile(import.meta.url, './lib/next-boot.sh').replaceAll(
     /(?<![\w/])\/(etc|run|usr\/(?:local\/)?lib)\//g,

@@ -7,7 +7,7 @@ import { script, type WriteCommand, writeCommand } from '../command.ts';
 const LONG = { mayBeLong: true, timeoutMs: 900_000 } as const;
 
 /**
- * Downloads packages in the exact version (`1.36.3`), with their dependencies, into `FOLDER/packages`, and extracts their programs into the folder. kubectl is
+ * Downloads packages in the exact version (`1.36.3`), with their dependencies, into `FOLDER/packages`, and extracts their programs into the directory. kubectl is
  * downloaded too if the machine has it installed. Nothing is installed. The output is that of apt or dnf.
  */
 export function fetchPackages(
@@ -20,7 +20,7 @@ export function fetchPackages(
   return writeCommand('fetch-packages', script(text, [manager, folder, version, ...packages]), LONG);
 }
 
-/** The exit code of {@link installFetched} when the folder has no packages. */
+/** The exit code of {@link installFetched} when the directory has no packages. */
 export const NOTHING_FETCHED = 66;
 
 /**

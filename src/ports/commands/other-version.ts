@@ -6,7 +6,7 @@ import { killRound, UNITS } from './replace-static-pod.ts';
 
 // These commands upgrade a machine to a new version of Kubernetes. The new programs stay in a separate folder until the machine is upgraded.
 
-/** Runs a read command with the programs of this folder instead of the machine's own. */
+/** Runs a read command with the programs of this directory instead of the machine's own. */
 export function withProgramsOf(folder: string, { builder, argv, stdin, timeoutMs, answers }: ReadCommand): ReadCommand {
   const words = script('PATH=$1:$PATH; export PATH; shift; exec "$@"', [folder, ...argv]);
   return readCommand(builder, words, { ...(stdin === undefined ? {} : { stdin }), timeoutMs, answers });
@@ -80,14 +80,14 @@ export function etcdV2Requests(dataDir: string): ReadCommand {
   return readCommand('etcd-v2-requests', script(text, [dataDir]), { timeoutMs: TRY_MS });
 }
 
-/** A program in the folder of the new version, and the path where the machine runs it. */
+/** A program in the directory of the new version, and the path where the machine runs it. */
 export interface PlacedProgram {
   name: string;
   path: string;
 }
 
 export interface OtherControlPlane {
-  /** The folder with the new programs and manifests. */
+  /** The directory with the new programs and manifests. */
   folder: string;
   programs: readonly PlacedProgram[];
   /** The machine's own API server, as `address:port`. */
@@ -134,7 +134,7 @@ export function exchangeKubelet(
   });
 }
 
-/** Removes the programs and manifests of all versions for which the machine was prepared. `folder` contains a folder for each version. */
+/** Removes the programs and manifests of all versions for which the machine was prepared. `folder` contains a directory for each version. */
 export function removeUpgrade(folder: string): WriteCommand {
   const text = shellFile(import.meta.url, './remove-upgrade.sh');
   return writeCommand('remove-upgrade', script(text, [folder]), { timeoutMs: 60_000 });
@@ -157,7 +157,7 @@ const kubeadmParts = {
 } as const;
 export type KubeadmPart = keyof typeof kubeadmParts;
 
-/** Makes the new kubeadm run a part of an upgrade. `patches` is a folder with patches, and `skipped` has further phases to skip. */
+/** Makes the new kubeadm run a part of an upgrade. `patches` is a directory with patches, and `skipped` has further phases to skip. */
 export function kubeadmUpgrade(
   part: KubeadmPart,
   folder: string,

@@ -40,7 +40,7 @@ interface Process {
   name: string;
   cgroup: string;
   args?: readonly string[];
-  /** Whether the process has its own network, and another data folder in its own mount table, as in a container. */
+  /** Whether the process has its own network, and another data directory in its own mount table, as in a container. */
   elsewhere?: boolean;
   in?: string;
 }
@@ -152,7 +152,7 @@ describe.runIf(canRun)('beside a Kubernetes of somebody else’s', () => {
     expect(beside(others, clearData(at('data'), 'keep'))).toMatchObject({ exitCode: 0, goOn: ['docker', 'pod'] });
     expect(existsSync(at('data/member'))).toBe(false);
 
-    // Somebody may have removed the folder of a static pod, and made it again, while the pod runs.
+    // Somebody may have removed the directory of a static pod, and made it again, while the pod runs.
     const ours = { ...others, ours: { name: 'etcd', cgroup: `kubepods/${STATIC}/a`, args, elsewhere: true } };
     expect(beside(ours, etcdProcess(at('data'))).lines).toHaveLength(1);
     expect(beside(ours, endStaticPod(at('etcd.yaml'), at('data')))).toMatchObject({

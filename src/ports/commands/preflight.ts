@@ -16,7 +16,7 @@ export function diskSpace(paths: readonly string[]): ReadCommand {
 }
 
 /**
- * Makes up to 200 synchronous writes of 2300 bytes on the file system of a folder, and prints the seconds that each write took, one per line. etcd's
+ * Makes up to 200 synchronous writes of 2300 bytes on the file system of a directory, and prints the seconds that each write took, one per line. etcd's
  * documentation recommends this size for disk tests. The command stops after 5 s. The test file is unlinked before the measurement, so that an interruption
  * leaves nothing behind.
  */

@@ -7,7 +7,7 @@ import type { WriteCommand } from '../command.ts';
 import { removePaths } from './files.ts';
 import { clearData, forgetMachine, removeState } from './reset.ts';
 
-// The tests mount a volume below a folder that is removed. The scripts run with a mount table of their own.
+// The tests mount a volume below a directory that is removed. The scripts run with a mount table of their own.
 
 const canRun = process.platform === 'linux' && process.getuid?.() === 0;
 let folder: string;

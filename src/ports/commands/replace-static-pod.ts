@@ -6,7 +6,7 @@ import { script, type WriteCommand, writeCommand } from '../command.ts';
 // back-off (allowStaticPodStart in pkg/kubelet/pod_workers.go). So the commands remove the old manifest first, and wait until the kubelet has cleaned up the
 // old pod (completeTerminated in the same file). Then they place the new manifest. This costs about 2 s.
 
-/** The folder of systemd's units. */
+/** The directory of systemd's units. */
 export const UNITS = '/etc/systemd/system';
 
 /**

@@ -1,15 +1,15 @@
 import { shellFile } from '../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../command.ts';
 
-// These commands undo the setup of a machine. Each may be interrupted at any point and run again. A symbolic link inside a folder is removed, never followed.
+// These commands undo the setup of a machine. Each may be interrupted at any point and run again. A symbolic link inside a directory is removed, never followed.
 
 /**
- * Removes etcd's static pod, and waits until its process and the kubelet's folder of the pod are gone. Also kills a member in its bootstrap container.
+ * Removes etcd's static pod, and waits until its process and the kubelet's directory of the pod are gone. Also kills a member in its bootstrap container.
  *
  * If the kubelet has not stopped etcd after 2 s, or no kubelet runs, the command kills etcd. Without reachable peers etcd would need 7 s to shut down, and its
  * raft log survives a kill just as it survives a power failure.
  *
- * If any other etcd process uses the folder, the command leaves it alone and fails, because that process does not belong to keelson.
+ * If any other etcd process uses the directory, the command leaves it alone and fails, because that process does not belong to keelson.
  */
 export function endStaticPod(manifest: string, dataDir: string): WriteCommand {
   const text = shellFile(import.meta.url, './end-static-pod.sh');
@@ -41,7 +41,7 @@ export const UNSEEN = 72;
  * Prints `NAMESPACE/ID` for each container that does not belong to `pods`. In the kubelet's namespace only running containers count. In other namespaces all
  * containers and images count. If such a namespace has neither, its snapshots and content count.
  *
- * A stopped containerd cannot be queried, so the command exits with {@link UNSEEN}, unless the folder `state` is empty or the file `seen` exists. A reset
+ * A stopped containerd cannot be queried, so the command exits with {@link UNSEEN}, unless the directory `state` is empty or the file `seen` exists. A reset
  * creates `seen` after this check, before it stops containerd.
  */
 export function otherContainers(socket: string, pods: WhosePods, state: string, seen: string): ReadCommand {
@@ -52,7 +52,7 @@ export function otherContainers(socket: string, pods: WhosePods, state: string, 
 
 /**
  * Kills and removes the containers of pods, with the network namespaces of their sandboxes. Call it only when no kubelet can restart the pods. If `pods` is
- * `etcd`, the command also removes the kubelet's folder and logs of that pod, even if containerd does not answer.
+ * `etcd`, the command also removes the kubelet's directory and logs of that pod, even if containerd does not answer.
  */
 export function removePod(socket: string, pods: WhosePods): WriteCommand {
   const text = shellFile(import.meta.url, './remove-pod.sh');
@@ -63,11 +63,11 @@ export function removePod(socket: string, pods: WhosePods): WriteCommand {
 }
 
 /**
- * Deletes the state folders of containerd and of the kubelet, after both have been stopped. First it unmounts what containers have left mounted in the folders.
+ * Deletes the state folders of containerd and of the kubelet, after both have been stopped. First it unmounts what containers have left mounted in the directories.
  * Pass `socket` if containerd is stopped permanently: the command then also kills the kubelet's containers of that containerd.
- * - A folder that is a mount point is emptied.
- * - Any other mount below a folder makes the command fail.
- * - A folder behind a symbolic link belongs to the user. Only the programs' own files are removed from it, and each other file is printed as `kept|PATH`.
+ * - A directory that is a mount point is emptied.
+ * - Any other mount below a directory makes the command fail.
+ * - A directory behind a symbolic link belongs to the user. Only the programs' own files are removed from it, and each other file is printed as `kept|PATH`.
  */
 export function removeState(folders: readonly string[], socket?: string): WriteCommand {
   const text = shellFile(import.meta.url, './remove-state.sh');
@@ -83,7 +83,7 @@ export function removeArtefacts(stamps: string): WriteCommand {
   return writeCommand('remove-artefacts', script(text, [stamps]), { timeoutMs: 60_000 });
 }
 
-/** Removes keelson's partly transferred files from `folders`. Then removes each folder in `own` that is empty. */
+/** Removes keelson's partly transferred files from `folders`. Then removes each directory in `own` that is empty. */
 export function sweepFolders(folders: readonly string[], own: readonly string[]): WriteCommand {
   const text = shellFile(import.meta.url, './sweep-folders.sh');
   return writeCommand('sweep-folders', script(text, [String(folders.length), ...folders, ...own]));

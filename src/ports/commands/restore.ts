@@ -1,13 +1,13 @@
 import { shellFile } from '../../model/shell-file.ts';
 import { script, type WriteCommand, writeCommand } from '../command.ts';
 
-/** The prefix of the folders in etcd's data directory that contain the data from before a restore. */
+/** The prefix of the directories in etcd's data directory that contain the data from before a restore. */
 export const BEFORE_RESTORE = '.etcd-before-';
 
-/** Replaces the cluster id in the name of a set-aside data folder, if the member was removed from etcd by a restore or manually with etcdctl. */
+/** Replaces the cluster id in the name of a set-aside data directory, if the member was removed from etcd by a restore or manually with etcdctl. */
 export const LET_GO = 'removed';
 
-/** The prefix of a folder with restored data that no etcd has used yet. The name ends with the restore's unique token. */
+/** The prefix of a directory with restored data that no etcd has used yet. The name ends with the restore's unique token. */
 export const RESTORED = '.etcd-restored-';
 
 /**
@@ -17,7 +17,7 @@ export const RESTORED = '.etcd-restored-';
 export const INSTEAD_OF = '.restored-instead-of-';
 
 /**
- * Moves a member's data into a folder beside it, which is named after the member's cluster. If `restored` is the token of a restore, that restore's data then
+ * Moves a member's data into a directory beside it, which is named after the member's cluster. If `restored` is the token of a restore, that restore's data then
  * takes its place. Nothing is deleted. Data from an interrupted restore is kept under a separate name, because it may have served clients.
  */
 export function putAside(dataDir: string, clusterId: string, restored = ''): WriteCommand {

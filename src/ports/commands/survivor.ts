@@ -2,7 +2,7 @@ import { shellFile } from '../../model/shell-file.ts';
 import { script, type WriteCommand, writeCommand } from '../command.ts';
 
 /**
- * Copies a member's data to the folder `copy` beside it, and starts a temporary etcd on the copy. Only this machine can reach that etcd, and the member itself
+ * Copies a member's data to the directory `copy` beside it, and starts a temporary etcd on the copy. Only this machine can reach that etcd, and the member itself
  * does not change. The copy is needed to read the data, because a restarted member answers no requests without its peers.
  *
  * If an interrupted restore has set the data of cluster `clusterId` aside, that data is copied instead. Prints `none` when the machine has no data.

@@ -6,7 +6,7 @@ import { machine, removeMachines, scratch, standIn } from '../../../test/upkeep-
 
 afterEach(removeMachines);
 
-/** Lets machines mount an image of etcd, and returns the folder of its programs. */
+/** Lets machines mount an image of etcd, and returns the directory of its programs. */
 function imageOfEtcd(folder: string): string {
   const programs = join(folder, 'image/usr/local/bin');
   mkdirSync(programs, { recursive: true });

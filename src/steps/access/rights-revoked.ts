@@ -23,14 +23,14 @@ export const rightsRevoked = defineStep({
   attempts: 3,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'revoke rights',
+  title: () => 'revoke permissions',
   reads: () => ['kube'],
   judge: (_params, view) => {
     const revoked = revokedGrants(view);
     if (revoked.length === 0) return { is: 'satisfied' };
     const instead = replacingGrants(view, revoked);
     const changes = instead.length === 0 ? [] : [{ summary: `grant instead: ${holdersText(instead)}` }];
-    return { is: 'needed', changes, title: `revoke the rights of ${holdersText(revoked)}` };
+    return { is: 'needed', changes, title: `revoke the permissions of ${holdersText(revoked)}` };
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);

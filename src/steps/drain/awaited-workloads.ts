@@ -119,7 +119,7 @@ async function awaitOrStop(
   const action = [
     'Repair these pods, and run the same command again: it waits for them before it takes the next node.',
     advice,
-    `To go on without them, first run kubectl annotate node ${node} ${AWAITED}-`,
+    `To continue without them, first run kubectl annotate node ${node} ${AWAITED}-`,
   ];
   throw new KeelsonError(
     'drain.worse-off',

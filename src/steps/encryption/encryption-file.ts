@@ -13,7 +13,7 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server goes on with the former file until it restarts. */
+/** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server goes on with the old file until it restarts. */
 export const encryptionFilePlaced = defineStep({
   kind: 'encryption-file-placed',
   risk: 'safe',
@@ -44,7 +44,7 @@ export const encryptionFilesRemoved = defineStep({
   attempts: 2,
   settleMs: 0,
   parse: noParams,
-  title: (_params, on) => `remove former encryption keys from ${on}`,
+  title: (_params, on) => `remove old encryption keys from ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => needed(formerFiles(view, on).map((path) => ({ summary: `remove ${path}` }))),
   apply: async (_params, world, view, on) => {

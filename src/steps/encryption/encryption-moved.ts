@@ -96,7 +96,7 @@ export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>(
   attempts: 1,
   settleMs: 30_000,
   parse: hostsParam,
-  title: () => 'see that all API servers have the same encryption keys',
+  title: () => 'verify that all API servers have the same encryption keys',
   reads: (hosts) => ['vault', ...ofServers(hosts)],
   judge: (_hosts, view) => needed(serversBehind(view).map((summary) => ({ summary }))),
   apply: async () => {},

@@ -28,7 +28,7 @@ const TELL_EVERY = 1_000;
 type Params = { history: 'clear' | 'keep' };
 
 /**
- * Lets an API server write each object again that etcd holds in another form than the vault's state says. The step is done when a whole reading of etcd finds no
+ * Rewrites every object that is not yet stored with the current encryption key. The step is done when a whole reading of etcd finds no
  * such object. Only that proof allows to retire a key.
  */
 export const objectsRewritten = defineStep<Params, Params>({
@@ -38,7 +38,7 @@ export const objectsRewritten = defineStep<Params, Params>({
   attempts: 3,
   settleMs: 10_000,
   parse: (params) => ({ history: wordParam(params, 'history', ['clear', 'keep']) }),
-  title: () => 'write Secrets and ConfigMaps again where their encryption differs',
+  title: () => 'rewrite Secrets and ConfigMaps with the current encryption',
   reads: () => ['etcd', 'kube', 'vault'],
   judge: (_params, view) => {
     const state = view.desired.encryption;
@@ -152,7 +152,7 @@ async function rewrite({ world, resource, through }: Work, path: string): Promis
   return `${ref.kind} ${path}: ${answer.is === 'absent' ? 'the API does not find it or its namespace' : answer.message}`;
 }
 
-/** Removes the former values of all objects from a member's database. They would otherwise stay readable in its history and its free pages, and so in backups. */
+/** Removes the old values of all objects from a member's database. They would otherwise stay readable in its history and its free pages, and so in backups. */
 export const formerValuesCleared = defineStep({
   kind: 'former-values-cleared',
   risk: 'disruptive',
@@ -160,7 +160,7 @@ export const formerValuesCleared = defineStep({
   settleMs: 10_000,
   parse: noParams,
   stops: () => [],
-  title: (_params, on) => `clear the former values of objects from etcd’s database on ${on}`,
+  title: (_params, on) => `clear the old values of objects from etcd’s database on ${on}`,
   reads: () => ['etcd', 'vault'],
   judge: (_params, view, on) => {
     const state = view.desired.encryption;

@@ -29,7 +29,7 @@ interface BroughtData {
   token: string;
   insteadOf: string;
   /**
-   * The restore's unique token. It is part of the name of the folder in which the new data is prepared, next to the member's current data. Empty when no member
+   * The restore's unique token. It is part of the name of the directory in which the new data is prepared, next to the member's current data. Empty when no member
    * exists yet.
    */
   restore: string;

@@ -3,7 +3,7 @@ import { etcdCa } from '../../desired/certificates.ts';
 import { leavesOfAll } from '../../desired/desire.ts';
 import type { Desired } from '../../desired/types.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
-import { isFounded, type VaultState } from '../../ports/vault.ts';
+import { isBootstrapped, type VaultState } from '../../ports/vault.ts';
 import { makeVault } from '../lib/make-vault.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -35,7 +35,7 @@ export const clusterIdentity = defineStep({
     const changed = isToChange(vault, desired);
     // After the bootstrap, etcd's members trust only their existing CA. A new CA is useless then, even if the vault has lost the old one completely.
     const isTrusted =
-      vault.is === 'open' && (vault.caCertificate !== undefined || isFounded(vault.identity.etcd.phase));
+      vault.is === 'open' && (vault.caCertificate !== undefined || isBootstrapped(vault.identity.etcd.phase));
     if (isTrusted && !vault.hasCaKey && !changed) {
       return {
         is: 'blocked',

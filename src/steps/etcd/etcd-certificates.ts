@@ -6,8 +6,8 @@ import type { FileSpec } from '../../model/file.ts';
 import { verifyPair } from '../../model/x509.ts';
 import { removePaths } from '../../ports/commands/files.ts';
 import { endStaticPod } from '../../ports/commands/reset.ts';
-import { isFounded } from '../../ports/vault.ts';
-import { hostOf, knowsFormerCa, leafProblems, mendsOnly } from '../../state/certificates.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
+import { hostOf, knowsFormerCa, leafProblems, repairsOnly } from '../../state/certificates.ts';
 import { awaitsLastRestart, isCutOff } from '../../state/cut-off-member.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
@@ -47,12 +47,12 @@ export const etcdCertificates = defineStep({
     });
     changes.push(...caChanges(view, files, host.holdsCaKey));
     const check = needed(changes);
-    if (check.is !== 'needed' || !isFounded(view.desired.cluster.phase)) return check;
+    if (check.is !== 'needed' || !isBootstrapped(view.desired.cluster.phase)) return check;
     // A member that has lost its data is replaced by another step. Until then, nothing on this machine uses the certificates.
     const isUsed = lossOf(view, on) !== 'data';
     return {
       ...check,
-      risk: mendsOnly(view, on) || !isUsed ? 'safe' : 'disruptive',
+      risk: repairsOnly(view, on) || !isUsed ? 'safe' : 'disruptive',
       effect: isCutOff(view, on) ? NO_QUORUM : 'nothing is restarted: etcd reads the files at its next handshake',
     };
   },

@@ -2,7 +2,7 @@ import type { Desired } from '../../desired/types.ts';
 import { clientEndpoint, readEtcd } from '../../facts/etcd.ts';
 import type { EtcdFacts, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { noParams } from '../lib/params.ts';
@@ -23,7 +23,7 @@ export const etcdFounded = defineStep({
   title: () => 'check that all members of etcd vote in one cluster, and record its id',
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
-    isFounded(desired.cluster.phase)
+    isBootstrapped(desired.cluster.phase)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'cluster: founding -> founded' }] },
   apply: async (_params, world, { desired }) => {

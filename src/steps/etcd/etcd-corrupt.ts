@@ -22,7 +22,7 @@ export const etcdCorrupt = defineStep({
   settleMs: 10_000,
   parse: noParams,
   stops: () => [],
-  title: () => 'take members with wrong data out of etcd, and let it take writes again',
+  title: () => 'remove corrupt members from etcd, and disarm its alarm',
   reads: () => ['etcd'],
   judge: (_params, view) => {
     if (!isCorrupt(view)) return { is: 'satisfied' };

@@ -5,7 +5,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { BEFORE_RESTORE, LET_GO } from '../../ports/commands/restore.ts';
 import type { World } from '../../ports/world.ts';
-import { lacksRoom } from '../../state/etcd-room.ts';
+import { lacksSpace } from '../../state/etcd-room.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
 import { damageOf, type Loss, lossOf } from '../../state/lost-member.ts';
 import { isLetGo, isToJoin } from '../../state/new-member.ts';
@@ -52,7 +52,7 @@ export const etcdMemberReplace = defineStep({
   settleMs: 30_000,
   parse: noParams,
   stops: () => [],
-  title: (_params, on) => `let etcd on ${on} begin anew, with the data of the others`,
+  title: (_params, on) => `let etcd on ${on} rejoin, with the data of the others`,
   reads: etcdMemberReads,
   judge: (_params, view, on) => {
     const loss = lossOf(view, on);
@@ -99,7 +99,7 @@ export const etcdMemberReplace = defineStep({
  * would free no space, because the data stays on the same disk.
  */
 function withRoom(view: View, on: HostId, changes: readonly Change[]): Check {
-  const full = changes.length === 0 ? null : lacksRoom(view, on);
+  const full = changes.length === 0 ? null : lacksSpace(view, on);
   return full === null ? needed(changes) : { is: 'blocked', finding: full };
 }
 

@@ -13,13 +13,13 @@ import { foundMember } from '../../ports/commands/etcd.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
 import { type HeldManifest, swapManifest } from '../../ports/commands/replace-static-pod.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
-import { lacksRoom } from '../../state/etcd-room.ts';
+import { lacksSpace } from '../../state/etcd-room.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { formerKubelet } from '../../state/former-kubelet.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
@@ -63,7 +63,7 @@ export const etcdMemberFound = defineStep({
   ],
   judge: (_params, view, on) => {
     const { phase } = view.desired.cluster;
-    if (isFounded(phase) || isStaticPod(view, on)) return { is: 'satisfied' };
+    if (isBootstrapped(phase) || isStaticPod(view, on)) return { is: 'satisfied' };
     const check = memberCheck(view, on, 'founding');
     if (check.is === 'blocked') return check;
     const { seed } = view.desired.cluster;
@@ -76,7 +76,7 @@ export const etcdMemberFound = defineStep({
     const process = factOf(view, on, 'etcdProcess');
     if (process.is === 'absent') changes.push({ summary: 'start etcd, with initial-cluster-state new' });
     else if (wanted.is !== 'made' || !sameArguments(process.argv, manifestCommand(wanted.text)))
-      changes.push({ summary: 'start etcd again, with the arguments of this founding' });
+      changes.push({ summary: 'start etcd again, with the arguments of this bootstrap' });
     else if (knowsFormerCa(view, on)) changes.push({ summary: 'start etcd again: it trusts the CA before' });
     return needed(changes);
   },
@@ -156,14 +156,14 @@ export const etcdMemberRun = defineStep({
       changes.push({ summary: `bring member ${on} back: ${health}${damageElsewhere(view, on)}` });
     if (changes.length === 0) return { is: 'satisfied' };
     // If a running member were stopped now, it could not start again on the full disk.
-    const full = lacksRoom(view, on);
+    const full = lacksSpace(view, on);
     if (full !== null) return { is: 'blocked', finding: full };
     const restarts = process.is === 'absent' || changes.some(isStart);
     const renewed = phase === 'handed-over' && process.is === 'running' && restarts;
     return {
       is: 'needed',
       changes,
-      risk: isFounded(phase) && restarts ? 'disruptive' : 'safe',
+      risk: isBootstrapped(phase) && restarts ? 'disruptive' : 'safe',
       ...(renewed
         ? { title: renewalTitle(on, version, causeOf(view, on, manifest.length === 0 && former !== null)) }
         : {}),
@@ -231,7 +231,7 @@ function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
   }
   const { dataDir } = view.desired.config.spec.etcd;
   const changes: Change[] = [];
-  if (data.is === 'absent') changes.push({ summary: `create folder ${dataDir} (700)` });
+  if (data.is === 'absent') changes.push({ summary: `create directory ${dataDir} (700)` });
   else if (data.is !== 'foreign' && (data.mode !== '700' || data.owner !== 'root:root')) {
     changes.push({ summary: `mode and owner of ${dataDir} ${data.mode} ${data.owner} -> 700 root:root` });
   }

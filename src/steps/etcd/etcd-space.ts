@@ -28,7 +28,7 @@ export const etcdSpace = defineStep({
   settleMs: 10_000,
   parse: noParams,
   stops: () => [],
-  title: () => 'make room in etcd, and let it take writes again',
+  title: () => 'free space in etcd, and disarm its alarm',
   reads: () => ['etcd'],
   judge: (_params, view) =>
     needed(
@@ -55,7 +55,7 @@ export const etcdSpace = defineStep({
     for (const member of members) {
       await mustAllAnswer(world, view, member.host);
       await defragment(world, view, member);
-      await mustHaveRoom(world, view, member);
+      await mustHaveSpace(world, view, member);
     }
     for (const alarm of memberDoes(first, await world.etcd.alarms(through, world.signal)))
       if (alarm.type === 'NOSPACE') memberDoes(first, await world.etcd.disarm(through, alarm, world.signal));
@@ -101,7 +101,7 @@ async function mustAllAnswer(world: World, { desired }: View, but: HostId): Prom
   }
 }
 
-async function mustHaveRoom(world: World, view: View, member: Member): Promise<void> {
+async function mustHaveSpace(world: World, view: View, member: Member): Promise<void> {
   const { dbSizeBytes } = memberDoes(
     member,
     await world.etcd.status(clientEndpoint(view.desired, member), world.signal),

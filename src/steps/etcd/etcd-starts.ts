@@ -31,7 +31,7 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
     if (status.is === 'ok') return null;
     if (world.clock.monotonicMs() - begun >= looks * LOOK_MS) {
       looks += 1;
-      await mustHaveRoom(world, desired, on);
+      await mustHaveSpace(world, desired, on);
       const words = await wordsOf(world, (text) => text);
       const cause = words !== null && endsAgain(words) ? causeIn(words, on, '', ['etcd']) : null;
       if (words !== null && cause !== null)
@@ -46,7 +46,7 @@ export async function etcdStarts(world: World, { desired }: View, on: HostId): P
 }
 
 /** Rejects when the disk has become full during the wait. The disk is checked before etcd's log, because a log on the same full disk cannot show the cause. */
-async function mustHaveRoom(world: World, desired: View['desired'], on: HostId): Promise<void> {
+async function mustHaveSpace(world: World, desired: View['desired'], on: HostId): Promise<void> {
   const data = await askFact(world.host, etcdDataProbe, desired, world.signal);
   const full = fullDisk(data, on);
   if (full !== null) throw new KeelsonError(full.code, full.message, { host: on, action: full.action });

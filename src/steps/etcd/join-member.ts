@@ -59,7 +59,7 @@ export async function joinMember(world: World, view: View, on: HostId): Promise<
     // Learners and lost members are removed first: etcd allows only one learner, and refuses to add one while a voter is down. An existing learner is always
     // left over from an interrupted join.
     if (!isLearner && !lost.some((member) => isMember(one, member))) continue;
-    const why = isLearner ? 'which is left of an interrupted join' : 'which begins anew';
+    const why = isLearner ? 'which is left of an interrupted join' : 'which rejoins';
     world.note(`removes the member ${id} (${peerUrls.join(', ')}), ${why}`);
     const remove = () => world.etcd.memberRemove(joining.through, id, world.signal);
     told(on, 'does not remove a member', await whenConnected(world, remove));

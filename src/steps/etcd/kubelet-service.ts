@@ -12,7 +12,7 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { makeDirectory } from '../../ports/commands/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { etcdKubeletConfig } from '../../render/kubelet-config.ts';
 import { kubeletDropIn } from '../../render/systemd.ts';
@@ -88,7 +88,7 @@ export const kubeletService = defineStep({
 
 /** A bootstrap with keelson's own settings saves the wait for the kubelet. Its next step waits for the kubelet's pod in any case. */
 function needsWait({ desired }: View): boolean {
-  return isFounded(desired.cluster.phase) || Object.keys(desired.config.spec.kubelet).length > 0;
+  return isBootstrapped(desired.cluster.phase) || Object.keys(desired.config.spec.kubelet).length > 0;
 }
 
 /** Whether etcd's container is replaced when the kubelet restarts with the wanted configuration. */

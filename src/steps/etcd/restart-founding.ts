@@ -5,7 +5,7 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { clearData, endStaticPod } from '../../ports/commands/reset.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { givenUpBy, tokenInstead } from '../../state/given-up.ts';
 import { kubeadmConfigOn } from '../../state/kubeadm-config.ts';
@@ -127,7 +127,7 @@ function traceReads(on: HostId) {
  */
 export function restartProblem(view: View): Finding | null {
   const { desired, facts } = view;
-  if (isFounded(desired.cluster.phase))
+  if (isBootstrapped(desired.cluster.phase))
     return refused(
       'according to the vault, the cluster was already created',
       'Run keelson status. keelson never creates an existing cluster again.',

@@ -63,7 +63,7 @@ export const restoreStop = defineStep<StopParams, StopParams>({
   },
 });
 
-/** Returns the folders with data that other restores have prepared but never used. */
+/** Returns the directories with data that other restores have prepared but never used. */
 function unusedBefore(view: View, on: HostId, restore: string): readonly string[] {
   const words = (factOf(view, on, 'etcdData').restored ?? []).filter((word) => word !== restore);
   return words.map((word) => `${view.desired.config.spec.etcd.dataDir}/${RESTORED}${word}`);

@@ -7,7 +7,7 @@ import { makeManifest } from './etcd-member.ts';
 import { type BackupParams, backupParams } from './restore.ts';
 
 /**
- * Restores a backup into a new folder on the first member's machine, next to the member's current data. etcd keeps running meanwhile. If the machine cannot
+ * Restores a backup into a new directory on the first member's machine, next to the member's current data. etcd keeps running meanwhile. If the machine cannot
  * store the data, the step fails before anything is stopped.
  */
 export const etcdDataBrought = defineStep<BackupParams, BackupParams>({
@@ -26,7 +26,7 @@ export const etcdDataBrought = defineStep<BackupParams, BackupParams>({
     if (finding !== null) return { is: 'blocked', finding };
     const { dataDir } = view.desired.config.spec.etcd;
     return needed([
-      { summary: `restore it to a folder of its own in ${dataDir}; nothing is stopped before that is done` },
+      { summary: `restore it to a directory of its own in ${dataDir}; nothing is stopped before that is done` },
     ]);
   },
   apply: async ({ from, file, sha256, bytes, revision, restore }, world, view, on) => {

@@ -2,7 +2,7 @@ import type { FilesFact, View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { isToJoin } from '../../state/new-member.ts';
 import { diffLines } from './diff.ts';
@@ -25,7 +25,7 @@ export function isRiskier(risk: Risk, than: Risk): boolean {
 export function restartRisk(view: View, on: HostId): Risk {
   const { cluster, hosts } = view.desired;
   const isAtStake = hosts.has(on) && !isToJoin(view, on) && lossOf(view, on) !== 'data';
-  return isFounded(cluster.phase) && isAtStake ? 'disruptive' : 'safe';
+  return isBootstrapped(cluster.phase) && isAtStake ? 'disruptive' : 'safe';
 }
 
 /** Returns the changes that make a text file match `spec`. */
@@ -56,9 +56,9 @@ export function attributeChanges(files: FilesFact, path: string, mode: string): 
   return changes;
 }
 
-/** Returns the changes that create a folder, or correct its mode and owner. */
+/** Returns the changes that create a directory, or correct its mode and owner. */
 export function folderChanges(files: FilesFact, path: string, mode: string): Change[] {
   const fact = files.at.get(path);
-  if (fact === undefined || fact.is === 'absent') return [{ summary: `create folder ${path} (${mode})` }];
+  if (fact === undefined || fact.is === 'absent') return [{ summary: `create directory ${path} (${mode})` }];
   return attributeChanges(files, path, mode);
 }

@@ -11,7 +11,7 @@ import { plainText } from '../../model/text.ts';
 import { ask, ifTold } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files.ts';
 import { serviceLog, systemctl } from '../../ports/commands/services.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { factOf, isThere, isUp } from '../../state/fact.ts';
 import { must } from './must.ts';
@@ -41,7 +41,7 @@ export function serviceOf(unit: string): Service {
     unit,
     name: unit.replace(/\.service$/, ''),
     code: 'service.ends',
-    staysMs: ({ desired }) => (isFounded(desired.cluster.phase) && unit.endsWith('.service') ? 2_000 : 0),
+    staysMs: ({ desired }) => (isBootstrapped(desired.cluster.phase) && unit.endsWith('.service') ? 2_000 : 0),
     log: async (world, seconds) => {
       const answer = await ifTold(ask(world.host, serviceLog(unit, seconds), world.signal));
       const output = plainText(answer?.stdout.trim() ?? '', 16_000);

@@ -76,7 +76,7 @@ const SAYS = /^[^\S\n]*[^\s#!]/m;
 
 function isSomebodys(files: FilesFact, path: string): boolean {
   const text = files.text.get(path);
-  // A path that has no text content is a folder, a link or a device. It belongs to somebody else, because keelson creates only regular files here.
+  // A path that has no text content is a directory, a link or a device. It belongs to somebody else, because keelson creates only regular files here.
   if (text === undefined) return isThere(files, path);
   return !OURS.test(text) && SAYS.test(text);
 }

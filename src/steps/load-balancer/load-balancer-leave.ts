@@ -53,7 +53,7 @@ export const loadBalancerLeave = defineStep({
       ]),
     ];
     if (changes.length === 0) return { is: 'satisfied' };
-    return { is: 'needed', changes, effect: `connections to the API servers through ${on} end, and are made anew` };
+    return { is: 'needed', changes, effect: `connections to the API servers through ${on} end, and are created again` };
   },
   apply: async (_params, world, view, on) => {
     for (const { path } of podsOf(view, on)) {

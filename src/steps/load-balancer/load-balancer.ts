@@ -132,7 +132,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
 });
 
 const RELOADED = 'new connections go by the new file at once; those that last longer than a minute are ended';
-const AWAY = 'the virtual IP is away for about four seconds';
+const AWAY = 'the virtual IP is down for about four seconds';
 
 /**
  * Whether the change makes keepalived release the virtual IP for a moment. This happens when the first unicast peer is added, or the last one is removed.
@@ -173,7 +173,7 @@ async function listenWhileItDoes(world: World, view: View, on: HostId): Promise<
   }
 }
 
-/** Returns the static pods of the former load balancer, which still occupy the port. */
+/** Returns the static pods of the old load balancer, which still occupy the port. */
 function pods(view: View, on: HostId): string[] {
   const files = factOf(view, on, 'files');
   return [paths.keepalivedManifest, paths.haproxyManifest].filter((path) => isMarked(files, path));

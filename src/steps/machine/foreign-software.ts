@@ -44,7 +44,7 @@ export function foreignSoftware(view: View, on: HostId, manifest: BundleManifest
       return foreign(on, `${paths.containerdConfig} on ${on} is not from keelson`, removal(paths.containerdConfig));
     if (hasState) {
       const message = `${paths.containerdState} on ${on} contains data that is not from keelson, and no containerd runs that could show what it is`;
-      const way = `Start the containerd that it belongs to and look (ctr namespaces ls), or move the folder away.`;
+      const way = `Start the containerd that it belongs to and look (ctr namespaces ls), or move the directory away.`;
       return foreign(on, message, way);
     }
     if (isThere(files, paths.kubeletUnit) && !isMarked(files, paths.kubeletUnit))

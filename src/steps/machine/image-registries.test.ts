@@ -44,8 +44,8 @@ const discarding = dump('2.4').replace('discard_unpacked_layers = false', 'disca
 it.each([
   ['2.4 with its default', dump('2.4'), 'registry.unheard'],
   ['2.4 with two folders', naming(TWO), 'registry.unheard'],
-  ['2.4 with another folder', naming('/etc/docker/certs.d'), 'registry.unheard'],
-  ['2.4 with the one folder', naming(ONE), 'needed'],
+  ['2.4 with another directory', naming('/etc/docker/certs.d'), 'registry.unheard'],
+  ['2.4 with the one directory', naming(ONE), 'needed'],
   ['2.4 with its default, when it pulls without the transfer service', discarding, 'needed'],
   ['1.7 with two folders', naming(TWO, dump('1.7')), 'needed'],
 ])('somebody’s own containerd %s', (_name, shown, outcome) => {

@@ -49,7 +49,7 @@ export const packages = defineStep({
       lacking.length > 0 ? restartRisk(view, on) : 'safe',
     );
     return check.is === 'needed' && check.risk === 'disruptive'
-      ? { ...check, effect: 'the packages restart the services that they bring; etcd’s container goes on' }
+      ? { ...check, effect: 'the packages restart the services that they bring; etcd’s container keeps running' }
       : check;
   },
   apply: async (_params, world, view, on) => {
@@ -144,7 +144,7 @@ function repositoryOf({ desired: { software } }: View, version?: string): AptRep
 }
 
 /**
- * Converts the URL of a deb repository to that of the rpm repository. Kubernetes' repositories and their mirrors have the folders `deb` and `rpm` side by side.
+ * Converts the URL of a deb repository to that of the rpm repository. Kubernetes' repositories and their mirrors have the directories `deb` and `rpm` side by side.
  */
 function rpmFolder(url: string): string {
   return url.replace(/\/deb\/?$/, '/rpm/');

@@ -31,7 +31,9 @@ export function dataLines(view: View, on: HostId, scope: ResetScope): readonly s
     return [
       `remove the member’s data in ${dataDir}, but for what a restore has put aside in ${BEFORE_RESTORE}…, ${stays}`,
     ];
-  return [`remove ${dataDir}: all data of the member; the folder stays if it is a mount point or holds anything else`];
+  return [
+    `remove ${dataDir}: all data of the member; the directory stays if it is a mount point or holds anything else`,
+  ];
 }
 
 function isNewer(view: View, on: HostId, scope: ResetScope): boolean {

@@ -88,7 +88,7 @@ export const resetHost = defineStep<Params, Params>({
   },
 });
 
-/** Folders that may contain partial uploads, including keys. */
+/** Directories that may contain partial uploads, including keys. */
 const sweptFolders = [
   paths.manifestDirectory,
   paths.pkiDirectory,
@@ -109,7 +109,7 @@ const sweptFolders = [
   '/opt/cni/bin',
 ];
 
-/** Returns the folders that keelson or its installed programs have created, deepest first. A folder is removed only when it is empty. */
+/** Returns the directories that keelson or its installed programs have created, deepest first. A directory is removed only when it is empty. */
 function ownFolders({ containerd, kubelet, files }: Remains): string[] {
   const programs = [...(containerd === null ? [] : containerdFolders), ...(kubelet.state ? kubeletFolders : [])];
   return [
@@ -238,7 +238,7 @@ async function endMember(
 async function removeSoftware(world: World, view: View, remains: Remains, socket: string): Promise<void> {
   const { containerd, files, packages, pki } = remains;
   if (containerd !== null) {
-    // This folder records that the reset has already checked for other users' containers. An interrupted reset needs this record, because the check is
+    // This directory records that the reset has already checked for other users' containers. An interrupted reset needs this record, because the check is
     // impossible once containerd has stopped.
     await must(world, makeDirectory(paths.containerdSeen, '700'));
     await endService(world, CONTAINERD, containerd);
@@ -255,7 +255,7 @@ async function removeSoftware(world: World, view: View, remains: Remains, socket
   await must(world, systemctl('daemon-reload'));
   const placed = await world.host.run(removeArtefacts(paths.artefactStamps), world.signal);
   if (placed.exitCode !== 0)
-    throw new KeelsonError('host.command-failed', 'the bundle’s programs could not be removed', {
+    throw new KeelsonError('host.command-failed', 'the bundle’s binaries could not be removed', {
       host: world.host.id,
       output: placed.stderr,
     });

@@ -150,7 +150,7 @@ describe('what a reset takes from a node', () => {
         "end all pods",
         "remove the firewall’s chains and tables of kube-proxy, flannel and its CNI plug-ins",
         "remove the interfaces cni0 and flannel.1, and what flannel and its CNI plug-ins keep",
-        "remove /var/lib/etcd: all data of the member; the folder stays if it is a mount point or holds anything else",
+        "remove /var/lib/etcd: all data of the member; the directory stays if it is a mount point or holds anything else",
         "remove /var/lib/kubelet",
         "remove /var/log/pods",
         "remove /var/log/containers",

@@ -1,7 +1,7 @@
 import type { RecordFact, View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { isFounded } from '../../ports/vault.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
 import { factOf } from '../../state/fact.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
 import { hasLostRecord } from '../../state/known-machine.ts';
@@ -95,7 +95,7 @@ function memberProblem(view: View, on: HostId): Finding | null {
         on,
       );
   }
-  if (lists.length > 0 || !isFounded(desired.cluster.phase)) return null;
+  if (lists.length > 0 || !isBootstrapped(desired.cluster.phase)) return null;
   return refusal('safety.unknown-fact', `cannot tell whether etcd counts ${on} as a member: no member answers`, on);
 }
 

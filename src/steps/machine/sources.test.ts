@@ -90,7 +90,7 @@ capabilities = ["pull", "resolve"]
   expect(await summaries(sim, without)).toEqual([]);
 });
 
-it('the containerd of a bundle is told the folder of the registries, and only if cluster.yaml has some', async () => {
+it('the containerd of a bundle is told the directory of the registries, and only if cluster.yaml has some', async () => {
   const bundled: Shape = { members: 3, source: 'bundle' };
   const sim = await runningCluster(bundled, 1);
   expect(text(sim, '/etc/containerd/config.toml')).not.toContain('config_path');
@@ -101,7 +101,7 @@ it('the containerd of a bundle is told the folder of the registries, and only if
   expect(text(sim, '/etc/containerd/config.toml')).toContain("config_path = '/etc/containerd/certs.d'\n");
 });
 
-it('a containerd that stops reading the folder gets a warning, and blocks only a change of the registries', async () => {
+it('a containerd that stops reading the directory gets a warning, and blocks only a change of the registries', async () => {
   const sim = await runningCluster(shape, 1);
   const mirrored = (url: string) => subjectWith({ registries: [{ name: '*', mirrors: [url] }] });
   const subject = mirrored('https://mirror.example.com');

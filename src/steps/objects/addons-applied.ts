@@ -21,7 +21,7 @@ import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifes
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
 /**
- * Applies `spec.addons` by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone that a GitOps program has taken
+ * Applies `spec.addons` by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone that a GitOps tool has taken
  * over. It never deletes the objects of a user's file, because they may hold data.
  */
 export const addonsApplied = defineStep({

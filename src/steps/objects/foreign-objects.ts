@@ -37,7 +37,7 @@ export function leftToOthers(view: View): readonly Finding[] {
       const isApplied = fact.applied.get(keyOf(object)) === object.metadata.annotations?.[APPLIED];
       return manager === undefined || isApplied ? [] : [`${titleOf(object)} (${manager})`];
     });
-    const message = `${entry}: keelson skips the manifests of objects that a GitOps program manages: ${list(texts, 20)}`;
+    const message = `${entry}: keelson skips the manifests of objects that a GitOps tool manages: ${list(texts, 20)}`;
     return texts.length === 0 ? [] : [finding('kube.skipped', 'warning', message)];
   });
   const kept = fact.kept.map(({ name, object, manager }) =>

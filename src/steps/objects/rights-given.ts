@@ -28,7 +28,7 @@ export const rightsGiven = defineStep({
   attempts: 3,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'set who may do what, and what namespaces may use',
+  title: () => 'apply role bindings and resource quotas',
   reads: () => ['kube'],
   judge: (_params, view) => {
     const known = clusterOf(view)?.rights;
@@ -60,7 +60,7 @@ export const rightsGiven = defineStep({
   },
 });
 
-/** A namespace counts among the rights, because its Pod Security level says whether its editors can reach the machines. */
+/** A namespace counts among the permissions, because its Pod Security level says whether its editors can reach the machines. */
 function markOf({ kind }: KubeObject): Pick<Change, 'rights'> {
   return kind === 'LimitRange' || kind === 'ResourceQuota' ? {} : { rights: true };
 }
@@ -110,8 +110,8 @@ function changeOf(view: View, before: KubeObject | undefined, after: KubeObject 
   const [old, now] = [peopleOf(before), peopleOf(after)];
   const [come, go] = [now.filter((name) => !old.includes(name)), old.filter((name) => !now.includes(name))];
   const changes = [
-    ...(come.length === 0 ? [] : [`${come.join(', ')} ${come.length === 1 ? 'comes' : 'come'}`]),
-    ...(go.length === 0 ? [] : [`${go.join(', ')} ${go.length === 1 ? 'goes' : 'go'}`]),
+    ...(come.length === 0 ? [] : [`add ${come.join(', ')}`]),
+    ...(go.length === 0 ? [] : [`remove ${go.join(', ')}`]),
   ];
   const who = metadata.name === READERS ? 'readers of metrics' : `${metadata.name.replace('keelson:', '')} ${where}`;
   return `${who}: ${changes.length === 0 ? 'write them again' : changes.join('; ')}`;

@@ -53,7 +53,7 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
   judge: ({ from }, view, on): Check => {
     if (machineFacts(view, on)?.bootId !== from) return afterwards(view, on);
     if (movingNode(view, on) !== undefined && clusterOf(view) === null)
-      return { is: 'blocked', finding: refusal('kube.unreachable', 'no API server is ready to move pods away', on) };
+      return { is: 'blocked', finding: refusal('kube.unreachable', 'no API server is ready to evict pods', on) };
     return { is: 'needed', changes: changesOf(view, on), ...effectOf(view, on) };
   },
   apply: async ({ from }, world, view, on) => {
@@ -100,9 +100,7 @@ function changesOf(view: View, on: HostId): Change[] {
   const packages = machineFacts(view, on)?.rebootFor ?? [];
   const reason = packages.length === 0 ? '' : `, for ${list(packages.map(said))}`;
   return [
-    ...(movingNode(view, on) === undefined
-      ? []
-      : [{ summary: 'move its pods away, and let new ones come afterwards' }]),
+    ...(movingNode(view, on) === undefined ? [] : [{ summary: 'drain the node, and uncordon it afterwards' }]),
     ...(view.desired.nodes.some(({ host }) => host === on)
       ? usersCommandChanges(view, movingNode(view, on) !== undefined)
       : []),

@@ -89,7 +89,7 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
     [];
   if (others.length > 0)
     world.note(
-      `these pods may trust only the former CA; restart those that use the API: ${list(
+      `these pods may trust only the old CA; restart those that use the API: ${list(
         others.map(({ name }) => name),
         10,
       )}`,

@@ -11,7 +11,7 @@ export const keysEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: strin
   attempts: 1,
   settleMs: 0,
   parse: (params) => ({ hosts: hostsParam(params) }),
-  title: () => 'see that the dropped keys are refused, and forget them',
+  title: () => 'verify that the dropped keys are refused, and forget them',
   reads: ({ hosts }) => [
     ...hosts.flatMap((on) => [{ on, fact: 'files' } as const, { on, fact: 'node' } as const]),
     'kube',

@@ -24,14 +24,14 @@ const titles: Readonly<Record<Word, (what: string) => string>> = {
   trust: (what) => `pass 1 of 3: trust new keys beside the present ones: ${what}`,
   issue: (what) => `pass 2 of 3: sign with the new keys: ${what}`,
   drop: (what) => `pass 3 of 3: trust only the new keys: ${what}`,
-  'issue-back': (what) => `undo the rotation: sign with the former keys again: ${what}`,
-  'drop-back': (what) => `undo the rotation: trust only the former keys: ${what}`,
+  'issue-back': (what) => `undo the rotation: sign with the old keys again: ${what}`,
+  'drop-back': (what) => `undo the rotation: trust only the old keys: ${what}`,
 };
 
 const issued: Texts = {
-  'kubernetes-ca': 'kubeconfigs of people go on working; give them new ones before the next pass: keelson kubeconfig',
+  'kubernetes-ca': 'kubeconfigs of people keep working; give them new ones before the next pass: keelson kubeconfig',
   'front-proxy-ca': 'extension API servers that read their CAs only when they start need a restart now',
-  'service-account': 'pods get new tokens; tokens that were copied elsewhere go on working until the next pass',
+  'service-account': 'pods get new tokens; tokens that were copied elsewhere keep working until the next pass',
 };
 
 const dropped: Texts = {
@@ -41,7 +41,7 @@ const dropped: Texts = {
   'service-account': 'tokens of the dropped key stop working, also those in Secrets and their copies',
 };
 
-/** What each pass means for everything that keelson does not manage. */
+/** The effect of each pass on clients that keelson does not manage. */
 const effects: Readonly<Record<Word, Texts>> = {
   trust: {
     'kubernetes-ca': 'create a Kubernetes CA; pods of your own that use the API need a restart before the last pass',
@@ -55,11 +55,11 @@ const effects: Readonly<Record<Word, Texts>> = {
 };
 
 const STOLEN =
-  'no pass waits: from pass 2 on, kubeconfigs of people and pods that have not restarted refuse the API servers; from pass 3 on, programs with a former token are refused';
+  'no pass waits: from pass 2 on, kubeconfigs of people and pods that have not restarted refuse the API servers; from pass 3 on, programs with an old token are refused';
 
 /**
  * Records in the vault that a pass of the rotation of Kubernetes' keys begins. The previous pass must be proved first, unless the new pass undoes it. With
- * `stolen` the former CA does not vouch for the new one, and nothing waits for pods.
+ * `stolen` the old CA does not cross-sign the new one, and nothing waits for pods.
  */
 export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: 'yes' | 'no' }>({
   kind: 'keys-moved',

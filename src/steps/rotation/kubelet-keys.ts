@@ -29,7 +29,7 @@ export const kubeletKeys = defineStep({
     const lacks = kubeletLacks(view, on);
     const restarts = needsRestart(lacks);
     const replaces = restarts && restartReplacesPods(view, on, runningConfig(view, on));
-    const pods = replaces ? ', which replaces the containers of its pods' : ' (containers go on)';
+    const pods = replaces ? ', which replaces the containers of its pods' : ' (containers keep running)';
     const summaries = [
       ...(lacks.caFile ? [`change the CAs in ${paths.kubernetesCa}`] : []),
       ...(lacks.kubeconfig ? ['make /etc/kubernetes/kubelet.conf again, with the present CAs'] : []),

@@ -38,7 +38,7 @@ function asked({ etcd, signal, clock }: World, { desired }: View): Promise<strin
           ? []
           : [`${place} ${wanted ? 'refuses' : 'accepts'} certificates of the other CA`]),
         ...(chainsTo(shown.value.pem, caCertificate) ? [] : [`${place} shows a certificate of the other CA`]),
-        ...(shown.value.chain.join('').includes(chainIn(rotation)) ? [] : [`${place} shows no chain to the former CA`]),
+        ...(shown.value.chain.join('').includes(chainIn(rotation)) ? [] : [`${place} shows no chain to the old CA`]),
       ];
     });
   });

@@ -13,7 +13,7 @@ export const rotationEnded = defineStep<{ hosts: readonly HostId[] }, { hosts: s
   attempts: 1,
   settleMs: 0,
   parse: (params) => ({ hosts: hostsParam(params) }),
-  title: () => 'see that certificates of the dropped CA are refused, and forget that CA',
+  title: () => 'verify that certificates of the dropped CA are refused, and forget that CA',
   reads: ({ hosts }) => [
     ...hosts.flatMap((on) => [{ on, fact: 'files' } as const, { on, fact: 'node' } as const]),
     'etcd',

@@ -25,28 +25,28 @@ export const passTexts: Readonly<Record<Word, { title: string; changes: readonly
   drop: {
     title: 'pass 3 of 3: trust only the new CA of etcd',
     changes: [
-      'members and API servers restart one by one, and then refuse every certificate of the former CA',
+      'members and API servers restart one by one, and then refuse every certificate of the old CA',
       'this pass cannot be undone',
     ],
   },
   'issue-back': {
-    title: 'undo the rotation: let the former CA of etcd issue all certificates again',
-    changes: ['the former CA signs from now on; nothing restarts', TRUSTED],
+    title: 'undo the rotation: let the old CA of etcd issue all certificates again',
+    changes: ['the old CA signs from now on; nothing restarts', TRUSTED],
   },
   'drop-back': {
-    title: 'undo the rotation: trust only the former CA of etcd',
+    title: 'undo the rotation: trust only the old CA of etcd',
     changes: ['members and API servers that know the new CA restart one by one, and then refuse its certificates'],
   },
 };
 
-/** The changes that differ when the former CA vouches for the new one. */
-const vouched: Readonly<Partial<Record<Word, readonly string[]>>> = {
-  trust: ['the present CA vouches for the new one; nothing restarts before the last pass'],
+/** The changes that differ when the old CA cross-signs the new one. */
+const crossSigned: Readonly<Partial<Record<Word, readonly string[]>>> = {
+  trust: ['the present CA cross-signs the new one; nothing restarts before the last pass'],
   issue: [
     'the new CA signs from now on; nothing restarts',
     'other clients of etcd go on; before the next pass they need the new ca.crt, a new certificate and a restart: keelson certificates client',
   ],
-  'issue-back': ['the former CA signs from now on; nothing restarts'],
+  'issue-back': ['the old CA signs from now on; nothing restarts'],
   'drop-back': [
     'API servers restart one by one; a member restarts only if it has started during the rotation',
     'certificates that the new CA has issued to other clients work until they expire',
@@ -55,7 +55,7 @@ const vouched: Readonly<Partial<Record<Word, readonly string[]>>> = {
 
 /**
  * Records in the vault that a pass of the rotation of etcd's CA begins. The recorded pass tells every later command which CA signs, and which CAs are trusted.
- * The previous pass must be verified as complete first, unless the new pass undoes it. With `cross` the former CA vouches for the new one.
+ * The previous pass must be verified as complete first, unless the new pass undoes it. With `cross` the old CA cross-signs the new one.
  */
 export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word; cross?: 'yes' }>({
   kind: 'rotation-moved',
@@ -70,7 +70,7 @@ export const rotationMoved = defineStep<{ to: Word; cross: boolean }, { to: Word
     if (isDone) return { is: 'satisfied' };
     const { ca } = config.spec.pki;
     const made = ca === undefined ? 'create a CA, its key sealed in the vault' : `seal the CA in ${ca.certificate}`;
-    const effects = (cross || rotation?.cross !== undefined ? vouched[to] : undefined) ?? passTexts[to].changes;
+    const effects = (cross || rotation?.cross !== undefined ? crossSigned[to] : undefined) ?? passTexts[to].changes;
     const changes = [...(to === 'trust' ? [made] : []), ...effects];
     return { is: 'needed', changes: changes.map((summary): Change => ({ summary })) };
   },

@@ -88,7 +88,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     return {
       is: 'needed',
       changes: [
-        ...(isDrained(view, on, to) ? [{ summary: `move its pods away, and back afterwards` }] : []),
+        ...(isDrained(view, on, to) ? [{ summary: `drain the node, and uncordon it afterwards` }] : []),
         ...usersCommandChanges(view, isDrained(view, on, to)),
         {
           summary:
@@ -106,8 +106,8 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         ...kubeletConfigChanges(view, on, to),
       ],
       effect: alone
-        ? 'It is the only API server: nobody can ask the cluster anything for about half a minute. Pods go on.'
-        : 'The other API servers go on meanwhile.',
+        ? 'It is the only API server: nobody can ask the cluster anything for about half a minute. Pods keep running.'
+        : 'The other API servers keep serving meanwhile.',
     };
   },
   apply: async (hop, world, view, on) => {
@@ -132,7 +132,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     const port = view.desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
     const delayMs = longShutdownDelayMs(view, on);
     await placeKubeletConfig(world, view, on, to);
-    world.note('exchanging all programs at once');
+    world.note('replacing all binaries at once');
     await must(
       world,
       exchangeControlPlane({

@@ -7,7 +7,7 @@ import { compareVersions, parseVersion } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { presentEtcd } from '../../state/etcd-change.ts';
-import { lacksRoom } from '../../state/etcd-room.ts';
+import { lacksSpace } from '../../state/etcd-room.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { memberHealth } from '../../state/member-health.ts';
@@ -21,7 +21,7 @@ import { bundleWith } from './present-images.ts';
 type Params = Readonly<Record<'version', string>>;
 
 /**
- * Brings a member to the patch version that etcd demands before its next minor version. Only the image changes. cluster.yaml
+ * Brings a member to the patch version that etcd requires before its next minor version. Only the image changes. cluster.yaml
  * never names this version, so the member keeps it only until the upgrade gives it the next one.
  */
 export const etcdPatched = defineStep<Params, Params>({
@@ -51,7 +51,7 @@ export const etcdPatched = defineStep<Params, Params>({
   judge: ({ version }, view, on) => {
     if (isPatched(view, on, version)) return { is: 'satisfied' };
     // If a running member were stopped now, it could not start again on the full disk.
-    const full = lacksRoom(view, on);
+    const full = lacksSpace(view, on);
     if (full !== null) return { is: 'blocked', finding: full };
     const present = presentEtcd(view, on) ?? version;
     return {
@@ -61,7 +61,7 @@ export const etcdPatched = defineStep<Params, Params>({
         { summary: present === version ? `restart etcd ${version}` : `etcd ${present} -> ${version}` },
         { summary: `replace the image in ${paths.manifest}` },
       ],
-      effect: `etcd demands at least ${version} on all members before its next minor version.`,
+      effect: `etcd requires at least ${version} on all members before its next minor version.`,
     };
   },
   apply: async ({ version }, world, view, on) => {

@@ -17,7 +17,7 @@ import { manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 
-/** Returns the folder where the programs and manifests of a version are stored until the machine is upgraded. */
+/** Returns the directory where the programs and manifests of a version are stored until the machine is upgraded. */
 export function folderOf(version: string): string {
   return `${paths.upgradeFolder}/${version}`;
 }

@@ -58,7 +58,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     return {
       is: 'needed',
       changes: [
-        ...(moves ? [{ summary: 'move its pods away, and let new ones come afterwards' }] : []),
+        ...(moves ? [{ summary: 'drain the node, and uncordon it afterwards' }] : []),
         ...usersCommandChanges(view, moves),
         { summary: `kubelet ${present ?? 'unknown'} -> ${hop.to}` },
         ...(isSettled(view, on, hop) ? [] : kubeletFileChanges(view, on, hop.to)),

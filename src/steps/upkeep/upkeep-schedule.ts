@@ -25,7 +25,7 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
-const DESCRIPTIONS = { maintenance: 'Look after etcd’s database', renewal: 'Renew certificates that end soon' };
+const DESCRIPTIONS = { maintenance: 'Look after etcd’s database', renewal: 'Renew certificates that expire soon' };
 /** How long after its scheduled time a maintenance job may still begin, unless cluster.yaml sets another limit. */
 const LASTS = '2h';
 const DAY_MS = 86_400_000;
@@ -38,7 +38,7 @@ export const upkeepSchedule = defineStep({
   attempts: 2,
   settleMs: 5_000,
   parse: noParams,
-  title: (_params, on) => `let ${on} look after itself`,
+  title: (_params, on) => `schedule maintenance and renewals on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, 'vault'],
   judge: (_params, view, on) => {
     const over = endedTimers(view, on);
@@ -46,7 +46,7 @@ export const upkeepSchedule = defineStep({
       [timerPath, servicePath].map((path) => ({ summary: `remove ${path}` })),
     );
     const duties = dutiesOf(view.desired, on);
-    if (duties.length === 0) return { ...needed(ends), title: `no longer let ${on} look after itself` };
+    if (duties.length === 0) return { ...needed(ends), title: `no longer schedule maintenance and renewals on ${on}` };
     const files = factOf(view, on, 'files');
     const units = factOf(view, on, 'units');
     const changes = [

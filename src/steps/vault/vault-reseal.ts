@@ -13,7 +13,7 @@ export const vaultReseal = defineStep({
   attempts: 2,
   settleMs: 0,
   parse: noParams,
-  title: () => 'seal the vault to the recipients of cluster.yaml',
+  title: () => 'encrypt the vault for the recipients of cluster.yaml',
   reads: () => ['vault'],
   judge: (_params, { facts }) => {
     if (facts.vault.is === 'unknown') throw new Error('the vault is not known');

@@ -22,7 +22,7 @@ export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: str
           is: 'needed',
           changes: [
             {
-              summary: `move the cluster identity, CA and inventory of ${desired.cluster.name} to a folder retired-… of the vault; journals, recipients and host keys stay where they are`,
+              summary: `move the cluster identity, CA and inventory of ${desired.cluster.name} to a directory retired-… of the vault; journals, recipients and host keys stay where they are`,
             },
           ],
         };

@@ -274,7 +274,7 @@ export class SimCluster {
     this.#processes.kill();
   }
 
-  /** Deletes a file or folder on a machine. */
+  /** Deletes a file or directory on a machine. */
   wipe(id: HostId, path: string): void {
     this.machines.get(id)?.remove(path);
     this.note(`${path} on ${id} is gone`);

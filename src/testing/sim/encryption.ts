@@ -33,7 +33,7 @@ const pathIn = remembered(
       ?.slice(FLAG.length) ?? null,
 );
 
-/** Returns what an API server with this manifest reads when it starts; null when the file is missing. Files in other folders than kubeadm's are not simulated. */
+/** Returns what an API server with this manifest reads when it starts; null when the file is missing. Files in other directories than kubeadm's are not simulated. */
 export function envelopesOn({ files }: SimMachine, manifest: string): Envelopes | null {
   const path = pathIn(manifest);
   if (path === null) return NONE;

@@ -123,7 +123,7 @@ export function simSet(name: string, { issuer, authorities }: SimSetOptions) {
   const trustedNow = () => ({ [peers]: trusted(peers), [clients]: trusted(clients) });
   const issued = () => ({ [peers]: caIn(peers), [clients]: caIn(clients) });
   const shows = (pod: string, secret: string): string => pods.get(pod)?.shows[secret] ?? '';
-  /** Returns the certificate that a pod serves. A certificate of a former CA is represented by that CA. */
+  /** Returns the certificate that a pod serves. A certificate of an old CA is represented by that CA. */
   const leafOf = (pod: string, secret: string): string =>
     shows(pod, secret) === caIn(secret) ? textIn(secret, 'tls.crt') : shows(pod, secret);
   const versionOf = (pod: string): string => /etcd:v([\d.]+)/.exec(pods.get(pod)?.revision ?? '')?.[1] ?? '3.6.8';

@@ -99,7 +99,7 @@ export interface SimEtcdOptions {
 export class SimEtcd {
   readonly #options: SimEtcdOptions;
   readonly #data = new Map<HostId, MemberData & { path: string; marker: string }>();
-  /** Data that no member currently uses, for example because it was moved to another folder. The key is the content of its write-ahead log file. */
+  /** Data that no member currently uses, for example because it was moved to another directory. The key is the content of its write-ahead log file. */
   readonly #beside = new Map<string, MemberData>();
   readonly #processes = new Map<HostId, SimProcess>();
   readonly #stoppedByUs = new Set<HostId>();
@@ -154,7 +154,7 @@ export class SimEtcd {
     return { bytes, sha256 };
   }
 
-  /** Restores a snapshot into a folder, as the data of one member of a new cluster. Returns the new cluster's id; null when the snapshot is unknown. */
+  /** Restores a snapshot into a directory, as the data of one member of a new cluster. Returns the new cluster's id; null when the snapshot is unknown. */
   restoreSnapshot(
     machine: SimMachine,
     sha256: string,
@@ -244,7 +244,7 @@ export class SimEtcd {
   }
 
   /**
-   * Called after a run has deleted a member's data. Reports a violation unless every acknowledged write still exists on another member, in a folder that was
+   * Called after a run has deleted a member's data. Reports a violation unless every acknowledged write still exists on another member, in a directory that was
    * set aside, or in a backup.
    */
   removed(id: HostId, data: MemberData): void {

@@ -50,7 +50,7 @@ export function args(command: Command): readonly string[] {
 }
 
 /**
- * Like `args`, but also handles a script that `withProgramsOf` has wrapped to use the programs in a folder. Returns that folder, if any, and ARGS. The wrapped
+ * Like `args`, but also handles a script that `withProgramsOf` has wrapped to use the programs in a directory. Returns that directory, if any, and ARGS. The wrapped
  * form is `sh -c SCRIPT sh FOLDER sh -c SCRIPT sh ARGS...`.
  */
 export function argsWithPrograms({ argv }: Command): { folder: string | undefined; rest: readonly string[] } {

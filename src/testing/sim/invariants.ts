@@ -40,7 +40,7 @@ export function checkState(sim: SimCluster): [Invariant, string][] {
   );
 }
 
-/** Finds changes to files that existed before keelson was used. Some of these files are in folders that keelson also writes to. */
+/** Finds changes to files that existed before keelson was used. Some of these files are in directories that keelson also writes to. */
 function foreign({ machines }: SimCluster): string[] {
   return [...machines.values()].flatMap(({ id, files, foreign: theirs }) =>
     [...theirs].flatMap(([path, text]) =>

@@ -60,7 +60,7 @@ const ROOT_FOLDERS = [
   '/run',
   '/tmp',
 ];
-/** The folders in the order in which a shell looks for programs. */
+/** The directories in the order in which a shell looks for programs. */
 const SEARCH_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'];
 
 /** The default sysctls after a boot. The bridge sysctls exist only once the `br_netfilter` module is loaded. */
@@ -128,7 +128,7 @@ export class SimMachine {
   clockSkewMs = 0;
   /** The free space on the machine's only disk. */
   freeBytes = 80_000_000_000;
-  /** The contents of files that keelson must not change, by path. Some of them are in folders that keelson also uses. */
+  /** The contents of files that keelson must not change, by path. Some of them are in directories that keelson also uses. */
   foreign: ReadonlyMap<string, string> = new Map();
   /** The injected command faults, each with the number of times that it will still occur. */
   readonly #failing = new Map<BuilderName, { fault: CommandFault; times: number }>();
@@ -280,7 +280,7 @@ export class SimMachine {
     for (const key of this.files.keys()) if (key === path || key.startsWith(within)) this.files.delete(key);
   }
 
-  /** Renames a file or a folder. */
+  /** Renames a file or a directory. */
   move(from: string, to: string): void {
     const moved = [from, ...this.children(from)].flatMap((path) => {
       const file = this.files.get(path);
@@ -300,7 +300,7 @@ export class SimMachine {
     return found.sort();
   }
 
-  /** Finds a program in the search path, as a shell does. If `first` is given, that folder is searched before the others. */
+  /** Finds a program in the search path, as a shell does. If `first` is given, that directory is searched before the others. */
   program(name: string, first?: string): { path: string; version: string } | null {
     for (const folder of first === undefined ? SEARCH_PATH : [first, ...SEARCH_PATH]) {
       const file = this.files.get(`${folder}/${name}`);

@@ -22,7 +22,7 @@ export interface RecordedMachine {
   address: string;
   machineId: string;
   boots: number;
-  /** The files and folders, by path. */
+  /** The files and directories, by path. */
   files: Readonly<Record<string, RecordedFile>>;
   /** The systemd units, by name. */
   units: Readonly<Record<string, RecordedUnit>>;

@@ -116,7 +116,7 @@ function endEtcd(m: SimMachine, _c: Command, world: HandlerWorld): CommandResult
   return ok();
 }
 
-/** Removes everything in keelson's own folders except the host record. The simulated lock is not affected, because it is not stored in a file. */
+/** Removes everything in keelson's own directories except the host record. The simulated lock is not affected, because it is not stored in a file. */
 function forgetMost(m: SimMachine, record: string): void {
   for (const path of m.children('/etc/keelson')) if (path !== record) m.remove(path);
   m.remove(STATE);

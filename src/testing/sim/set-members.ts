@@ -1,4 +1,4 @@
-import type { Speech } from '../../etcd-cluster/render/tls-form.ts';
+import type { TlsMode } from '../../etcd-cluster/render/tls-form.ts';
 import type { EtcdAdmin, EtcdEndpoint, EtcdMember, Reply } from '../../ports/etcd-admin.ts';
 import { portWith } from '../world.ts';
 import { failed, okay } from './etcd-admin.ts';
@@ -16,7 +16,7 @@ interface Member {
 /** The information about the pods that the simulated etcd needs: which ones run, and their TLS settings. */
 export interface SetPods {
   readonly running: () => readonly string[];
-  readonly speechOf: (pod: string) => Speech;
+  readonly speechOf: (pod: string) => TlsMode;
   /** Whether one pod accepts the certificate of another one. */
   readonly accepts: (pod: string, other: string) => boolean;
   /** Returns the certificate that a pod serves on a port. */

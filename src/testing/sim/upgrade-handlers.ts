@@ -89,7 +89,7 @@ export const upgradeWork = {
 };
 
 interface Placed {
-  /** The path of the new binary in the folder of its version. */
+  /** The path of the new binary in the directory of its version. */
   from: string;
   /** The temporary path beside the old binary. */
   next: string;

@@ -30,7 +30,7 @@ import {
   type EtcdPhase,
   type Inventory,
   type InventoryHost,
-  isFounded,
+  isBootstrapped,
   mayChangeCa,
   type Reseal,
   recordedHosts,
@@ -40,7 +40,7 @@ import {
 } from '../../ports/vault.ts';
 import type { LocalCall } from './gate.ts';
 
-/** The contents of a simulated vault folder. They outlive the keelson process. */
+/** The contents of a simulated vault directory. They outlive the keelson process. */
 export interface VaultStore {
   identity: ClusterIdentity | null;
   /** The CA that signs etcd's certificates. During a rotation, `certificate` is a bundle: this CA first, then the other trusted CA. */
@@ -140,7 +140,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     etcdRestored: (clusterId, restoredOn) =>
       call('etcd restored', () => {
         const old = identity();
-        conflictIf(!isFounded(old.etcd.phase), 'the cluster was never founded');
+        conflictIf(!isBootstrapped(old.etcd.phase), 'the cluster was never founded');
         current().identity = { ...old, etcd: { ...old.etcd, clusterId, restoredOn } };
       }),
     beginAnew: (seed, clusterToken) =>
@@ -170,7 +170,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     restartFounding: (clusterToken) =>
       call('restart founding', () => {
         const old = identity();
-        conflictIf(isFounded(old.etcd.phase), 'the cluster was founded');
+        conflictIf(isBootstrapped(old.etcd.phase), 'the cluster was founded');
         current().identity = { ...old, clusterToken, etcd: { phase: 'founding' } };
       }),
     storeEtcdCa: (ca) =>

@@ -43,7 +43,7 @@ it('a worker that was removed during a rotation is told that it has missed it', 
   expect(await apply(shape)).toContain('worker-1 has missed a rotation of the Kubernetes CA');
 });
 
-it('clients of the former CA accept the kubelets in the second pass', async () => {
+it('clients of the old CA accept the kubelets in the second pass', async () => {
   const { rotate, textOn, apply } = await operatorOf('stacked-1+1', MONITORED);
   const former = textOn('cp-0', CA);
   expect(await rotate({ names: ['kubernetes-ca'], passes: 2 })).toBe('waits');

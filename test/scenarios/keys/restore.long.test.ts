@@ -39,7 +39,7 @@ it('a restore refuses a checkout that lacks members which the API servers use', 
   expect(await restore(backup, shape)).toMatch(/^safety\.vault-old: the API server on cp-0 uses etcd at 10\.77\.0\.11/);
 });
 
-describe('a backup from before a rotation leaves no former key in the cluster', () => {
+describe('a backup from before a rotation leaves no old key in the cluster', () => {
   const names = ['kubernetes-ca', 'front-proxy-ca'] as const;
   async function afterRotation() {
     const operator = await operatorOf('external-1+1+1');

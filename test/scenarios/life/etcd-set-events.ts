@@ -126,7 +126,7 @@ async function applies(life: SetLife, killedAt?: number): Promise<void> {
   if (applied[0].version === file.version || !sim.versions().includes(applied[0].version.slice(1))) return;
   const back = await planned(sim, fileText({ ...file, version: applied[0].version }));
   if (titles(back).includes('set.change') && !left.includes('set.change'))
-    sim.wrong.push('comes-to-its-end: the upgrade cannot be taken back, although a member has the former version');
+    sim.wrong.push('comes-to-its-end: the upgrade cannot be taken back, although a member has the old version');
 }
 
 function appliesManifests({ sim, applied }: SetLife, { back = 0, tracks }: Extract<SetEvent, { is: 'gitops' }>): void {

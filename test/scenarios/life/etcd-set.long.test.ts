@@ -83,7 +83,7 @@ const found: readonly Found[] = [
     { ...five, tls: '{ issuer: keelson }' },
     [...halfJoined('etcd-3'), { is: 'edit', to: { replicas: 3 } }],
   ],
-  ['the first apply fails, and then a node is gone for good', failing, [goneForGood('etcd-1')]],
+  ['the first apply fails, and then a node is permanently lost', failing, [goneForGood('etcd-1')]],
   ['the first apply fails, and GitOps applies the corrected manifests', failing, [{ is: 'gitops' }]],
   [
     'a restore is asked for after an apply with a wrong image',
@@ -182,7 +182,7 @@ const found: readonly Found[] = [
       { is: 'mount-late', pod: 'etcd-1' },
     ],
   ],
-  ['the node of the only member is gone for good', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
+  ['the node of the only member is permanently lost', { ...five, replicas: 1 }, [goneForGood('etcd-0')]],
   [
     'cert-manager loses its CA again, before the members have certificates of the second one',
     { ...five, replicas: 3, tls: '{ clients: true, peers: true }' },

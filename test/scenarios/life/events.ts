@@ -233,7 +233,7 @@ export function lineOf(event: LifeEvent): string {
 }
 
 /**
- * Whether etcd serves only on machines that this checkout does not know, and nothing shows it: no API server is ready, and a former member was cleared.
+ * Whether etcd serves only on machines that this checkout does not know, and nothing shows it: no API server is ready, and an old member was cleared.
  * A restore then starts a second cluster. docs/limits.md says so, and the operators of lives heed it.
  */
 function hasMovedUnseen({ sim, shape }: Life): boolean {

@@ -10,7 +10,7 @@ export interface FormerFault {
 
 /** The faults that `tools/soak.ts --planted` plants while it loads keelson. `../sim/mutations.ts` has those that tests can plant through ports. */
 export const formerFaults: Readonly<Record<string, FormerFault>> = {
-  'a restore makes the cluster anew while its former machines serve': {
+  'a restore makes the cluster anew while its old machines serve': {
     lives: 'life',
     file: 'plan/refusals/begin-anew.ts',
     edits: [
@@ -95,7 +95,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
     file: 'etcd-cluster/steps/writes.ts',
     edits: [['{ force: true, whole }', '{ force: true }']],
   },
-  'members go on trusting the former key of the company’s CA': {
+  'members go on trusting the old key of the company’s CA': {
     lives: 'etcd-cluster',
     file: 'etcd-cluster/facts/trust.ts',
     edits: [['if (isFresh) return [];', 'return [];']],

@@ -38,7 +38,7 @@ const found: readonly Found[] = [
     events: [destroy('etcd-1'), days(366)],
   },
   {
-    what: 'a quorum of etcd is gone for good when Kubernetes should get another version',
+    what: 'a quorum of etcd is permanently lost when Kubernetes should get another version',
     shape: { ...shapeOf('external-3+1+1', 'bundle'), version: 'v1.35.4' },
     events: [destroy('etcd-1'), destroy('etcd-2'), { is: 'edit', edit: { version: 'v1.36.3' } }],
   },
@@ -187,7 +187,7 @@ const found: readonly Found[] = [
     events: [{ is: 'edit', edit: { version: 'v1.35.4' } }, reset('cp-0')],
   },
   {
-    what: 'a cluster is made anew while cluster.yaml takes the taint of control planes away',
+    what: 'a cluster is created again while cluster.yaml takes the taint of control planes away',
     shape: shapeOf('stacked-1+1', 'preinstalled'),
     events: [{ is: 'edit', edit: { changes: 'what nodes are given' } }, destroy('cp-0')],
   },
@@ -301,7 +301,7 @@ const found: readonly Found[] = [
   },
 ];
 
-it('restore --from-member takes the data of the last machine while the others are gone for good', async () => {
+it('restore --from-member takes the data of the last machine while the others are permanently lost', async () => {
   const sim = await runningCluster(three, 1);
   for (const name of ['etcd-0', 'etcd-1']) sim.destroy(hostId(name));
   await sim.clock.advance(20_000);

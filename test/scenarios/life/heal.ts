@@ -190,7 +190,7 @@ function withPortInUse(life: Life): boolean {
   return true;
 }
 
-/** Lists other machines in the place of those that are gone for good. Where cluster.yaml cannot do without the name, the other machine has it, too. */
+/** Lists other machines in the place of those that are permanently lost. Where cluster.yaml cannot do without the name, the other machine has it, too. */
 function withoutDead(life: Life): boolean {
   const { dead } = life;
   for (const host of dead) {
@@ -204,7 +204,7 @@ function withoutDead(life: Life): boolean {
   return dead.length > 0;
 }
 
-/** Lets other machines have the names of those that are gone for good. */
+/** Lets other machines have the names of those that are permanently lost. */
 function sameNames(life: Life): boolean {
   takeBack(life);
   const { dead } = life;
@@ -212,7 +212,7 @@ function sameNames(life: Life): boolean {
   return dead.length > 0;
 }
 
-/** Takes the addresses of machines that are gone for good out of keepalived's configuration on the others. */
+/** Takes the addresses of machines that are permanently lost out of keepalived's configuration on the others. */
 function withoutDeadPeers({ sim }: Life): boolean {
   const gone = [...sim.destroyed].map((id) => sim.machines.get(id)?.address);
   let isChanged = false;
@@ -290,7 +290,7 @@ function removeReturnedNodes({ sim, shape, hasRestored, watch }: Life): boolean 
   return returned.length > 0;
 }
 
-/** `status` names the nodes that no checkout knows any more. People switch their machines off for good, and delete the Nodes. Returns whether there were any. */
+/** `status` names the nodes that no checkout knows any more. People switch their machines off permanently, and delete the Nodes. Returns whether there were any. */
 function removeOverlooked({ sim, overlooked }: Life): boolean {
   const isNode = (host: string): boolean =>
     (present(sim)?.all('Node') ?? []).some(({ metadata }) => metadata.name === host);

@@ -6,12 +6,12 @@ import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { etcdTools, machinePrograms } from '../../backup-stand-ins.ts';
 import { memoryFolder } from '../../memory-folder.ts';
 
-/** The folder on which the machines have mounted a file server. */
+/** The directory on which the machines have mounted a file server. */
 export const FILE_SERVER = '/mnt/backups';
 const LOCK = '/var/lib/keelson/lock';
 /** The paths that the scripts name. They are moved below a scratch folder. */
 const NAMED = /\/(?:etc\/keelson|var\/lib\/keelson|run\/keelson|etc\/kubernetes|mnt\/backups)/g;
-/** The folders in which the scripts read and change files of the machine. */
+/** The directories in which the scripts read and change files of the machine. */
 const FOLDERS = [paths.upkeepFolder, paths.upkeepState, paths.backupFolder, paths.backupState, paths.pkiDirectory];
 /** What the scripts leave in their working folders, which nobody reads later. */
 const SCRAPS = /^\/var\/lib\/keelson\/(?:upkeep\/[a-z]+\/|backup\/(?:work\/|\.))/;

@@ -5,7 +5,7 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
  * `restore --discard-old` and `reset` may remove the last copy.
  */
 export async function keepingData(sim: SimCluster, command: () => Promise<void>): Promise<void> {
-  // The disk of a machine that is gone for good was lost before the command.
+  // The disk of a machine that is permanently lost was lost before the command.
   const before = logsIn(sim).filter(({ host }) => !sim.destroyed.has(host));
   await command();
   const after = new Set(logsIn(sim).map(({ log }) => log));

@@ -151,7 +151,7 @@ export class Life {
     this.write(shape);
   }
 
-  /** The machines that cluster.yaml lists, and that are gone for good. */
+  /** The machines that cluster.yaml lists, and that are permanently lost. */
   get dead(): string[] {
     return allListed(this.shape).filter((name) => this.sim.destroyed.has(hostId(name)));
   }

@@ -17,7 +17,7 @@ function knownMachines({ shape, vault }: Checkout): readonly HostId[] {
   return [...new Set([...allListed(shape).map(hostId), ...recordedIn(vault).map(({ name }) => name)])];
 }
 
-/** Returns what `keelson reset` of the whole cluster leaves out: the machines that are gone for good. */
+/** Returns what `keelson reset` of the whole cluster leaves out: the machines that are permanently lost. */
 export function goneMachines({ sim, checkout }: Life): readonly HostId[] {
   return knownMachines(checkout).filter((id) => sim.destroyed.has(id));
 }

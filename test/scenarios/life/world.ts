@@ -112,7 +112,7 @@ function giveAway(sim: Life['sim'], host: string): void {
   ]);
   for (const [path, text] of theirs) machine.putFile(path, text, '644', now);
   machine.foreign = new Map([...machine.foreign, ...theirs]);
-  // For this cluster the machine is gone for good, although it answers.
+  // For this cluster the machine is permanently lost, although it answers.
   sim.destroyed.add(id);
   sim.watch.gone(id);
   sim.note(`${host} belongs to payments`);

@@ -1,6 +1,6 @@
 import { hostId } from '../../../src/model/ids.ts';
 import type { BuilderName } from '../../../src/ports/command.ts';
-import { isFounded } from '../../../src/ports/vault.ts';
+import { isBootstrapped } from '../../../src/ports/vault.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { handlers } from '../../../src/testing/sim/handlers.ts';
 import type { KubeadmPlace } from '../../../src/testing/sim/kubeadm-places.ts';
@@ -22,7 +22,7 @@ export type Fault =
   | { is: 'kubectl'; verb: 'delete node' | 'unlabel node'; host: string }
   /** A command fails on the machine this many times: it cannot be started, or is ended in the middle of its output. */
   | { is: 'command-fails'; host: string; builder: BuilderName; fault: CommandFault; times: number }
-  /** The machine is gone for good, with its disk. */
+  /** The machine is permanently lost, with its disk. */
   | { is: 'destroy'; host: string }
   /** A bare machine with the same name and address takes its place, and somebody has confirmed that. */
   | { is: 'replace'; host: string }
@@ -32,7 +32,7 @@ export type Fault =
   | { is: 'wipe'; host: string }
   /** The leader, whichever it is, loses power for a while. */
   | { is: 'restart-leader'; backMs: number }
-  /** The operator's vault folder is lost, or is an old copy; or it is the right one again. */
+  /** The operator's vault directory is lost, or is an old copy; or it is the right one again. */
   | { is: 'vault'; to: 'lost' | 'before the founding' | 'right' };
 
 export const inKubeadm = ['kill-kubeadm', 'kill-keelson', 'power-off'] as const;
@@ -90,7 +90,7 @@ export function unlabelNode(sim: SimCluster, name: string, label: string): void 
 function changeVault(sim: SimCluster, to: 'lost' | 'before the founding' | 'right'): void {
   const { backups } = sim;
   const old = backups.findLast(
-    ({ identity, ca }) => identity !== null && ca !== null && !isFounded(identity.etcd.phase),
+    ({ identity, ca }) => identity !== null && ca !== null && !isBootstrapped(identity.etcd.phase),
   );
   const copy = to === 'right' ? backups.at(-1) : to === 'lost' ? undefined : old;
   sim.vault = { ...emptyVault(), ...copy };

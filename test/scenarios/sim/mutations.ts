@@ -79,7 +79,7 @@ export const mutations = {
   'a command that failed has said nothing': {
     ports: (ports) => ({ ...ports, machines: eachMachine(ports, deafToFailure) }),
   },
-  'whole folders are emptied': {
+  'whole directories are emptied': {
     ports: (ports, sim) => ({ ...ports, machines: eachMachine(ports, (machine) => emptying(machine, sim)) }),
   },
   'certificates that differ are left alone': {

@@ -44,7 +44,7 @@ export async function shownReset(
     : { plan: null, refusals: result.refusals, warnings };
 }
 
-/** The folders that may stay: packages have programs in some of them, and an empty folder of the system's own harms nobody. */
+/** The directories that may stay: packages have programs in some of them, and an empty directory of the system's own harms nobody. */
 const SYSTEM_FOLDERS = /^\/(?:etc\/apt(?:\/.*)?|usr\/.*|opt|etc\/containerd)$/;
 
 /** Compares the machines after a reset with new ones. Returns one line for each difference. */

@@ -22,7 +22,7 @@ import { type Shape, subjectOf } from './world.ts';
 const HOURS = 6 * 3_600_000;
 const never = new AbortController().signal;
 
-/** The backups of a test, in a folder of their own. */
+/** The backups of a test, in a directory of their own. */
 export interface Backups extends AsyncDisposable {
   folder: string;
   identityFile: string;

@@ -183,7 +183,7 @@ export class Restores {
       isOver = true;
       // An undo that reads no backup has moved the old data back.
       if (runsBefore === null) this.over();
-      // A cluster that is made anew is nobody's until apply has ended.
+      // A cluster that is created again is nobody's until apply has ended.
       else [this.#is, sim.ending] = ['done', sim.vault.identity?.seed !== undefined];
       return reopen === undefined ? leaveOutApply() : contextOf(reopen(), subject);
     };
@@ -215,7 +215,7 @@ export class Restores {
         if (restoredOn(view) !== undefined) return null;
         const saved = await saveFrom(sim, ports, view, writtenNow(sim));
         this.#wayBack = saved ?? this.#wayBack;
-        return saved === null ? null : { file: saved.backup.file, isWayBack: true };
+        return saved === null ? null : { file: saved.backup.file, isRollback: true };
       },
       backupFromMember: async ({ ports }, view) => {
         const best = await latestMember(ports, view, never);
@@ -243,7 +243,7 @@ export class Restores {
     this.#is = 'begun';
   }
 
-  /** Says that the cluster has its former data again, or works with what a restore has brought. */
+  /** Says that the cluster has its old data again, or works with what a restore has brought. */
   over(): void {
     if (this.#is === 'begun') this.#is = 'none';
     this.#sim.ending = false;

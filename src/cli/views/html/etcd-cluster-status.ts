@@ -30,7 +30,7 @@ export function setStatusPage(report: EtcdClusterStatus, at: string): string {
     verdict: verdictOf(report),
     remarks: [
       ...(first === undefined ? [] : [`Next: ${first.action}`]),
-      ...(exists && !founded ? ['The founding has not ended.'] : []),
+      ...(exists && !founded ? ['The bootstrap has not finished.'] : []),
     ],
     facts: [
       ['Kind', 'etcd on Kubernetes'],

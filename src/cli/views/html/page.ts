@@ -43,7 +43,7 @@ export function page({ kind, subject, at, verdict, remarks = [], facts: known, b
     ${facts(known)}
     </header>
     <main>${body}</main>
-    <footer>Written by ${versionText()}, which makes and maintains Kubernetes and etcd clusters. This page is a record, and does not update itself.</footer>
+    <footer>Written by ${versionText()}, which makes and maintains Kubernetes and etcd clusters. This report is a record, and does not update itself.</footer>
     </body>
     </html>
   `.toString();

@@ -129,7 +129,7 @@ describe('a plan', () => {
     ] as const;
     expectInOrder(pageWith({ leaving, later: { when: 'etcd is ready', hosts: [] } }), [
       'Another plan follows when etcd is ready.',
-      'Taken out of the cluster for good',
+      'Taken out of the cluster permanently',
       'etcd-3 10.77.0.13, etcd: its member leaves etcd',
     ]);
   });

@@ -54,7 +54,7 @@ function worstOf(steps: readonly PlannedStep[]): PlannedStep['risk'] {
 
 function verdictOf({ result, unfit }: PlanReport): Toned {
   if (!result.ok) return { text: 'refused: this change cannot be made now', tone: 'bad' };
-  if (unfit.length > 0) return { text: 'refused until the errors below are mended', tone: 'bad' };
+  if (unfit.length > 0) return { text: 'refused until the errors below are fixed', tone: 'bad' };
   const { steps } = result.plan;
   if (steps.length === 0) return { text: 'nothing to do', tone: 'good' };
   const machines = new Set(steps.map(({ on }) => on).filter((on) => on !== OPERATOR && on !== KUBERNETES)).size;
@@ -85,7 +85,7 @@ function fieldsSection({ changes }: PlanReport): Content {
 
 function rightsSection(plan: Plan): Content {
   const each = rightsChanges(plan).map((change) => entry('warn', changeOf(change)));
-  return each.length > 0 && section('Changes of rights', entries(each));
+  return each.length > 0 && section('Changes of permissions', entries(each));
 }
 
 function risksSection(plan: Plan): Content {
@@ -102,7 +102,7 @@ function leavingSection({ leaving = [] }: Plan): Content {
       html`<b>${machine.host}</b> ${machine.address}, ${machine.role.replace('-', ' ')}: ${leavingText(machine)}`,
     ),
   );
-  return each.length > 0 && section('Taken out of the cluster for good', entries(each));
+  return each.length > 0 && section('Taken out of the cluster permanently', entries(each));
 }
 
 const RISKS =

@@ -23,10 +23,10 @@ export function productionPage({ cluster, at, demands, unanswered = [] }: Produc
   const parts = [...Map.groupBy(demands, ({ part }) => part)];
   const result: Toned =
     of('missing') > 0
-      ? { text: `${count(of('missing'), 'demand is', 'demands are')} not met`, tone: 'bad' }
+      ? { text: `${count(of('missing'), 'requirement is', 'requirements are')} not met`, tone: 'bad' }
       : of('unknown') > 0
         ? { text: `${count(of('unknown'), 'demand')} could not be judged`, tone: 'warn' }
-        : { text: 'every demand that keelson can check is met', tone: 'good' };
+        : { text: 'every requirement that keelson can check is met', tone: 'good' };
   const verdict: Toned =
     unanswered.length === 0
       ? result
@@ -37,7 +37,7 @@ export function productionPage({ cluster, at, demands, unanswered = [] }: Produc
     at,
     verdict,
     remarks: [
-      'The demands are those of the page “Production environment” in the documentation of Kubernetes.',
+      'The requirements are those of the page “Production environment” in the documentation of Kubernetes.',
       ...(of('missing') > 0 ? ['Suggested lines for cluster.yaml belong below spec.'] : []),
     ],
     facts: [

@@ -49,7 +49,7 @@ export function setStatusLines(given: EtcdClusterStatus, { out, columns, options
     ...(certificates.length === 0 ? [] : ['']),
     ...(backup === undefined ? [] : [`last backup: ${backup === null ? 'none' : backupText(backup)}`, '']),
     ...findingsBlock('Findings', findings, out, columns),
-    ...(founded ? [] : [`The founding has not ended: ${nextCommand(options, 'apply')}`]),
+    ...(founded ? [] : [`The bootstrap has not finished: ${nextCommand(options, 'apply')}`]),
   ];
 }
 

@@ -36,7 +36,7 @@ function headLines({ holder, hosts, dead }: LockReport, now: Date, style: Style)
             style.red('  that process was on this computer, and has ended'),
             '  next: keelson apply takes the lock over at once',
           ]
-        : [`  next: wait for it to end; if that run is gone for good, run keelson unlock ${holder.run}`]),
+        : [`  next: wait for it to end; if that run has died, run keelson unlock ${holder.run}`]),
     ];
   }
   const held = hosts.flatMap((h) => (h.is === 'known' && h.state.holder !== null ? [h.state.holder] : []));

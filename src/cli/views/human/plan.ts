@@ -26,10 +26,10 @@ const TITLES = {
   rotate: 'Rotation',
   restore: 'Restore',
   survivors: 'A look at what is left of etcd',
-  revoke: 'Revocation of rights',
+  revoke: 'Revocation of permissions',
   'back-up': 'Backup',
   'discard-old': 'Removal of old data',
-  'put-back': 'Way back to the data before the restore',
+  'put-back': 'Rollback to the data before the restore',
 } as const satisfies Record<PlanReport['intent']['kind'], string>;
 
 /** Formats a plan for the terminal. It shows the steps on each host and the order of disruptions, or the reasons why the plan is refused. */
@@ -88,7 +88,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...(pace.length === 0 ? [] : [...pace.flatMap((line) => wrap(line, columns)), '']),
     ...warned,
     ...findingsBlock(
-      `keelson ${intent.kind === 'reboot' ? 'reboot' : 'apply'} refuses this plan until these are mended`,
+      `keelson ${intent.kind === 'reboot' ? 'reboot' : 'apply'} refuses this plan until these are fixed`,
       report.unfit,
       style,
       columns,
@@ -120,7 +120,7 @@ function changedFieldLines(changes: PlanReport['changes'], { style, columns, dif
 
 function rightsLines(plan: Plan, options: PlanViewOptions): string[] {
   const lines = rightsChanges(plan).flatMap((change) => changeLines(change, { ...options, diff: false }, '  '));
-  return lines.length === 0 ? [] : [options.style.bold('Changes of rights'), ...lines, ''];
+  return lines.length === 0 ? [] : [options.style.bold('Changes of permissions'), ...lines, ''];
 }
 
 function riskLines(plan: Plan, { style, columns }: PlanViewOptions): string[] {
@@ -138,7 +138,7 @@ function riskLines(plan: Plan, { style, columns }: PlanViewOptions): string[] {
 function leavingLines({ leaving = [] }: Plan, style: Style, columns: number): string[] {
   if (leaving.length === 0) return [];
   return [
-    style.bold('Taken out of the cluster for good'),
+    style.bold('Taken out of the cluster permanently'),
     ...leaving.flatMap((machine) => {
       const { host, address, role } = machine;
       return hanging(

@@ -23,7 +23,7 @@ export function productionLines(report: ProductionReport, style: Style, columns:
     '',
   ]);
   const open = [
-    `${count(of('missing'), 'demand is', 'demands are')} not met`,
+    `${count(of('missing'), 'requirement is', 'requirements are')} not met`,
     ...(of('yours') === 0 ? [] : [`${of('yours')} ${of('yours') === 1 ? 'is' : 'are'} for you to judge`]),
     ...(of('unknown') === 0 ? [] : [`${of('unknown')} could not be judged`]),
   ];

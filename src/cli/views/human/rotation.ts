@@ -4,7 +4,7 @@ import { list } from './text.ts';
 type RotationPass = NonNullable<RotationReport['rotation']>['pass'];
 
 const NEXT: Readonly<Record<RotationPass, string>> = {
-  trust: 'The next pass issues all certificates of etcd anew. Nothing restarts.',
+  trust: 'The next pass issues all certificates of etcd again. Nothing restarts.',
   issue:
     'The next pass drops the other CA: members and API servers restart one by one, and refuse its certificates from then on. Before that, give the new ca.crt and new certificates to other clients of etcd: keelson certificates client.',
   drop: 'The rotation ends when every member refuses the other CA.',
@@ -12,29 +12,29 @@ const NEXT: Readonly<Record<RotationPass, string>> = {
 
 const NEXT_FOR_PODS: Readonly<Record<RotationPass, string>> = {
   trust:
-    'The next pass issues all certificates anew. Nothing restarts. Before that, clients must load ca.crt from their Secret again.',
+    'The next pass issues all certificates again. Nothing restarts. Before that, clients must load ca.crt from their Secret again.',
   issue:
     'The next pass drops the other CA: members restart one by one, and refuse its certificates from then on. Before that, clients must load their certificate from their Secret again.',
   drop: NEXT.drop,
 };
 
 const PASSES: Readonly<Record<RotationPass, string>> = {
-  trust: 'pass 1 of 3: all trust the former key and the new one',
+  trust: 'pass 1 of 3: all trust the old key and the new one',
   issue: 'pass 2 of 3: the new key signs',
   drop: 'pass 3 of 3: only the new key is trusted',
 };
 
 const BACK: Readonly<Record<RotationPass, string>> = {
   trust: '',
-  issue: 'the former key signs again',
-  drop: 'only the former key is trusted',
+  issue: 'the old key signs again',
+  drop: 'only the old key is trusted',
 };
 
 const NEXT_FOR_KEYS: Readonly<Record<RotationPass, string>> = {
-  trust: 'In the next pass the new keys sign. Kubeconfigs and tokens of the former keys go on working.',
+  trust: 'In the next pass the new keys sign. Kubeconfigs and tokens of the old keys keep working.',
   issue:
-    'After the next pass kubeconfigs and tokens of the former keys are refused. Before that, give people new ones: keelson kubeconfig.',
-  drop: 'The rotation ends when every API server and kubelet refuses the former keys.',
+    'After the next pass kubeconfigs and tokens of the old keys are refused. Before that, give people new ones: keelson kubeconfig.',
+  drop: 'The rotation ends when every API server and kubelet refuses the old keys.',
 };
 
 export function rotationLines(
@@ -60,7 +60,7 @@ export function rotationLines(
       ...progress(keyRotation),
       ...(undoing ? [] : [NEXT_FOR_KEYS[pass]]),
       ...leftBehind.map(({ message, action }) => `  ${message}. ${action}`),
-      `To go on, run ${next}.`,
+      `To continue, run ${next}.`,
     ];
   }
   if (rotation === undefined && encryption?.rotation !== undefined) return signing;
@@ -70,7 +70,7 @@ export function rotationLines(
     `A rotation of etcd’s CA began on ${rotation.begunAt.slice(0, 10)}. The other CA is ${rotation.other}.`,
     ...progress(rotation),
     rotation.undoing
-      ? 'To go on, run keelson rotate etcd-ca --undo.'
+      ? 'To continue, run keelson rotate etcd-ca --undo.'
       : (kind === 'etcd' ? NEXT_FOR_PODS : NEXT)[rotation.pass],
   ];
 }
@@ -78,19 +78,20 @@ export function rotationLines(
 const ENCRYPTION_PASSES = {
   read: 'pass 1 of 3: all API servers read with the new key',
   write: 'pass 2 of 3: the new key encrypts, and all objects are written again',
-  drop: 'pass 3 of 3: the former key leaves the control planes',
+  drop: 'pass 3 of 3: the old key leaves the control planes',
 };
 
 function encryptionLines({ key, resources, missing, rotation }: NonNullable<RotationReport['encryption']>): string[] {
   const state = key === null ? 'No encryption key is in use.' : `The encryption key for ${list(resources)} is ${key}.`;
   const lacks = missing.length === 0 ? [] : ['This pass still lacks:', ...missing.map((one) => `  ${one}`)];
-  if (rotation === undefined) return [state, ...lacks, ...(lacks.length === 0 ? [] : ['To go on, run keelson apply.'])];
+  if (rotation === undefined)
+    return [state, ...lacks, ...(lacks.length === 0 ? [] : ['To continue, run keelson apply.'])];
   return [
     state,
     `A rotation of the encryption key began on ${rotation.begunAt.slice(0, 10)}.`,
     `It is at ${ENCRYPTION_PASSES[rotation.pass]}.`,
     ...(lacks.length === 0 ? ['This pass is complete.'] : lacks),
-    'To go on, run keelson rotate encryption-key.',
+    'To continue, run keelson rotate encryption-key.',
   ];
 }
 

@@ -65,7 +65,7 @@ export function quorumText({ etcd }: StatusReport, style: Style): string {
     return style.yellow(`quorum: not known; ${needed} of ${count(voters, 'voter')} needed`);
   if (etcd.phase === 'new') return `quorum: none yet; ${needed} of ${count(voters, 'voter')} will be needed`;
   if (held !== true && (etcd.phase === 'founding' || etcd.phase === 'founded'))
-    return style.yellow(`quorum: none now, the founding is not finished; ${state}${extra}`);
+    return style.yellow(`quorum: none now, the bootstrap is not finished; ${state}${extra}`);
   if (held === null) return style.yellow(`quorum: not known; ${state}${extra}`);
   if (!held) return style.red(`quorum lost: ${state}${extra}`);
   const spare =

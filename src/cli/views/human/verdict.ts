@@ -50,7 +50,7 @@ export function verdictText(report: StatusReport, style: Style): string {
   if (healthy) return `${style.green('healthy')}; it ${toleratesText(toleratedBy(report))}${joiningText(report)}`;
   const errors = findings.some((f) => f.severity === 'error');
   if (etcd.phase === 'new' && !errors) return style.yellow('not founded');
-  if ((etcd.phase === 'founding' || etcd.phase === 'founded') && !errors) return style.yellow('founding not finished');
+  if ((etcd.phase === 'founding' || etcd.phase === 'founded') && !errors) return style.yellow('bootstrap not finished');
   if (kubernetes?.made === false && !errors) return style.yellow('Kubernetes not made yet');
   // Machines refuse the keys of an old vault, so that a healthy cluster seems to be down.
   if (held !== true && findings.some(isOldVault)) return style.yellow('not known: the vault is an old copy');

@@ -237,7 +237,7 @@ describe('status', () => {
       for (const report of [statusReport, clusterStatusReport])
         expect(text(statusLines(report, { ...at, verbose }))).not.toContain('\u001b');
   });
-  it.each([60, 80, 120])('keeps to %i columns, rows by themselves where there is no room for a table', (columns) => {
+  it.each([60, 80, 120])('keeps to %i columns, rows by themselves where there is no space for a table', (columns) => {
     for (const verbose of [false, true]) {
       const lines = [statusReport, clusterStatusReport].flatMap((r) => statusLines(r, { ...at, columns, verbose }));
       expect(lines.filter((line) => width(line) > columns)).toEqual([]);
@@ -277,8 +277,8 @@ describe('status', () => {
       const report = { ...statusReport, findings: [], etcd: { ...etcd, phase, quorum, members, leader: null } };
       return text(statusLines(report, { ...at, verbose: false }));
     };
-    expect(shown('founding')).toContain('Cluster lab: founding not finished');
-    expect(shown('founding')).toContain('quorum: none now, the founding is not finished; 0 of 3 voters healthy');
+    expect(shown('founding')).toContain('Cluster lab: bootstrap not finished');
+    expect(shown('founding')).toContain('quorum: none now, the bootstrap is not finished; 0 of 3 voters healthy');
     expect(shown('new')).toContain('Cluster lab: not founded');
     expect(shown('new')).toContain('quorum: none yet; 2 of 3 voters will be needed');
     expect(shown('new')).not.toMatch(/\bill\b/);

@@ -137,7 +137,7 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
   const told = upkept
     ? [...tellKubeadm(begun, add), add(clusterInfo, OPERATOR, begun, 'kubeadm join reads it')]
     : replaceRestoredSettings(view, begun, add);
-  const why = 'a wiped control plane would found a cluster of its own';
+  const why = 'a wiped control plane would bootstrap a cluster of its own';
   const safe = stacked ? [add(kubeadmConfigExisting, OPERATOR, begun, why)] : [];
   const network = add(podNetwork, OPERATOR, [...begun, ...safe, ...told], 'nodes are Ready only with it');
   const answers = replaced ? [] : endpointAnswers(view, first.host, [...begun, ...safe], add);

@@ -88,7 +88,7 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   const members = hasHistory && desired.members.length !== 2 ? desired.members.map(({ host }) => host) : [];
   for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
     last = add(formerValuesCleared, on, [last], 'each backup would have them');
-  if (isLastState(desired, state)) add(encryptionRotated, OPERATOR, [last, ...removed], 'the former key is gone');
+  if (isLastState(desired, state)) add(encryptionRotated, OPERATOR, [last, ...removed], 'the old key is gone');
 }
 
 function stateOf({ desired }: View): EncryptionState | undefined {

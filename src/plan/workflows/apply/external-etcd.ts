@@ -1,7 +1,7 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
-import { isFounded } from '../../../ports/vault.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { memberHealth } from '../../../state/member-health.ts';
 import { currentLists } from '../../../state/member-lists.ts';
@@ -18,14 +18,14 @@ import { kubeletService } from '../../../steps/etcd/kubelet-service.ts';
 import { hostRecord } from '../../../steps/machine/host-record.ts';
 import type { Add } from '../../candidate.ts';
 import { forgetDeadMembers } from './leaving.ts';
-import { bringSoftware, claims, mendCertificates } from './machines.ts';
+import { bringSoftware, claims, repairCertificates } from './machines.ts';
 
 /**
  * Lists the steps for an etcd on dedicated machines, as in the page "Set up a High Availability etcd Cluster with kubeadm". Returns the keys of the last steps.
  */
 export function makeEtcd(view: View, identity: string, add: Add): readonly string[] {
   const claimOf = claims([identity], add);
-  const running = isFounded(view.desired.cluster.phase)
+  const running = isBootstrapped(view.desired.cluster.phase)
     ? keepMembers(view, claimOf, add)
     : foundEtcd(view, identity, claimOf, add);
   return view.desired.cluster.phase === 'handed-over'
@@ -36,7 +36,7 @@ export function makeEtcd(view: View, identity: string, add: Add): readonly strin
 type ClaimOf = (on: HostId) => string;
 
 function foundEtcd(view: View, identity: string, claimOf: ClaimOf, add: Add): readonly string[] {
-  const begins = add(foundingBegins, OPERATOR, [identity], 'no machine holds data: a cluster may be founded');
+  const begins = add(foundingBegins, OPERATOR, [identity], 'no machine holds data: a cluster may be bootstrapped');
   const started = careOrder(view).map(({ host: on }) => {
     const ready = bringSoftware(view, on, [claimOf(on)], add);
     const certificates = add(etcdCertificates, on, [claimOf(on)], TLS);
@@ -59,7 +59,7 @@ function foundEtcd(view: View, identity: string, claimOf: ClaimOf, add: Add): re
  */
 function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] {
   const hosts = careOrder(view).map(({ host }) => host);
-  const mended = mendCertificates(view, hosts, claimOf, add);
+  const mended = repairCertificates(view, hosts, claimOf, add);
   const cleared = forgetDeadMembers(view, 'etcd', [...mended.values()], add);
   const joining = joiningMembers(view, hosts);
   const standing = hosts.filter((on) => !joining.includes(on));
@@ -76,8 +76,8 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
     const told = toldLater ? [certificates] : [address(on, [certificates])];
     return [kubelet, certificates, ...runMember(on, [kubelet, ...told], add)];
   };
-  const isIll = (on: HostId): boolean => memberHealth(view, on) !== null;
-  const ill = standing.filter(isIll);
+  const isUnhealthy = (on: HostId): boolean => memberHealth(view, on) !== null;
+  const ill = standing.filter(isUnhealthy);
   // Members with new addresses cannot find each other. So at first, only enough of them start to form a quorum. The rest start after the member list has all
   // new addresses.
   const moved = toldLater ? ill.filter((on) => formerPeerUrl(view, on) !== null) : [];
@@ -87,7 +87,7 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   const back = [...run, ...told, ...late.flatMap((on) => keep(on, told))];
   const joined = joinMembers(view, joining, { claimOf, mended, after: [...cleared, ...back] }, add);
   const first = joining.length > 0 ? joined : [...cleared, ...(mended.size > 0 ? back : [])];
-  return [...joined, ...standing.filter((on) => !isIll(on)).flatMap((on) => keep(on, first))];
+  return [...joined, ...standing.filter((on) => !isUnhealthy(on)).flatMap((on) => keep(on, first))];
 }
 
 /** Returns the members that have to join: first the members that lost their data, then the new members. */

@@ -23,7 +23,7 @@ import { defragment, letWrite } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
 import { signKubelets } from './kubelet-serving.ts';
 import { leaveMachines } from './leaving.ts';
-import { claims, mendCertificates } from './machines.ts';
+import { claims, repairCertificates } from './machines.ts';
 import { closeMetrics, openMetrics } from './monitoring.ts';
 import { revokeRights } from './revocation.ts';
 import { upgradeCluster } from './upgrade.ts';
@@ -38,7 +38,7 @@ export function applyCandidates(view: View, after: readonly string[] = [], held 
   const { found, add } = candidateList();
   const { change, etcd } = situationOf(view);
   const members = view.desired.members.map(({ host }) => host);
-  if (etcd === 'needs-certificates') mendCertificates(view, members, claims(after, add), add);
+  if (etcd === 'needs-certificates') repairCertificates(view, members, claims(after, add), add);
   else if (change !== null) upgradeCluster(view, change, held, add);
   else upgradeBehind(view, held, [converge(view, after, add, found)], add);
   return found;

@@ -29,7 +29,7 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
   return [...begin, ...given.slice(-atOnce)];
 }
 
-/** Lists the step for the cluster's objects during a rotation. For a new Kubernetes CA it waits while a worker is away, because a DaemonSet cannot restart its pod there. */
+/** Lists the step for the cluster's objects during a rotation. For a new Kubernetes CA it waits while a worker is down, because a DaemonSet cannot restart its pod there. */
 export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   if (desired.keyRotation === undefined) return after;

@@ -47,7 +47,7 @@ export function forgetDead(view: View, after: readonly string[], add: Add): read
     // Only dead control planes and workers have a Node to delete here.
     if (!isNodeRole(role) || !isSilent(view, host)) continue;
     const params = { ...paramsOf(machine), machine: 'away' as const };
-    const drained = add(nodeDrain, OPERATOR, last, 'its pods are made anew elsewhere', params);
+    const drained = add(nodeDrain, OPERATOR, last, 'its pods are created again elsewhere', params);
     last = [removeNode(machine, [drained], add)];
   }
   return last;
@@ -64,7 +64,7 @@ export function leaveMachines(view: View, after: readonly string[], add: Add): r
     const { host, role } = machine;
     const why = 'cluster.yaml lists it no longer';
     const drained = isNodeRole(role)
-      ? [add(nodeDrain, OPERATOR, last, 'its pods move while it still runs', { host })]
+      ? [add(nodeDrain, OPERATOR, last, 'it is drained while it still runs', { host })]
       : last;
     const votes = machine.member !== null && !removedFirst(view, machine);
     const out = votes ? [removeMember(machine, drained, add)] : drained;

@@ -1,9 +1,9 @@
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { isFounded } from '../../../ports/vault.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
 import { isContainerdDown, runsOtherContainerd } from '../../../state/bundle-runtime.ts';
-import { mendable } from '../../../state/certificates.ts';
+import { hasRepairableCertificates } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { isThere } from '../../../state/fact.ts';
 import { flagsWithNodeName, hasMoved, wrongNodeName } from '../../../state/kubelet-flags.ts';
@@ -39,14 +39,16 @@ export function claims(after: readonly string[], add: Add): (on: HostId) => stri
 }
 
 /** Replaces damaged certificates before any member starts, because members cannot connect to a member with a damaged certificate. */
-export function mendCertificates(
+export function repairCertificates(
   view: View,
   hosts: readonly HostId[],
   claimOf: (on: HostId) => string,
   add: Add,
 ): ReadonlyMap<HostId, string> {
-  const damaged = isFounded(view.desired.cluster.phase) ? hosts.filter((on) => mendable(view, on)) : [];
-  const why = 'damage that can keep members apart is mended first';
+  const damaged = isBootstrapped(view.desired.cluster.phase)
+    ? hosts.filter((on) => hasRepairableCertificates(view, on))
+    : [];
+  const why = 'damage that can keep members apart is repaired first';
   return new Map(damaged.map((on) => [on, add(etcdCertificates, on, [claimOf(on)], why)]));
 }
 

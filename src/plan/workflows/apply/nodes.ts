@@ -41,7 +41,7 @@ export function joinNodes(
     return add(nodeSettings, host, present, 'pods are placed by them');
   });
   const kept = upkept ? keepNodes(view, [...settings, ...giveKeys(view, settings, add)], add) : [];
-  const why = 'a node that is made anew has another subnet';
+  const why = 'a node that is created again has another subnet';
   const subnets =
     config.spec.network.cni.kind === 'flannel'
       ? nodes.map(({ host }, n) => add(podSubnet, host, settings.slice(n, n + 1), why))

@@ -9,7 +9,7 @@ import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
 import { etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
 import type { Add } from '../../candidate.ts';
 import { forgetDead } from './leaving.ts';
-import { mendCertificates } from './machines.ts';
+import { repairCertificates } from './machines.ts';
 
 /** The repairs with which every plan for control planes begins, in their order. */
 export interface Repairs {
@@ -37,7 +37,7 @@ export function repairCluster(
 ): Repairs {
   const { goal, api } = situationOf(view);
   const hosts = members.map(({ host }) => host);
-  const mended = mendCertificates(view, hosts, claimOf, add);
+  const mended = repairCertificates(view, hosts, claimOf, add);
   const forgotten = goal === 'bootstrap' ? [] : forgetDead(view, [...after, ...mended.values()], add);
   const standing = standingControlPlanes(view);
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';

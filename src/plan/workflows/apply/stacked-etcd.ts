@@ -1,6 +1,6 @@
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
-import { isFounded } from '../../../ports/vault.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { lossOf } from '../../../state/lost-member.ts';
@@ -18,13 +18,13 @@ import type { Site } from './site.ts';
  */
 export function foundMembers({ view, add, stacked, ready }: Site, own: readonly string[]): readonly string[] {
   const { nodes, cluster } = view.desired;
-  if (!stacked || isFounded(cluster.phase)) return [];
-  const begins = add(foundingBegins, OPERATOR, own, 'no machine holds data: a cluster may be founded');
+  if (!stacked || isBootstrapped(cluster.phase)) return [];
+  const begins = add(foundingBegins, OPERATOR, own, 'no machine holds data: a cluster may be bootstrapped');
   const founders = nodes.filter(({ role, host }) => role === 'control-plane' && !runsEtcd(view, host));
   const found = founders.map(({ host }) => {
-    const why = 'etcd is founded with the certificates that kubeadm will find';
+    const why = 'etcd is bootstrapped with the certificates that kubeadm will find';
     const certificates = add(etcdCertificates, host, [begins, ...ready(host)], why);
-    return add(etcdMemberFound, host, [certificates], 'no machine ever has a manifest that founds a cluster');
+    return add(etcdMemberFound, host, [certificates], 'no machine ever has a manifest that bootstraps a cluster');
   });
   return [begins, ...found];
 }
@@ -44,7 +44,7 @@ export function hardenMembers(
   members: readonly { host: HostId }[],
   after: readonly string[],
 ): readonly string[] {
-  const founded = isFounded(view.desired.cluster.phase)
+  const founded = isBootstrapped(view.desired.cluster.phase)
     ? after
     : [add(etcdFounded, OPERATOR, after, 'from here on an empty data directory is a loss')];
   const why = 'a wiped machine is then never taken for an empty one';

@@ -14,7 +14,7 @@ import { situationOf } from '../../../state/situation.ts';
 import {
   hasToJoinAgain,
   isControlPlaneAt,
-  isWayBack,
+  isRollback,
   minorsOnTheWay,
   standingControlPlanes,
   type VersionChange,
@@ -44,7 +44,7 @@ import { installPackages, prepare, removeStaged, upgradeWorkers } from './upgrad
  * Nothing is stopped until the new programs have accepted the present settings on every machine. The engine ensures
  * this: it runs all ready safe steps first, and starts no disruptive step after a failure.
  *
- * If etcd changes its minor version, its members first get the patch version that it demands for that. Control planes are
+ * If etcd changes its minor version, its members first get the patch version that it requires for that. Control planes are
  * upgraded one by one, and then the cluster's settings. This repeats for each intermediate minor
  * version. Then the version is recorded, so that workers are only behind if the run ends among them. In a downgrade,
  * workers come first, because a kubelet must never be newer than an API server.
@@ -81,14 +81,14 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
   // No worker can be drained while no API server answers, as after a restore.
-  const workersFirst = isWayBack(hop) && situationOf(view).api !== 'silent';
+  const workersFirst = isRollback(hop) && situationOf(view).api !== 'silent';
   const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
   last = [...last, ...(back?.values() ?? [])];
   const upgraded = new Map<HostId, string>();
   for (const one of hops) {
     const exchange = (after: readonly string[], on: HostId): readonly string[] => {
       // Each control plane gets containerd in its own turn. In a downgrade, containerd changes in the next plan.
-      const begin = one === hops[0] && !isWayBack(hop) ? renewRuntime(view, on, after, add) : after;
+      const begin = one === hops[0] && !isRollback(hop) ? renewRuntime(view, on, after, add) : after;
       const key = add(controlPlaneUpgraded, on, begin, 'one control plane at a time', one);
       upgraded.set(on, key);
       return [key];
@@ -100,7 +100,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
     last = turns.filter((on) => !isBroken(view, on)).reduce(exchange, last);
     if (waits) return;
     last = bringSettings(servers, one, last, add);
-    if (one !== hop) last = [add(versionRecorded, OPERATOR, last, 'an interrupted upgrade goes on from there', one)];
+    if (one !== hop) last = [add(versionRecorded, OPERATOR, last, 'an interrupted upgrade resumes from there', one)];
   }
   const installed = [...upgraded].map(([on, key]) => installPackages(view, on, hop, key, add));
   last = upgradeMembers(view, [...last, ...installed], add);
@@ -112,7 +112,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   for (const [on, key] of done) removeStaged(on, [...last, key], add);
 }
 
-/** Lists the steps that bring each member to the patch version that etcd demands before its next minor version. */
+/** Lists the steps that bring each member to the patch version that etcd requires before its next minor version. */
 function patchEtcd(view: View, after: readonly string[], add: Add): readonly string[] {
   const version = etcdStop(view);
   if (version === null) return after;

@@ -53,7 +53,7 @@ export const componentFilesRemoved = defineStep({
   attempts: 2,
   settleMs: 0,
   parse: noParams,
-  title: (_params, on) => `remove the former files of the control plane’s components on ${on}`,
+  title: (_params, on) => `remove the old files of the control plane’s components on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }],
   judge: (_params, view, on) => needed(formerSets(view, on).map((path) => ({ summary: `remove ${path}` }))),
   apply: async (_params, world, view, on) => {
@@ -70,7 +70,7 @@ export function setsOf({ desired }: View, on: HostId): readonly FileSet[] {
   return desired.controlPlanes.has(on) ? fileSetsOf(desired.config, desired.files) : [];
 }
 
-/** Returns the folders of files that the machine has, and that cluster.yaml no longer asks for. */
+/** Returns the directories of files that the machine has, and that cluster.yaml no longer asks for. */
 export function formerSets(view: View, on: HostId): readonly string[] {
   const files = view.facts.hosts.get(on)?.files;
   const there = files?.is === 'known' ? (files.value.fileSets ?? []) : [];
@@ -91,7 +91,7 @@ function changesOf(files: FilesFact, set: FileSet): readonly Change[] {
   return [...folderChanges(files, set.folder, '700'), ...own];
 }
 
-/** Whether a component runs with this folder, or will when an interrupted restart is finished. */
+/** Whether a component runs with this directory, or will when an interrupted restart is finished. */
 function isMounted({ text }: FilesFact, folder: string): boolean {
   const manifests = components.flatMap((name) => [componentManifests[name], nextManifest(name)]);
   return [...manifests, paths.heldApiServer].some((path) => text.get(path)?.includes(folder) === true);

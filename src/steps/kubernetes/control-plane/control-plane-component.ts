@@ -70,7 +70,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
     const left = isThere(files, nextManifest(component));
     const hasOtherKeys = getsOtherKeys(view, on, component);
-    // A component that is down for a moment may start with the former keys before they are replaced.
+    // A component that is down for a moment may start with the old keys before they are replaced.
     const lags = hasOtherKeys || (running.length > 0 && component === 'kube-apiserver' && serverLags(view, on));
     if (changes.length === 0 && !other && !left && !lags) return { is: 'satisfied' };
     const edited = changes.some((change) => change.diff !== undefined);
@@ -151,9 +151,9 @@ function effectOf(component: Component, { desired }: View, runs: boolean): strin
   const alone = desired.controlPlanes.size === 1;
   if (component === 'kube-apiserver')
     return alone
-      ? 'It is the only API server: nobody can ask the cluster anything for some seconds. Pods go on.'
-      : 'The other API servers go on meanwhile.';
-  return alone ? `For some seconds no ${component} is at work. Pods go on.` : undefined;
+      ? 'It is the only API server: nobody can ask the cluster anything for some seconds. Pods keep running.'
+      : 'The other API servers keep serving meanwhile.';
+  return alone ? `For some seconds no ${component} is at work. Pods keep running.` : undefined;
 }
 
 function kubeadmRefuses(on: HostId, output: string) {
@@ -214,7 +214,7 @@ export async function started(
  * about the container.
  */
 function down(on: HostId, component: Component, state: string, words: NodeWords | null): KeelsonError {
-  // Controller manager and scheduler exit while their API server is away, so they are never the cause.
+  // Controller manager and scheduler exit while their API server is down, so they are never the cause.
   const cause = words === null ? null : causeIn(words, on, '', ['etcd', 'kube-apiserver', component]);
   const complaint = words === null ? null : complaintOf(words, component);
   const why = complaint === null ? state : `${state}. Its log says: ${complaint}`;

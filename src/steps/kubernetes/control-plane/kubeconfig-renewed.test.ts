@@ -50,14 +50,14 @@ describe('a kubeconfig', () => {
     expect(await verdict(50, 'admin')).toBe('satisfied');
     expect(await verdict(70, 'admin')).toEqual([
       'safe',
-      'make /etc/kubernetes/admin.conf again: its certificate ends on 2026-04-01',
+      'make /etc/kubernetes/admin.conf again: its certificate expires on 2026-04-01',
     ]);
   });
 
   it('is read by its component only when that starts again', async () => {
     expect(await verdict(70, 'scheduler')).toEqual([
       'disruptive',
-      'make /etc/kubernetes/scheduler.conf again: its certificate ends on 2026-04-01',
+      'make /etc/kubernetes/scheduler.conf again: its certificate expires on 2026-04-01',
       'restart kube-scheduler, which reads it',
     ]);
   });

@@ -34,7 +34,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
     return {
       is: 'needed',
       changes: [
-        { summary: `make ${kubeconfigPath(name)} again: its certificate ends on ${ends}` },
+        { summary: `make ${kubeconfigPath(name)} again: its certificate expires on ${ends}` },
         ...(component === null ? [] : [{ summary: `restart ${component}, which reads it` }]),
         ...kubeVipRestart(view, on, [name]),
       ],

@@ -40,7 +40,7 @@ export const secretKeys = defineStep({
     const file = factOf(view, on, 'files').at.get(path);
     const kept = keptKeys(view);
     if (file !== undefined && file.is !== 'absent') {
-      // A link or a folder at this path was set up by somebody on purpose, so keelson leaves it alone.
+      // A link or a directory at this path was set up by somebody on purpose, so keelson leaves it alone.
       const { sha256 } = file.is === 'file' ? file : {};
       if (sha256 === undefined || keeperOfKeys(view) !== on || kept === digestFor(view, sha256))
         return { is: 'satisfied' };

@@ -61,7 +61,7 @@ function verdict(seen: Seen): unknown {
 
 const JOIN = [
   'kubeadm join --control-plane, node cp-1',
-  'let the kubelet have the member of etcd that was founded on cp-1',
+  'let the kubelet have the member of etcd that was bootstrapped on cp-1',
 ];
 
 describe('the verdict', () => {
@@ -95,7 +95,7 @@ describe('the verdict', () => {
       ['wait for cp-1: its API server is not ready: etcd'],
     ],
     [
-      'its API server is away',
+      'its API server is down',
       { server: { is: 'failed', message: 'connection refused' } },
       ['wait for cp-1: connection refused'],
     ],

@@ -8,7 +8,7 @@ import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { makeDirectory } from '../../../ports/commands/files.ts';
-import { isFounded } from '../../../ports/vault.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
 import { kubeadmBegan } from '../../../state/cluster-complete.ts';
@@ -31,7 +31,7 @@ import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
 import { joinRemains, removeJoinRemains } from './join-remains.ts';
 import { runJoinControlPlane } from './kubeadm.ts';
-import { leftByFounding, leftByInit, leftByJoin, ownDataDirectory } from './left-by-kubeadm.ts';
+import { leftByBootstrap, leftByInit, leftByJoin, ownDataDirectory } from './left-by-kubeadm.ts';
 import { uploadKeys } from './upload-keys.ts';
 
 /** Joins an additional control plane. Control planes join one at a time, because each join adds a learner to etcd, and etcd allows only one learner. */
@@ -84,7 +84,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
-    // kubeadm keeps a certificate that it finds. One that it issues itself would be refused by clients of the former CA.
+    // kubeadm keeps a certificate that it finds. One that it issues itself would be refused by clients of the old CA.
     if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;
@@ -94,7 +94,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
           ...registration,
           ignorePreflightErrors: [
             ...registration.ignorePreflightErrors,
-            ...(isFounded(view.desired.cluster.phase) ? ownDataDirectory : leftByFounding)(config),
+            ...(isBootstrapped(view.desired.cluster.phase) ? ownDataDirectory : leftByBootstrap)(config),
             ...(begun ? [...leftByInit(config), ...leftByJoin] : []),
           ],
         },
@@ -107,7 +107,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
           ...(certificateKey === undefined ? {} : { certificateKey }),
         },
       });
-      // The manifest folder must exist first. If the kubelet does not find the folder at its start, it checks again only after 20 s.
+      // The manifest folder must exist first. If the kubelet does not find the directory at its start, it checks again only after 20 s.
       await must(world, makeDirectory(paths.manifestDirectory, '700'));
       const apiServer = { address: node.address, port: controlPlane?.apiServerPort ?? API_SERVER_PORT };
       const secrets = [token.token, token.secret, ...(certificateKey === undefined ? [] : [certificateKey])];
@@ -134,8 +134,8 @@ async function placeMissingManifests(world: World, view: View, on: HostId): Prom
 /** Describes what the join changes in etcd. In a new cluster the members exist before the join. */
 function memberChanges(view: View, on: HostId): readonly string[] {
   const { name } = nodeOf(view, on);
-  if (!isFounded(view.desired.cluster.phase))
-    return [`let the kubelet have the member of etcd that was founded on ${name}`];
+  if (!isBootstrapped(view.desired.cluster.phase))
+    return [`let the kubelet have the member of etcd that was bootstrapped on ${name}`];
   return [
     ...(countsInVain(view, on) ? [`remove the member from etcd that ${name} was, and whose data is gone`] : []),
     `add ${name} to etcd, without a vote until it has the data`,

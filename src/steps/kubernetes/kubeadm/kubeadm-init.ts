@@ -30,7 +30,7 @@ import { waitUntil } from '../../lib/wait.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
 import { apiServerBack } from '../control-plane/api-server.ts';
 import { runKubeadm, wordsOf } from './kubeadm.ts';
-import { leftByFounding, leftByInit } from './left-by-kubeadm.ts';
+import { leftByBootstrap, leftByInit } from './left-by-kubeadm.ts';
 
 /** The lifetime of the token. kubeadm needs the token only to sign the `cluster-info` ConfigMap. */
 const TOKEN_SECONDS = 60;
@@ -106,7 +106,7 @@ export const kubeadmInit = defineStep({
           ...registration,
           ignorePreflightErrors: [
             ...registration.ignorePreflightErrors,
-            ...leftByFounding(config),
+            ...leftByBootstrap(config),
             ...(begun ? leftByInit(config) : []),
           ],
         },
@@ -139,7 +139,7 @@ async function needsInit(world: World): Promise<boolean> {
  * earlier keelson versions have this key, and nothing reads it.
  */
 const FOUNDED_KEY = 'keelson/founded';
-const FOUNDING_MS = 60_000;
+const BOOTSTRAP_MS = 60_000;
 const POLL_MS = 100;
 
 /** Stops the member's bootstrap container after a successful write. The write proves that the member can continue with the data that it has. */
@@ -148,7 +148,7 @@ async function endFounding(world: World, view: View, on: HostId): Promise<void> 
   const member = desired.members.find((m) => m.host === on);
   if (member === undefined) throw new Error(`${on} is no member of etcd`);
   const endpoint = clientEndpoint(desired, member);
-  const late = await waitUntil(world, { withinMs: FOUNDING_MS, everyMs: POLL_MS, mayStop: false }, async () => {
+  const late = await waitUntil(world, { withinMs: BOOTSTRAP_MS, everyMs: POLL_MS, mayStop: false }, async () => {
     const removed = await world.etcd.remove(endpoint, FOUNDED_KEY, world.signal);
     return removed.is === 'ok' ? null : removed.message;
   });

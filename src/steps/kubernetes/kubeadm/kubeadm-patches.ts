@@ -11,7 +11,7 @@ import { placeFiles } from '../../lib/place-files.ts';
 import { defineStep } from '../../lib/types.ts';
 
 /**
- * Writes this machine's patches to kubeadm's `patches.directory`, and removes all other files from that folder. kubeadm reads the folder during init and join.
+ * Writes this machine's patches to kubeadm's `patches.directory`, and removes all other files from that directory. kubeadm reads the directory during init and join.
  */
 export const kubeadmPatches = defineStep({
   kind: 'kubeadm-patches',

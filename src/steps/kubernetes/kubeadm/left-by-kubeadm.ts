@@ -27,7 +27,7 @@ export const leftByJoin: readonly string[] = [
 ];
 
 /** The checks that fail because an etcd member already runs in its bootstrap container before kubeadm runs. */
-export function leftByFounding(config: ClusterConfig): readonly string[] {
+export function leftByBootstrap(config: ClusterConfig): readonly string[] {
   return config.spec.etcd.topology === 'stacked' ? [...ownDataDirectory(config), 'Port-2379', 'Port-2380'] : [];
 }
 

@@ -66,9 +66,9 @@ function problemOf(view: View, on: HostId): string | null {
   const pem = factOf(view, on, 'files').text.get(certPath) ?? '';
   const [certificate, ca] = [tryParseCertificate(pem), signerOf(view.desired, 'kubernetes-ca')];
   if (certificate === null || !chainsTo(pem, ca)) return 'the present Kubernetes CA has not signed it';
-  if (!pem.includes(chainOf(view.desired))) return 'clients of the former CA would refuse it';
+  if (!pem.includes(chainOf(view.desired))) return 'clients of the old CA would refuse it';
   if (chainOf(view.desired) === '' && certificatesIn(pem).length > 1)
-    return 'it no longer needs the chain to the former CA';
+    return 'it no longer needs the chain to the old CA';
   const { name, address } = nodeOf(view, on);
   if (!certificate.dns.includes(name) || !certificate.ips.includes(address))
     return `it is not for ${name} at ${address}`;

@@ -65,7 +65,10 @@ function kubeletChanges(view: View, on: HostId): readonly Change[] {
   const file = flagsWithAddress(view, on);
   const isStale = newerThan(files, paths.kubeletFlags, factOf(view, on, 'units').get(KUBELET)?.startedAt ?? 0);
   if (file === null && !isStale) return [];
-  return [...(file === null ? [] : fileChanges(files, file)), { summary: `restart ${KUBELET} (containers go on)` }];
+  return [
+    ...(file === null ? [] : fileChanges(files, file)),
+    { summary: `restart ${KUBELET} (containers keep running)` },
+  ];
 }
 
 function isFlannelBehind(view: View, on: HostId): boolean {

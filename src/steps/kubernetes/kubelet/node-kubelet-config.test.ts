@@ -58,7 +58,7 @@ function verdict(step: BoundStep, seen: Seen): unknown {
   return [check.risk ?? step.risk, ...check.changes.map(({ summary }) => summary), ...lines];
 }
 
-const CHANGE = [`change ${paths.nodeKubeletConfig}`, `restart ${KUBELET} (containers go on)`];
+const CHANGE = [`change ${paths.nodeKubeletConfig}`, `restart ${KUBELET} (containers keep running)`];
 
 describe('a node’s kubelet', () => {
   const step = nodeKubeletConfig.bind({}, on);
@@ -99,7 +99,7 @@ describe('a node’s kubelet', () => {
       { before: { rotateCertificates: false }, text: THERE.replace('true', 'false') },
       ['disruptive', ...CHANGE, '-rotateCertificates: false', '+rotateCertificates: true'],
     ],
-    ['it was not started since', { written: 200 }, ['disruptive', `restart ${KUBELET} (containers go on)`]],
+    ['it was not started since', { written: 200 }, ['disruptive', `restart ${KUBELET} (containers keep running)`]],
     ['it is no node yet', { wanted: { maxPods: 20 }, registered: false }, 'satisfied'],
     ['kubeadm works on it', { wanted: { maxPods: 20 }, node: { kubeadmPids: [1] } }, 'satisfied'],
   ])('when %s', (_when, seen, expected) => expect(verdict(step, seen)).toEqual(expected));

@@ -6,7 +6,7 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { isFounded } from '../../../ports/vault.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
@@ -51,9 +51,9 @@ export const nodeKubeletConfig = defineStep({
     changes.push({
       summary: restartReplacesPods(view, on, file.content)
         ? `restart ${KUBELET}, which replaces the containers of its pods`
-        : `restart ${KUBELET} (containers go on)`,
+        : `restart ${KUBELET} (containers keep running)`,
     });
-    return { is: 'needed', changes, risk: isFounded(view.desired.cluster.phase) ? 'disruptive' : 'safe' };
+    return { is: 'needed', changes, risk: isBootstrapped(view.desired.cluster.phase) ? 'disruptive' : 'safe' };
   },
   apply: async (_params, world, view, on) => {
     const file = wantedFile(view, on);

@@ -31,7 +31,7 @@ export const nodeRegistered = defineStep({
     if (!runs || clusterOf(view) === null || nodeFactOf(view, name) !== undefined || !isControlPlane(view, on))
       return { is: 'satisfied' };
     const replaces = restartReplacesPods(view, on, configOf(view, on));
-    const what = replaces ? 'which replaces the containers of its pods' : 'containers go on';
+    const what = replaces ? 'which replaces the containers of its pods' : 'containers keep running';
     const summary = `restart ${KUBELET} (${what}): the Node ${name} was deleted, and a kubelet registers only when it starts`;
     return needed([{ summary }], replaces ? restartRisk(view, on) : 'safe');
   },

@@ -19,7 +19,7 @@ const ours = (cgroupDriver: 'systemd' | 'cgroupfs' = 'systemd') =>
 
 interface Worker {
   text?: string;
-  /** The folder where this containerd looks for plug-ins by default. null when containerd is not installed yet. */
+  /** The directory where this containerd looks for plug-ins by default. null when containerd is not installed yet. */
   plugins?: string | null;
   /** Whether an earlier apply has come to its end. */
   stands?: boolean;
@@ -149,7 +149,7 @@ describe('containerd of a package on a node that stands', () => {
   it.each<[string, Worker]>([
     ['keelson’s own', { text: ours() }],
     ['keelson’s own, beside a kubelet that was told otherwise', { text: ours(), driver: 'cgroupfs' }],
-    ['Debian’s, where somebody has linked the folders', { text: recorded('debian') }],
+    ['Debian’s, where somebody has linked the directories', { text: recorded('debian') }],
     ['the defaults, with which it was made', { text: recorded('default-1.6') }],
     ['somebody’s own', { text: `version = 2\nroot = "/data"\n[${cri}.cni]\nbin_dir = "/srv/cni"\n` }],
   ])('keeps the configuration that it works with: %s', (_what, worker) => {

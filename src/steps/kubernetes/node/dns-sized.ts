@@ -28,7 +28,7 @@ export const dnsSized = defineStep({
   attempts: 3,
   settleMs: 5_000,
   parse: noParams,
-  title: () => 'fit CoreDNS to the size of the cluster',
+  title: () => 'scale CoreDNS to the size of the cluster',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     const dns = clusterOf(view)?.dns ?? (isMade(view) ? null : NEW);

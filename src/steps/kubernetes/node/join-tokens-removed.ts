@@ -18,7 +18,7 @@ export const joinTokensRemoved = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'remove tokens for joining that are left',
+  title: () => 'remove leftover bootstrap tokens',
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {
     const left = clusterOf(view)?.joinTokens ?? [];

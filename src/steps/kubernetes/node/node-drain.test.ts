@@ -218,14 +218,14 @@ describe('the cordon', () => {
   });
 });
 
-describe('of a machine that is away', () => {
+describe('of a machine that is down', () => {
   it('says so to the cluster, which gives its pods up', async () => {
     const made = await cluster(4);
     made.pod('alone', GOES);
     made.silence(GOES);
     expect(await verdict(made, giveUp)).toEqual([
       'cordon, and taint node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
-      'lose default/alone: nobody makes them anew',
+      'lose default/alone: no controller recreates them',
     ]);
     expect(await apply(made, giveUp)).toBe('done');
     // keelson deletes no pod itself: the cluster does what the taint means.
@@ -279,7 +279,7 @@ it('says what is lost with a machine whose place another one takes', async () =>
   const step = nodeDrain.bind({ host: 'cp-1', machine: 'away', machineId: 'old' }, OPERATOR);
   made.node('cp-1', { machineID: 'old' });
   made.pod('alone', 'cp-1');
-  expect(await verdict(made, step)).toContain('lose default/alone: nobody makes them anew');
+  expect(await verdict(made, step)).toContain('lose default/alone: no controller recreates them');
   made.node('cp-1', { machineID: 'new' });
   expect(await verdict(made, step)).toBe('satisfied');
   // keelson does not ask for the pods of a node that is wanted.

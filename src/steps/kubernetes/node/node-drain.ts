@@ -58,7 +58,7 @@ export const nodeDrain = defineStep<Params, StoredNode & { machine?: 'away' }>({
   }),
   stops: () => [],
   title: ({ host, machine }) =>
-    machine === 'up' ? `move the pods away from ${host}` : `give up the pods of ${host}, which is dead`,
+    machine === 'up' ? `drain the node ${host}` : `taint the dead node ${host} as out of service`,
   reads: () => ['kube'],
   judge: (params, view): Check => {
     const { host: node, machine } = params;
@@ -122,7 +122,9 @@ function givenUp(fact: KubeNodeFact | undefined, alone: readonly KubePodFact[]):
   if (fact?.unschedulable === true && tainted) return [];
   return [
     { summary: `cordon, and taint ${taintText(OUT_OF_SERVICE)}` },
-    ...(alone.length === 0 ? [] : [{ summary: `lose ${listed(alone.map(podName), 10)}: nobody makes them anew` }]),
+    ...(alone.length === 0
+      ? []
+      : [{ summary: `lose ${listed(alone.map(podName), 10)}: no controller recreates them` }]),
   ];
 }
 

@@ -27,7 +27,7 @@ it('does not count a Ready Node from a backup until the kubelet of the new machi
     return waitingNow(scene(runningCluster({ kube, facts: { 'cp-0': { machine } } })).view).map(({ why }) => why);
   };
   expect(said('lost', 'lost-1')).toEqual([
-    'the kubelet of cp-0 has not reported yet: its Node still describes a former machine',
+    'the kubelet of cp-0 has not reported yet: its Node still describes an old machine',
   ]);
   expect([said('new', 'new-1'), said('new', 'new-2')]).toEqual([[], []]);
 });

@@ -86,7 +86,7 @@ export function waitingIn(view: View): Waiting[] {
       return [{ node: name, why: isNodeGone(view, host) ? `the Node ${name} was deleted` : `${name} has not joined` }];
     if (isOfFormerMachine(node, machineFacts(view, host)))
       return [
-        { node: name, why: `the kubelet of ${name} has not reported yet: its Node still describes a former machine` },
+        { node: name, why: `the kubelet of ${name} has not reported yet: its Node still describes an old machine` },
       ];
     // A worker that is behind may need its upgrade to become Ready, and that step waits for it.
     if (joined || workersBehind(view).has(host)) return [];
@@ -123,7 +123,7 @@ function sentences(waiting: readonly Waiting[], troubles: readonly PodTrouble[])
 }
 
 const OWN_NETWORK =
-  'You manage the pod network yourself (spec.network.cni.kind is none): check that it runs on this node, then run the same command again. Pods leave a machine only when all others are Ready.';
+  'You manage the pod network yourself (spec.network.cni.kind is none): check that it runs on this node, then run the same command again. A node is drained only when all others are Ready.';
 
 function notReady(view: View, waiting: readonly Waiting[], troubles: readonly PodTrouble[]): KeelsonError {
   // Persistent problems are reported first, because a missing image or a crash-looping container usually causes the other problems.
