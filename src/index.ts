@@ -55,15 +55,21 @@ export {
 export { type Unpacked, unpackBackup } from './operations/backup/unpack.ts';
 export { type BackupContents, verifyBackup } from './operations/backup/verify.ts';
 export { type BundleReport, type BundleRequest, createBundle } from './operations/bundle/create.ts';
-export { type CertificatesReport, type ListedCertificate, readCertificates } from './operations/certificates.ts';
 export { runCheck } from './operations/check.ts';
+export {
+  type CertificatesReport,
+  type ListedCertificate,
+  readCertificates,
+} from './operations/credentials/certificates.ts';
 export {
   type EtcdClientReport,
   type EtcdClientRequest,
   type EtcdClientSources,
   makeEtcdClient,
   openEtcdClient,
-} from './operations/etcd-client.ts';
+} from './operations/credentials/etcd-client.ts';
+export { type KubeconfigReport, type KubeconfigRequest, openKubeconfig } from './operations/credentials/kubeconfig.ts';
+export { type LoginReport, type LoginRequest, storeLogins } from './operations/credentials/login.ts';
 export {
   type EtcdClusterContext,
   type OpenEtcdClusterOptions,
@@ -86,10 +92,18 @@ export {
   etcdClusterFile,
   writeClusterFile,
 } from './operations/init.ts';
-export { type KubeconfigReport, type KubeconfigRequest, openKubeconfig } from './operations/kubeconfig.ts';
 export { type HostLock, type LockReport, readLock, type StealReport, unlock } from './operations/lock.ts';
-export { type LoginReport, type LoginRequest, storeLogins } from './operations/login.ts';
-export type { MachineChoice } from './operations/machine-choice.ts';
+export type { MachineChoice } from './operations/machines/machine-choice.ts';
+export { forgetMachines, keepMachines, recordReplacements, replaceable } from './operations/machines/replacement.ts';
+export {
+  type HostKeyScan,
+  recordScanned,
+  refuseChangedKeys,
+  type ScannedHost,
+  scanCluster,
+  type TrustRequest,
+  unrecorded,
+} from './operations/machines/trust.ts';
 export {
   type Context,
   type Located,
@@ -98,8 +112,6 @@ export {
   openContext,
   readConfig,
 } from './operations/open/context.ts';
-export { type PodTestReport, type TestedNode, testPods } from './operations/pod-test.ts';
-export { type Demand, type ProductionReport, readProduction } from './operations/production.ts';
 export {
   previewReboot,
   type RebootRequest,
@@ -108,13 +120,17 @@ export {
 } from './operations/reboot.ts';
 export type { RecoveryPlan } from './operations/recover/plan.ts';
 export { type RecoverRequest, type RecoveryReport, recoverVault } from './operations/recover/recover.ts';
-export { type RenderClusterOptions, type RenderedFile, type RenderReport, renderCluster } from './operations/render.ts';
+export {
+  type RenderClusterOptions,
+  type RenderedFile,
+  type RenderReport,
+  renderCluster,
+} from './operations/render/render.ts';
 export {
   type MonitoringReport,
   type RenderMonitoringOptions,
   renderMonitoring,
-} from './operations/render-monitoring.ts';
-export { forgetMachines, keepMachines, recordReplacements, replaceable } from './operations/replacement.ts';
+} from './operations/render/render-monitoring.ts';
 export type {
   CertificateReport,
   CheckedHost,
@@ -127,10 +143,9 @@ export type {
 export { planDocument } from './operations/reports/plan-document.ts';
 export type { PlanReport } from './operations/reports/plan-report.ts';
 export { type RunReport, reportOf, type StepReport } from './operations/reports/run-report.ts';
-export { restore } from './operations/restore.ts';
-export type { RestoreTargetRequest, WhichRestore } from './operations/restore-request.ts';
+export { restore } from './operations/restore/restore.ts';
+export type { RestoreTargetRequest, WhichRestore } from './operations/restore/restore-request.ts';
 export { previewRotation, type RotatedName, type RotateRequest, rotate } from './operations/rotate.ts';
-export { type RotationReport, readRotation } from './operations/rotation-status.ts';
 export {
   type MadePlan,
   makePlan,
@@ -140,13 +155,16 @@ export {
   refused,
   runPlan,
   type Subject,
-} from './operations/run.ts';
-export type { Tells } from './operations/run-and-report.ts';
+} from './operations/run/run.ts';
+export type { Tells } from './operations/run/run-and-report.ts';
+export { readSavedPlan, writeSavedPlan } from './operations/run/saved-plan.ts';
 export { type ResetTargetRequest, reset } from './operations/run-reset.ts';
 export { listRuns, openRuns, type RunRecord, readRun } from './operations/runs.ts';
-export { readSavedPlan, writeSavedPlan } from './operations/saved-plan.ts';
 export { type SealedAgain, sealVaultAgain } from './operations/seal-again.ts';
-export { readStatus } from './operations/status.ts';
+export { type PodTestReport, type TestedNode, testPods } from './operations/status/pod-test.ts';
+export { type Demand, type ProductionReport, readProduction } from './operations/status/production.ts';
+export { type RotationReport, readRotation } from './operations/status/rotation-status.ts';
+export { readStatus } from './operations/status/status.ts';
 export {
   type MaxGap,
   openTarget,
@@ -155,15 +173,6 @@ export {
   type TargetOptions,
   type TargetStatus,
 } from './operations/target.ts';
-export {
-  type HostKeyScan,
-  recordScanned,
-  refuseChangedKeys,
-  type ScannedHost,
-  scanCluster,
-  type TrustRequest,
-  unrecorded,
-} from './operations/trust.ts';
 export { type ValidationReport, validateCluster } from './operations/validate.ts';
 export type { Intent, LeavingMachine, Plan, PlannedStep, PlanResult } from './plan/types.ts';
 export type { Change, Risk } from './steps/lib/types.ts';

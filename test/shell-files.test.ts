@@ -4,10 +4,10 @@ import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { shellFile } from '../src/model/shell-file.ts';
-import { DNF_REPOSITORY } from '../src/ports/commands/dnf.ts';
-import { ISSUED } from '../src/ports/commands/kubeadm.ts';
-import { PROXY_VARIABLES } from '../src/ports/commands/proxy.ts';
-import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../src/ports/commands/restore.ts';
+import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../src/ports/commands/etcd/restore.ts';
+import { ISSUED } from '../src/ports/commands/kubeadm/kubeadm.ts';
+import { DNF_REPOSITORY } from '../src/ports/commands/software/dnf.ts';
+import { PROXY_VARIABLES } from '../src/ports/commands/software/proxy.ts';
 
 // shellcheck reads the files themselves (npm run shellcheck). These cases are about what machines get, and about files that nobody needs any more.
 

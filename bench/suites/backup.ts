@@ -5,7 +5,7 @@ import type { Machine } from '../../lab/index.ts';
 import { ensureUnpacked } from '../../lab/unpacked-packages.ts';
 import { hostId } from '../../src/model/ids.ts';
 import { Secret } from '../../src/model/secret.ts';
-import type { EtcdClientReport } from '../../src/operations/etcd-client.ts';
+import type { EtcdClientReport } from '../../src/operations/credentials/etcd-client.ts';
 import { etcdPrograms } from '../../test/contract/etcd-admin-cluster.ts';
 import { type BackedUp, type BackupContender, backupContenders } from '../contenders/backup.ts';
 import { keelsonCommand, trustHosts, writeConfig } from '../contenders/keelson.ts';

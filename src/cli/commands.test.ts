@@ -9,7 +9,7 @@ import type { Finding } from '../model/finding.ts';
 import { type HostId, hostId, type RunId } from '../model/ids.ts';
 import { Secret } from '../model/secret.ts';
 import type { Context, OpenOptions } from '../operations/open/context.ts';
-import type { makePlan, RunRequest, runPlan } from '../operations/run.ts';
+import type { makePlan, RunRequest, runPlan } from '../operations/run/run.ts';
 import type { Plan, PlanResult } from '../plan/types.ts';
 import type { LockHolder } from '../ports/host.ts';
 import type { Machine } from '../ports/machine.ts';
@@ -89,7 +89,7 @@ vi.mock('../operations/open/context.ts', () => ({
   }),
 }));
 
-vi.mock('../operations/run.ts', async (original) => ({
+vi.mock('../operations/run/run.ts', async (original) => ({
   ...(await original<object>()),
   makePlan: (async (_subject, _ports, intent) => {
     fake.intents.push(intent);
@@ -102,14 +102,14 @@ vi.mock('../operations/run.ts', async (original) => ({
 }));
 
 // There is no cluster that could be written to.
-vi.mock('../operations/write-probe.ts', () => ({ isDisturbing: () => false, startProbe: undefined }));
+vi.mock('../operations/run/write-probe.ts', () => ({ isDisturbing: () => false, startProbe: undefined }));
 // There is no load balancer that could be asked.
-vi.mock('../operations/virtual-ip-unique.ts', () => ({ mustBeHeldOnce: async () => undefined }));
-vi.mock('../operations/status.ts', () => ({ readStatus: async () => fake.status }));
-vi.mock('../operations/production.ts', () => ({
+vi.mock('../operations/findings/virtual-ip-unique.ts', () => ({ mustBeHeldOnce: async () => undefined }));
+vi.mock('../operations/status/status.ts', () => ({ readStatus: async () => fake.status }));
+vi.mock('../operations/status/production.ts', () => ({
   readProduction: async () => ({ cluster: 'lab', at: '2026-11-21T10:15:00.000Z', demands: [] }),
 }));
-vi.mock('../operations/certificates.ts', () => ({ readCertificates: async () => fake.certificates }));
+vi.mock('../operations/credentials/certificates.ts', () => ({ readCertificates: async () => fake.certificates }));
 vi.mock('../operations/check.ts', () => ({
   runCheck: async () => fake.check,
   unfitFindings: async () => fake.unfit,

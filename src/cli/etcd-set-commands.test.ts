@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
-import { contextOf, founded, textOf } from '../../test/scenarios/etcd-set-cases.ts';
+import { contextOf, founded, textOf } from '../../test/scenarios/etcd-set/etcd-set-cases.ts';
 import type { SimSet } from '../testing/sim/etcd-set.ts';
 import { run } from './testing/run.ts';
 

@@ -2,14 +2,14 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { KubeconfigReport, KubeconfigRequest } from '../operations/kubeconfig.ts';
+import type { KubeconfigReport, KubeconfigRequest } from '../operations/credentials/kubeconfig.ts';
 import { interruption } from './interruption.ts';
 import { type Io, recorder } from './io.ts';
 import { main } from './main.ts';
 
 const fake = vi.hoisted(() => ({ requests: [] as unknown[], current: true, mode: '600', isOld: false }));
 
-vi.mock('../operations/kubeconfig.ts', () => ({
+vi.mock('../operations/credentials/kubeconfig.ts', () => ({
   kubectlFiles: () => ['/home/me/.kube/config'],
   openKubeconfig: async (_options: unknown, request: KubeconfigRequest): Promise<KubeconfigReport> => {
     const { warn, ...asked } = request;

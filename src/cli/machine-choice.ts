@@ -1,4 +1,4 @@
-import type { MachineChoice } from '../operations/machine-choice.ts';
+import type { MachineChoice } from '../operations/machines/machine-choice.ts';
 
 /** Returns the values of `--only` and `--except`. */
 export function choiceIn({ only = [], except = [] }: Readonly<Record<string, unknown>>): MachineChoice {

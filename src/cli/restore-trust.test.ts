@@ -22,7 +22,7 @@ vi.mock('../operations/backup/targets.ts', () => ({ backupToRestore: async () =>
 vi.mock('../operations/target.ts', () => ({
   openTarget: async () => ({ name: 'lab', kind: 'cluster', waitsFor: () => [], [Symbol.asyncDispose]: async () => {} }),
 }));
-vi.mock('../operations/restore.ts', () => ({ restore: async () => ({}) }));
+vi.mock('../operations/restore/restore.ts', () => ({ restore: async () => ({}) }));
 
 let folder: string;
 const knownHosts = (): string => join(folder, '.keelson/lab/known_hosts');

@@ -1,7 +1,7 @@
 import { document } from '../operations/reports/document.ts';
 import type { PlanReport } from '../operations/reports/plan-report.ts';
 import type { RunReport } from '../operations/reports/run-report.ts';
-import type { OneRun, Tells } from '../operations/run-and-report.ts';
+import type { OneRun, Tells } from '../operations/run/run-and-report.ts';
 import type { Target } from '../operations/target.ts';
 import type { PlannedStep } from '../plan/types.ts';
 import { nextCommand } from './next-command.ts';
@@ -48,7 +48,7 @@ export async function runAndShow(
   target: Pick<Target, 'name' | 'operator'>,
   run: OneRun,
 ): Promise<RunReport> {
-  const { runAndReport } = await import('../operations/run-and-report.ts');
+  const { runAndReport } = await import('../operations/run/run-and-report.ts');
   return runAndReport(target, run, session.interruption, shownBy(session));
 }
 

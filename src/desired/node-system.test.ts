@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nodeFitness } from '../ports/commands/preflight.ts';
+import { nodeFitness } from '../ports/commands/preflight/preflight.ts';
 import { nodeModules } from './node-system.ts';
 
 // The script names the modules itself, because each has its own sign of being built into the kernel.

@@ -1,4 +1,4 @@
-import { PROXY_VARIABLES } from '../ports/commands/proxy.ts';
+import { PROXY_VARIABLES } from '../ports/commands/software/proxy.ts';
 
 /** Every path that keelson uses on a machine, in one place. */
 export const paths = {

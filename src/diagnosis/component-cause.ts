@@ -1,4 +1,4 @@
-import { STATIC_PODS } from '../ports/commands/node-words.ts';
+import { STATIC_PODS } from '../ports/commands/node/node-words.ts';
 import { lastWords, pullWords } from './last-words.ts';
 import type { NodeWords } from './node-words.ts';
 

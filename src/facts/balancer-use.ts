@@ -1,6 +1,6 @@
 import { mayBalance } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
-import { balancerUse } from '../ports/commands/balancer-use.ts';
+import { balancerUse } from '../ports/commands/preflight/balancer-use.ts';
 import { defineProbe, keyValues, only } from './probe.ts';
 import type { BalancerUse } from './types.ts';
 

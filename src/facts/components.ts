@@ -1,8 +1,8 @@
 import { type Component, components } from '../desired/components.ts';
 import type { Answer } from '../ports/answer.ts';
 import type { ReadCommand } from '../ports/command.ts';
-import { componentManifests } from '../ports/commands/components.ts';
-import { SAME_KUBEADM } from '../ports/commands/etcd.ts';
+import { SAME_KUBEADM } from '../ports/commands/etcd/etcd.ts';
+import { componentManifests } from '../ports/commands/kubeadm/components.ts';
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
 import { defineProbe, lines, only, UnreadableFact } from './probe.ts';
 import type { ComponentsFact } from './types.ts';

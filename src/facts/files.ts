@@ -5,6 +5,7 @@ import { SURVIVOR_COPY } from '../desired/survivor.ts';
 import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';
 import { remembered } from '../model/remembered.ts';
+import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../ports/commands/etcd/restore.ts';
 import {
   inspectArtefacts,
   inspectFiles,
@@ -12,9 +13,8 @@ import {
   publicKeys,
   readFiles,
   readTexts,
-} from '../ports/commands/files.ts';
-import { diskSpace } from '../ports/commands/preflight.ts';
-import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../ports/commands/restore.ts';
+} from '../ports/commands/files/files.ts';
+import { diskSpace } from '../ports/commands/preflight/preflight.ts';
 import { disksIn } from './preflight/disks.ts';
 import type { DiskFact } from './preflight/types.ts';
 import { defineProbe, lines, only, UnreadableFact } from './probe.ts';

@@ -1,6 +1,6 @@
 import { bundleIn } from '../desired/bundle.ts';
 import { paths } from '../desired/paths.ts';
-import { foundSoftware } from '../ports/commands/found-software.ts';
+import { foundSoftware } from '../ports/commands/preflight/found-software.ts';
 import { defineProbe, keyValues, only } from './probe.ts';
 import type { FoundSoftware } from './types.ts';
 

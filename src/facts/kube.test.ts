@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runningCluster } from '../../test/scenarios/sim/founded.ts';
 import { configOf, policy, shapeOf, subjectOf } from '../../test/scenarios/sim/world.ts';
-import { makePlan } from '../operations/run.ts';
+import { makePlan } from '../operations/run/run.ts';
 
 it('lists the pods of machines that leave, and not those of nodes that cluster.yaml never had', async () => {
   const sim = await runningCluster(shapeOf('stacked-1+3', 'preinstalled'), 1);

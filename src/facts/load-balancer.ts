@@ -3,7 +3,7 @@ import { endpointWatchers, holdersOf } from '../desired/load-balancer.ts';
 import type { Desired, Leaving } from '../desired/types.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Answer } from '../ports/answer.ts';
-import { loadBalancerState, probeEndpoint } from '../ports/commands/load-balancer.ts';
+import { loadBalancerState, probeEndpoint } from '../ports/commands/load-balancer/load-balancer.ts';
 import type { HeardRouter } from './preflight/types.ts';
 import { defineProbe, keyValues, only, UnreadableFact } from './probe.ts';
 import type { BalancerFact, EndpointFact } from './types.ts';

@@ -1,7 +1,7 @@
 import type { DesiredHost } from '../desired/types.ts';
 import type { Answer } from '../ports/answer.ts';
 import type { ReadCommand } from '../ports/command.ts';
-import { etcdDamage, etcdManifest, etcdProcess, SAME_KUBEADM } from '../ports/commands/etcd.ts';
+import { etcdDamage, etcdManifest, etcdProcess, SAME_KUBEADM } from '../ports/commands/etcd/etcd.ts';
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { withPatches } from '../render/patches.ts';

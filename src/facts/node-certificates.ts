@@ -6,7 +6,7 @@ import type { HostId } from '../model/ids.ts';
 import { tryParseCertificate } from '../model/x509.ts';
 import { ask } from '../ports/answer.ts';
 import type { Clock } from '../ports/clock.ts';
-import { certificatesIn } from '../ports/commands/kubeadm.ts';
+import { certificatesIn } from '../ports/commands/kubeadm/kubeadm.ts';
 import type { ReadHost } from '../ports/host.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import { parseTexts } from './files.ts';

@@ -2,7 +2,7 @@ import { type Component, componentKubeconfigs, components } from '../desired/com
 import { mayBeNode } from '../desired/managed.ts';
 import { nodeSysctls } from '../desired/node-system.ts';
 import type { Answer } from '../ports/answer.ts';
-import { certificatesIn, nodeState } from '../ports/commands/kubeadm.ts';
+import { certificatesIn, nodeState } from '../ports/commands/kubeadm/kubeadm.ts';
 import { parseTexts } from './files.ts';
 import { defineProbe, keyValues } from './probe.ts';
 import type { NodeFact } from './types.ts';

@@ -7,7 +7,7 @@ import { parseIp } from '../model/ip.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { remembered } from '../model/remembered.ts';
 import { ask } from '../ports/answer.ts';
-import { dnsProblem, podReach } from '../ports/commands/service-reach.ts';
+import { dnsProblem, podReach } from '../ports/commands/node/service-reach.ts';
 import type { ReadHost } from '../ports/host.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';

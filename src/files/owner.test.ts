@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { recordHostKeys } from '../host/known-hosts.ts';
 import type { RunId } from '../model/ids.ts';
 import { writeClusterFile } from '../operations/init.ts';
-import { writeSavedPlan } from '../operations/saved-plan.ts';
+import { writeSavedPlan } from '../operations/run/saved-plan.ts';
 import { realFileSystem, writeAtomic } from '../vault/files.ts';
 import { createRunStore } from '../vault/run-store.ts';
 import { makeFolder } from './owner.ts';

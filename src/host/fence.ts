@@ -3,7 +3,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { shellFile } from '../model/shell-file.ts';
 import { plainText } from '../model/text.ts';
-import { parseLockState } from '../ports/commands/lock.ts';
+import { parseLockState } from '../ports/commands/lock/lock.ts';
 import type { CommandResult, LockHolder } from '../ports/host.ts';
 import type { WriteBinding } from '../ports/machine.ts';
 import { diskFull } from './disk-full.ts';

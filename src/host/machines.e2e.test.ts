@@ -8,7 +8,7 @@ import { hostId, type RunId, type StepId } from '../model/ids.ts';
 import { Secret } from '../model/secret.ts';
 import type { Clock } from '../ports/clock.ts';
 import { readCommand, script, writeCommand } from '../ports/command.ts';
-import { swapManifest } from '../ports/commands/replace-static-pod.ts';
+import { swapManifest } from '../ports/commands/kubeadm/replace-static-pod.ts';
 import type { LockHolder } from '../ports/host.ts';
 import { scanHostKeys } from './host-keys.ts';
 import { recordHostKeys } from './known-hosts.ts';

@@ -5,7 +5,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Secret } from '../model/secret.ts';
 import type { Clock } from '../ports/clock.ts';
-import { STATE_DIRECTORY } from '../ports/commands/lock.ts';
+import { STATE_DIRECTORY } from '../ports/commands/lock/lock.ts';
 import type { ReadHost } from '../ports/host.ts';
 import { lockHostOver } from '../ports/lock-host.ts';
 import type { Machine } from '../ports/machine.ts';

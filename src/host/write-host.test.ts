@@ -25,7 +25,7 @@ import type { RunId, StepId } from '../model/ids.ts';
 import { Secret } from '../model/secret.ts';
 import type { Clock } from '../ports/clock.ts';
 import { script, writeCommand } from '../ports/command.ts';
-import { inspectArtefacts } from '../ports/commands/files.ts';
+import { inspectArtefacts } from '../ports/commands/files/files.ts';
 import type { Artefact, CommandResult, WriteHost } from '../ports/host.ts';
 import type { Connection } from './connection.ts';
 import { type Fenced, fenced } from './fence.ts';

@@ -3,7 +3,7 @@ import { reveal } from '../model/reveal.ts';
 import { Secret } from '../model/secret.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { WriteCommand } from '../ports/command.ts';
-import { stopUnits } from '../ports/commands/lock.ts';
+import { stopUnits } from '../ports/commands/lock/lock.ts';
 import type { CommandResult, ReadHost, WriteHost } from '../ports/host.ts';
 import type { WriteBinding } from '../ports/machine.ts';
 import type { Connection, ShellUse } from './connection.ts';

@@ -5,13 +5,13 @@ import type { HostId } from '../model/ids.ts';
 import { checkApproved, withoutWaiting } from '../plan/approved.ts';
 import type { Plan } from '../plan/types.ts';
 import { refuseLocked, releaseDeadLock } from './lock.ts';
-import { isChosen, type MachineChoice } from './machine-choice.ts';
-import { refuseUnnamed, unnamedRemovals } from './removal.ts';
+import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
+import { refuseUnnamed, unnamedRemovals } from './machines/removal.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
 import { withRevocation } from './revocation.ts';
-import { planOf, refused } from './run.ts';
-import { runAndReport, type Tells } from './run-and-report.ts';
+import { planOf, refused } from './run/run.ts';
+import { runAndReport, type Tells } from './run/run-and-report.ts';
 import type { LastControlPlane, MaxGap, Planned, Target, Wanted } from './target.ts';
 
 /** Callbacks for the confirmations that `apply` needs. The answers may come from a person, a flag or a program. */

@@ -6,9 +6,9 @@ import { asKeelsonError } from '../model/errors.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { ask } from '../ports/answer.ts';
-import { diskSpace } from '../ports/commands/preflight.ts';
+import { diskSpace } from '../ports/commands/preflight/preflight.ts';
 import { auditGrows } from '../state/audit-log.ts';
-import type { MadePlan } from './run.ts';
+import type { MadePlan } from './run/run.ts';
 
 /** Compares `spec.audit.space` with the control planes' disks, if the plan switches the audit log on or enlarges it. A renewal gets only warnings. */
 export async function findAuditSpace(

@@ -7,7 +7,7 @@ import { asKeelsonError, type ErrorJson, KeelsonError } from '../model/errors.ts
 import type { HostId } from '../model/ids.ts';
 import { ask } from '../ports/answer.ts';
 import { type AuditFilter, auditEvents } from '../ports/commands/audit-events.ts';
-import type { Subject } from './run.ts';
+import type { Subject } from './run/run.ts';
 
 export type { AuditEvent };
 

@@ -10,7 +10,7 @@ import { stackedConfig } from '../testing/views/stacked.ts';
 import { portWith } from '../testing/world.ts';
 import { checkCluster, unfitFindings } from './check.ts';
 import type { Context } from './open/context.ts';
-import { type MadePlan, makePlan } from './run.ts';
+import { type MadePlan, makePlan } from './run/run.ts';
 
 const shape: Shape = { members: 3, source: 'preinstalled' };
 const never = new AbortController().signal;

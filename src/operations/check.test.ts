@@ -8,8 +8,8 @@ import type { SimCluster } from '../testing/sim/cluster.ts';
 import { portWith } from '../testing/world.ts';
 import { blockingFindings, type CheckOptions, checkCluster, unfitFindings } from './check.ts';
 import type { Context } from './open/context.ts';
-import { makePlan } from './run.ts';
-import { readStatus } from './status.ts';
+import { makePlan } from './run/run.ts';
+import { readStatus } from './status/status.ts';
 
 const shape: Shape = { members: 3, source: 'bundle' };
 const never = new AbortController().signal;

@@ -8,11 +8,11 @@ import type { Finding } from '../model/finding.ts';
 import { finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { isKnownMachine } from '../state/known-machine.ts';
+import { findBeforeUpgrade } from './findings/upgrade-findings.ts';
 import type { Context } from './open/context.ts';
 import { type Dial, tryForward } from './open/forwarding.ts';
 import type { CheckedHost, CheckReport } from './report-types.ts';
-import { type MadePlan, makePlan, type Subject } from './run.ts';
-import { findBeforeUpgrade } from './upgrade-findings.ts';
+import { type MadePlan, makePlan, type Subject } from './run/run.ts';
 
 export interface CheckOptions {
   /** A plan that was already made, with its facts. If absent, the check reads all machines and makes a plan itself. */

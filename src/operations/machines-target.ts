@@ -8,26 +8,26 @@ import { theftWork } from '../state/history.ts';
 import { revokedGrants } from '../state/revoked-rights.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { findAuditSpace } from './audit-space.ts';
-import { planWithMembersBack } from './await-members.ts';
 import { needsBackup } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
-import { findBeforeDrains } from './drain-findings.ts';
-import { askingBeforeLast } from './last-control-plane.ts';
-import { findLeftBehind } from './left-behind.ts';
-import { heldBy, idleChoice } from './machine-choice.ts';
-import { machinesRestorer } from './machines-restorer.ts';
+import { findBeforeDrains } from './findings/drain-findings.ts';
+import { findLeftBehind } from './findings/left-behind.ts';
+import { findOtherBindings, rightsKept } from './findings/revocation-findings.ts';
+import { checkUpgrade, errorsIn, withFindings } from './findings/upgrade-findings.ts';
+import { mustBeHeldOnce } from './findings/virtual-ip-unique.ts';
+import { heldBy, idleChoice } from './machines/machine-choice.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
 import { changesSinceApply } from './reports/field-changes.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
 import { planReset, resetLocks, runReset } from './reset.ts';
+import { machinesRestorer } from './restore/machines-restorer.ts';
 import { leftBy } from './revocation.ts';
-import { findOtherBindings, rightsKept } from './revocation-findings.ts';
-import { makePlan, runPlan, withoutDead } from './run.ts';
+import { planWithMembersBack } from './run/await-members.ts';
+import { askingBeforeLast } from './run/last-control-plane.ts';
+import { makePlan, runPlan, withoutDead } from './run/run.ts';
 import type { Planned, PlanRequest, Target, Wanted } from './target.ts';
-import { checkUpgrade, errorsIn, withFindings } from './upgrade-findings.ts';
-import { mustBeHeldOnce } from './virtual-ip-unique.ts';
 
 /** Wraps an opened cluster of machines as a {@link Target}, the common interface for both kinds of cluster. */
 export function machinesTarget(context: Context, means: Means = standardMeans): Target {
@@ -63,10 +63,10 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),
     status: async (signal) => {
-      const { readStatus } = await import('./status.ts');
+      const { readStatus } = await import('./status/status.ts');
       return { kind: 'Status', report: await readStatus(context, signal) };
     },
-    readRotation: async (signal) => (await import('./rotation-status.ts')).readRotation(context, signal),
+    readRotation: async (signal) => (await import('./status/rotation-status.ts')).readRotation(context, signal),
     backUp: async ({ note: _note, ...request }, signal) => {
       const { createBackup } = await import('./backup/create.ts');
       return createBackup(context, { ...request, configuration: context.text }, signal);

@@ -3,8 +3,8 @@ import { lastSaved, saveBefore } from './backup/before-restore.ts';
 import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
 import { restoreIntent } from './backup/restore.ts';
-import { testAfterRun } from './pod-test.ts';
-import { probedRun } from './probed-run.ts';
+import { probedRun } from './run/probed-run.ts';
+import { testAfterRun } from './status/pod-test.ts';
 
 /**
  * The parts of the operations on machines that a simulation replaces, besides the ports. It plants faults through the policy. It keeps backups in memory,

@@ -8,7 +8,7 @@ import { machinesTarget } from './machines-target.ts';
 import type { Context } from './open/context.ts';
 import { previewReboot, reboot } from './reboot.ts';
 import type { PlanReport } from './reports/plan-report.ts';
-import { readStatus } from './status.ts';
+import { readStatus } from './status/status.ts';
 
 const shape = shapeOf('stacked-3+1', 'preinstalled');
 const { signal } = new AbortController();

@@ -2,11 +2,11 @@ import type { RunSignals } from '../engine/types.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { type Asks, isStale, MOST_CHANGES, notAll } from './apply.ts';
 import { refuseLocked } from './lock.ts';
-import { isChosen, type MachineChoice } from './machine-choice.ts';
+import { isChosen, type MachineChoice } from './machines/machine-choice.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
-import { planOf, refused } from './run.ts';
-import { runAndReport, type Tells } from './run-and-report.ts';
+import { planOf, refused } from './run/run.ts';
+import { runAndReport, type Tells } from './run/run-and-report.ts';
 import type { Planned, Target, Wanted } from './target.ts';
 
 /** Selects the machines to reboot. By default these are the machines whose operating system reports that a reboot is required. `only` and `except` narrow the selection. */

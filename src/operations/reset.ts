@@ -12,7 +12,7 @@ import type { Machine } from '../ports/machine.ts';
 import type { InventoryHost, InventoryLogin } from '../ports/vault.ts';
 import { othersContainers } from '../steps/machine/other-containers.ts';
 import { resetHost } from '../steps/machine/reset-host.ts';
-import { type MadePlan, makePlan, type Operator, type Ran, type RunRequest, runPlan, type Subject } from './run.ts';
+import { type MadePlan, makePlan, type Operator, type Ran, type RunRequest, runPlan, type Subject } from './run/run.ts';
 
 export interface ResetRequest {
   /** The old members to reset, as `NAME` or `NAME=ADDRESS`. An empty list resets the whole cluster. */

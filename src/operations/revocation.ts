@@ -7,9 +7,9 @@ import type { Plan } from '../plan/types.ts';
 import { clusterOf } from '../state/cluster-view.ts';
 import { revokedGrants } from '../state/revoked-rights.ts';
 import { rightsRevoked } from '../steps/access/rights-revoked.ts';
+import { rightsKept } from './findings/revocation-findings.ts';
 import type { RunReport } from './reports/run-report.ts';
-import { rightsKept } from './revocation-findings.ts';
-import { runAndReport, type Tells } from './run-and-report.ts';
+import { runAndReport, type Tells } from './run/run-and-report.ts';
 import type { Planned, Target } from './target.ts';
 
 interface Request extends Tells {

@@ -13,8 +13,8 @@ import { type Asks, isStale, MOST_CHANGES } from './apply.ts';
 import { refuseLocked } from './lock.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
-import { planOf, refused } from './run.ts';
-import { runAndReport, type Tells } from './run-and-report.ts';
+import { planOf, refused } from './run/run.ts';
+import { runAndReport, type Tells } from './run/run-and-report.ts';
 import type { Target } from './target.ts';
 
 /** The keys that a rotation can replace. `all` stands for each of them that the cluster has. */

@@ -1,8 +1,8 @@
 import type { Plan } from '../plan/types.ts';
 import { refuseLocked } from './lock.ts';
 import { noRun, type RunReport } from './reports/run-report.ts';
-import { planOf, type RunRequest } from './run.ts';
-import { runAndReport, type Tells } from './run-and-report.ts';
+import { planOf, type RunRequest } from './run/run.ts';
+import { runAndReport, type Tells } from './run/run-and-report.ts';
 import type { Target } from './target.ts';
 
 export interface ResetTargetRequest extends Tells {

@@ -6,8 +6,8 @@ import type { RunRecord, RunStore } from '../ports/run-store.ts';
 import { createRunStore } from '../vault/run-store.ts';
 import { journalFolder } from './etcd-cluster/folder.ts';
 import { readEtcdCluster } from './etcd-cluster/read.ts';
-import { isRunEvent } from './journal-event.ts';
 import { locate, type OpenOptions } from './open/context.ts';
+import { isRunEvent } from './run/journal-event.ts';
 
 export { type ProcessState, processStates } from './open/local.ts';
 export type { RunRecord };

@@ -3,7 +3,7 @@ import type { Vault } from '../ports/vault.ts';
 import { unclearRecipients } from '../steps/vault/vault-reseal.ts';
 import { locate, type OpenOptions } from './open/context.ts';
 import { openVault } from './open/ports.ts';
-import { refused } from './run.ts';
+import { refused } from './run/run.ts';
 
 export interface SealedAgain {
   cluster: string;

@@ -8,16 +8,16 @@ import type { Machine } from '../ports/machine.ts';
 import type { TheftWork } from '../state/history.ts';
 import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
-import type { Operator } from './locked-run.ts';
-import type { MachineChoice } from './machine-choice.ts';
+import type { MachineChoice } from './machines/machine-choice.ts';
 import type { OpenOptions } from './open/context.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
 import type { RunReport } from './reports/run-report.ts';
-import type { Restorer } from './restorer.ts';
-import type { RotationReport } from './rotation-status.ts';
-import type { RunOnce } from './run-and-report.ts';
+import type { Restorer } from './restore/restorer.ts';
+import type { Operator } from './run/locked-run.ts';
+import type { RunOnce } from './run/run-and-report.ts';
+import type { RotationReport } from './status/rotation-status.ts';
 
 /** The common interface of a cluster of machines and an etcd on Kubernetes. */
 export interface Target extends AsyncDisposable {

@@ -6,7 +6,7 @@ import type { ClusterConfig } from '../config/schema.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { hostId } from '../model/ids.ts';
 import { refuseLocked } from '../operations/lock.ts';
-import { makePlan } from '../operations/run.ts';
+import { makePlan } from '../operations/run/run.ts';
 
 type Host = ClusterConfig['spec']['hosts'][number];
 

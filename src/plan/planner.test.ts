@@ -5,7 +5,7 @@ import { configOf, newCluster, policy, type Shape, shapeOf, subjectOf } from '..
 import type { View } from '../facts/types.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import { type Digest, hostId } from '../model/ids.ts';
-import { makePlan } from '../operations/run.ts';
+import { makePlan } from '../operations/run/run.ts';
 import type { SimCluster } from '../testing/sim/cluster.ts';
 import { plan } from './planner.ts';
 import type { Plan, PlanResult } from './types.ts';

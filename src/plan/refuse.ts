@@ -1,6 +1,6 @@
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
-import { vault } from './refusals/vault.ts';
+import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
 

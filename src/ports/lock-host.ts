@@ -13,7 +13,7 @@ import {
   parseLockState,
   STATE_DIRECTORY,
   stopUnits,
-} from './commands/lock.ts';
+} from './commands/lock/lock.ts';
 import { type CommandResult, type LockHost, type LockState, MARK_HOLDS_MS, type RunningUnit } from './host.ts';
 
 /** Runs a command without the fencing wrapper. Only the lock's own commands may use this. */

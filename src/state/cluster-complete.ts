@@ -1,5 +1,5 @@
 import type { NodeFact, View } from '../facts/types.ts';
-import { STATIC_PODS } from '../ports/commands/node-words.ts';
+import { STATIC_PODS } from '../ports/commands/node/node-words.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 
 /**

@@ -3,7 +3,7 @@ import { apply } from '../../test/scenarios/sim/apply.ts';
 import { newCluster, policy, type Shape, subjectOf } from '../../test/scenarios/sim/world.ts';
 import type { View } from '../facts/types.ts';
 import { hostId } from '../model/ids.ts';
-import { makePlan } from '../operations/run.ts';
+import { makePlan } from '../operations/run/run.ts';
 import { applyCandidates } from '../plan/workflows/apply/index.ts';
 import type { SimCluster } from '../testing/sim/cluster.ts';
 import { diffLines } from './lib/diff.ts';

@@ -12,8 +12,8 @@ import { unitsProbe } from '../../src/facts/services.ts';
 import { imagesProbe, runtimeProbe, toolsProbe } from '../../src/facts/software.ts';
 import { type HostId, hostId, type RunId } from '../../src/model/ids.ts';
 import type { BuilderName } from '../../src/ports/command.ts';
-import { exchangeDatagrams } from '../../src/ports/commands/datagrams.ts';
-import { etcdDamage, etcdManifest, foundMember } from '../../src/ports/commands/etcd.ts';
+import { etcdDamage, etcdManifest, foundMember } from '../../src/ports/commands/etcd/etcd.ts';
+import { putBack } from '../../src/ports/commands/etcd/restore.ts';
 import {
   closeFile,
   inspectArtefacts,
@@ -25,9 +25,9 @@ import {
   readFiles,
   readTexts,
   removePaths,
-} from '../../src/ports/commands/files.ts';
-import { foundSoftware } from '../../src/ports/commands/found-software.ts';
-import { certificatesIn } from '../../src/ports/commands/kubeadm.ts';
+} from '../../src/ports/commands/files/files.ts';
+import { certificatesIn } from '../../src/ports/commands/kubeadm/kubeadm.ts';
+import { exchangeComponent, swapManifest } from '../../src/ports/commands/kubeadm/replace-static-pod.ts';
 import {
   checkLoadBalancer,
   disableServers,
@@ -35,7 +35,8 @@ import {
   listenForRouters,
   loadBalancerState,
   probeEndpoint,
-} from '../../src/ports/commands/load-balancer.ts';
+} from '../../src/ports/commands/load-balancer/load-balancer.ts';
+import { otherHolders } from '../../src/ports/commands/load-balancer/other-holders.ts';
 import {
   fenceRaise,
   lockMark,
@@ -45,18 +46,23 @@ import {
   parseLockMark,
   parseLockState,
   stopUnits,
-} from '../../src/ports/commands/lock.ts';
+} from '../../src/ports/commands/lock/lock.ts';
 import { criPlugins } from '../../src/ports/commands/machine.ts';
-import { otherHolders } from '../../src/ports/commands/other-holders.ts';
-import { leaveFormerSubnet } from '../../src/ports/commands/pod-subnet.ts';
-import { diskSpace, fsyncLatency, nodeFitness, reachPeers, reachPorts } from '../../src/ports/commands/preflight.ts';
-import { exchangeComponent, swapManifest } from '../../src/ports/commands/replace-static-pod.ts';
-import { otherContainers, removePod, removeState } from '../../src/ports/commands/reset.ts';
-import { endPods, removeKubeletTraces } from '../../src/ports/commands/reset-node.ts';
-import { putBack } from '../../src/ports/commands/restore.ts';
-import { podReach, serviceReach } from '../../src/ports/commands/service-reach.ts';
+import { leaveFormerSubnet } from '../../src/ports/commands/node/pod-subnet.ts';
+import { podReach, serviceReach } from '../../src/ports/commands/node/service-reach.ts';
+import { exchangeDatagrams } from '../../src/ports/commands/preflight/datagrams.ts';
+import { foundSoftware } from '../../src/ports/commands/preflight/found-software.ts';
+import {
+  diskSpace,
+  fsyncLatency,
+  nodeFitness,
+  reachPeers,
+  reachPorts,
+} from '../../src/ports/commands/preflight/preflight.ts';
+import { otherContainers, removePod, removeState } from '../../src/ports/commands/reset/reset.ts';
+import { endPods, removeKubeletTraces } from '../../src/ports/commands/reset/reset-node.ts';
 import { systemctl } from '../../src/ports/commands/services.ts';
-import { apt, importImage, packageLock } from '../../src/ports/commands/software.ts';
+import { apt, importImage, packageLock } from '../../src/ports/commands/software/software.ts';
 import { usersCommand } from '../../src/ports/commands/users-command.ts';
 import type { LockHolder } from '../../src/ports/host.ts';
 import { manifestCommand, manifestImage } from '../../src/render/manifest.ts';
@@ -522,9 +528,9 @@ export const contractCases = {
   },
   'package-lock': { play: async (s) => (await s.run(packageLock())).stdout },
   'founding-words': { heldBy: 'src/steps/etcd/join-member.test.ts' },
-  'audit-events': { heldBy: 'test/scenarios/audit.test.ts' },
+  'audit-events': { heldBy: 'test/scenarios/settings/audit.test.ts' },
   'service-log': { heldBy: 'test/e2e/balancers.release.e2e.test.ts' },
-  'node-words': { heldBy: 'src/ports/commands/node-words.test.ts' },
+  'node-words': { heldBy: 'src/ports/commands/node/node-words.test.ts' },
   'found-member': { heldBy: 'test/contract/etcd-starts.release.e2e.test.ts' },
   'exchange-component': {
     play: async (s) => {

@@ -6,7 +6,7 @@ import { olderKubernetesVersion, defaultKubernetesVersion as VERSION } from '../
 import { lockedIn } from '../../src/desired/kubernetes-versions.ts';
 import { failedChecks, preflightFailure } from '../../src/diagnosis/kubeadm-preflight.ts';
 import { lastWords } from '../../src/diagnosis/last-words.ts';
-import { type KubeadmPart, kubeadmUpgrade, tryKubelet } from '../../src/ports/commands/other-version.ts';
+import { type KubeadmPart, kubeadmUpgrade, tryKubelet } from '../../src/ports/commands/upgrade/other-version.ts';
 import { DNS_PATCH_FILE, DNS_SERVICE_KEPT, dnsUpgradePatch } from '../../src/render/dns.ts';
 import { withFields } from '../../src/render/fields.ts';
 import { KUBELET_PATCH_FILE, kubeletUpgradePatch } from '../../src/render/kubelet-patch.ts';

@@ -3,7 +3,7 @@ import { components } from '../../src/desired/components.ts';
 import { componentsOf } from '../../src/facts/components.ts';
 import { nodeIn } from '../../src/facts/node.ts';
 import { minorOf } from '../../src/model/version.ts';
-import { componentManifests } from '../../src/ports/commands/components.ts';
+import { componentManifests } from '../../src/ports/commands/kubeadm/components.ts';
 import {
   applySysctls,
   kubeadm,
@@ -11,8 +11,8 @@ import {
   kubeadmKubeconfigs,
   nodeState,
   useKubeletCertificate,
-} from '../../src/ports/commands/kubeadm.ts';
-import { withProgramsOf } from '../../src/ports/commands/other-version.ts';
+} from '../../src/ports/commands/kubeadm/kubeadm.ts';
+import { withProgramsOf } from '../../src/ports/commands/upgrade/other-version.ts';
 import { kubeadmInitConfig, kubeadmJoinConfig } from '../../src/render/kubeadm-cluster.ts';
 import { manifestCommand, manifestImage } from '../../src/render/manifest.ts';
 import type { ContractCase } from './handler-cases.ts';

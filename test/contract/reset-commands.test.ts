@@ -17,9 +17,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { artefactsProbe } from '../../src/facts/files.ts';
 import { hostId } from '../../src/model/ids.ts';
 import type { ReadCommand, WriteCommand } from '../../src/ports/command.ts';
-import { inspectArtefacts } from '../../src/ports/commands/files.ts';
-import { clearData, forgetMachine, removeArtefacts, sweepFolders } from '../../src/ports/commands/reset.ts';
-import { putAside, putBack } from '../../src/ports/commands/restore.ts';
+import { putAside, putBack } from '../../src/ports/commands/etcd/restore.ts';
+import { inspectArtefacts } from '../../src/ports/commands/files/files.ts';
+import { clearData, forgetMachine, removeArtefacts, sweepFolders } from '../../src/ports/commands/reset/reset.ts';
 import { nodesView, stackedConfig } from '../../src/testing/views/stacked.ts';
 
 // Runs the scripts themselves with this computer's shell, on folders of their own. Commands that need a kubelet are tested on lab machines.

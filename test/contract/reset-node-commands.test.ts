@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { shellFile } from '../../src/model/shell-file.ts';
-import { otherContainers, removePod, removeState } from '../../src/ports/commands/reset.ts';
-import { endPods, removeKubeletTraces, removePodNetwork } from '../../src/ports/commands/reset-node.ts';
+import { otherContainers, removePod, removeState } from '../../src/ports/commands/reset/reset.ts';
+import { endPods, removeKubeletTraces, removePodNetwork } from '../../src/ports/commands/reset/reset-node.ts';
 
 // Tests the parts of these commands that need no machine. Parts that need pods, or a kernel whose rules may be changed, are tested on lab machines.
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
 import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { createLab, type Lab } from '../../lab/index.ts';
-import { tryServer } from '../../src/ports/commands/other-version.ts';
+import { tryServer } from '../../src/ports/commands/upgrade/other-version.ts';
 import { manifestCommand, manifestImage, manifestMounts } from '../../src/render/manifest.ts';
 import { realSubject } from './handler-subject.ts';
 

@@ -1,5 +1,5 @@
-import { inspectFiles, readTexts } from '../../src/ports/commands/files.ts';
-import { installFetched } from '../../src/ports/commands/next-packages.ts';
+import { inspectFiles, readTexts } from '../../src/ports/commands/files/files.ts';
+import { installFetched } from '../../src/ports/commands/upgrade/next-packages.ts';
 import {
   etcdV2Requests,
   exchangeControlPlane,
@@ -9,7 +9,7 @@ import {
   tryArguments,
   tryKubelet,
   tryServer,
-} from '../../src/ports/commands/other-version.ts';
+} from '../../src/ports/commands/upgrade/other-version.ts';
 import { attributes } from './file-attributes.ts';
 import type { ContractCase } from './handler-cases.ts';
 import type { ContractSubject } from './handler-subject.ts';
@@ -108,7 +108,7 @@ export const upgradeCases = {
       return [without, code, seen, flags];
     },
   },
-  // src/ports/commands/other-version.long.test.ts runs the whole script: here no API server would become ready.
+  // src/ports/commands/upgrade/other-version.long.test.ts runs the whole script: here no API server would become ready.
   'exchange-control-plane': {
     play: async (s) => {
       await s.remove(D);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { gatherGrants } from '../../src/facts/live-grants.ts';
 import { bindingText, subjectText } from '../../src/model/rbac.ts';
-import { findOtherBindings } from '../../src/operations/revocation-findings.ts';
+import { findOtherBindings } from '../../src/operations/findings/revocation-findings.ts';
 import { otherAdministrators } from '../../src/state/administrators.ts';
 import { rightsRevoked } from '../../src/steps/access/rights-revoked.ts';
 import { rightsGiven } from '../../src/steps/objects/rights-given.ts';

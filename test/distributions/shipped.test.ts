@@ -8,7 +8,7 @@ import { toolsProbe } from '../../src/facts/software.ts';
 import { errorCodes } from '../../src/model/codes.ts';
 import { explanations } from '../../src/model/explanations.ts';
 import { hostId } from '../../src/model/ids.ts';
-import { nodeFitness } from '../../src/ports/commands/preflight.ts';
+import { nodeFitness } from '../../src/ports/commands/preflight/preflight.ts';
 import { kubeadmDropIn } from '../../src/render/systemd.ts';
 import { isSomebodysConfig } from '../../src/state/containerd-owner.ts';
 import { configOf } from '../scenarios/sim/world.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Finding } from '../../src/model/finding.ts';
-import { kubeadmUpgrade } from '../../src/ports/commands/other-version.ts';
+import { kubeadmUpgrade } from '../../src/ports/commands/upgrade/other-version.ts';
 import { DNS_PATCH_FILE, dnsUpgradePatch } from '../../src/render/dns.ts';
 import type { TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';

@@ -10,11 +10,11 @@ import {
 import { planPage, productionPage, runPage, setStatusPage, statusPage } from '../../src/cli/views/html/index.ts';
 import { type HostId, hostId, type StepId } from '../../src/model/ids.ts';
 import type { EtcdClusterStatus } from '../../src/operations/etcd-cluster/status.ts';
-import type { ProductionReport } from '../../src/operations/production.ts';
 import type { StatusReport } from '../../src/operations/report-types.ts';
 import type { Layout, PlacedMachine } from '../../src/operations/reports/layout.ts';
 import type { PlanReport } from '../../src/operations/reports/plan-report.ts';
 import { type RunReport, reportOf } from '../../src/operations/reports/run-report.ts';
+import type { ProductionReport } from '../../src/operations/status/production.ts';
 import type { PlannedStep } from '../../src/plan/types.ts';
 
 // Reports for the tests of the pages, made from the samples of the terminal's views.

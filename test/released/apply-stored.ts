@@ -1,4 +1,4 @@
-import { makePlan } from '../../src/operations/run.ts';
+import { makePlan } from '../../src/operations/run/run.ts';
 import type { IntentOf, PlanResult } from '../../src/plan/types.ts';
 import { clusterKeyNames } from '../../src/ports/vault.ts';
 import type { ProcessOptions } from '../../src/testing/sim/process.ts';

@@ -8,7 +8,7 @@ import { main } from '../../src/cli/main.ts';
 import { parseEtcdCluster } from '../../src/config/parse.ts';
 import { etcdSetObjects } from '../../src/etcd-cluster/render/index.ts';
 import { publicHalvesIn } from '../../src/model/trusted.ts';
-import { readSavedPlan } from '../../src/operations/saved-plan.ts';
+import { readSavedPlan } from '../../src/operations/run/saved-plan.ts';
 import { yamlText } from '../../src/render/yaml.ts';
 import { checkMade } from '../../src/testing/sim/invariants.ts';
 import type { RecordedCluster } from '../../src/testing/sim/recorded.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { preview } from '../../src/operations/apply.ts';
-import type { Subject } from '../../src/operations/run.ts';
+import type { Subject } from '../../src/operations/run/run.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { runningCluster } from './sim/founded.ts';
 import { applied, having } from './sim/having.ts';

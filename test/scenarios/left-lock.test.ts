@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readStatus } from '../../src/operations/status.ts';
+import { readStatus } from '../../src/operations/status/status.ts';
 import { apply, describeApplied } from './sim/apply.ts';
 import { runningCluster } from './sim/founded.ts';
 import { shapeOf, subjectOf } from './sim/world.ts';

@@ -27,7 +27,7 @@ vi.mock('../../src/host/machines.ts', () => ({
   },
 }));
 vi.mock('../../src/operations/backup/unpack.ts', () => ({ unpackBackup: async () => ({ files: [] }) }));
-vi.mock('../../src/operations/trust.ts', () => ({ scanCluster: async () => ({ scanned: [] }) }));
+vi.mock('../../src/operations/machines/trust.ts', () => ({ scanCluster: async () => ({ scanned: [] }) }));
 
 const policy = (field: string): string =>
   `apiVersion: audit.k8s.io/v1\nkind: Policy\nrules:\n  - { level: None, ${field}: [probe] }\n  - { level: Metadata }\n`;

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Ports } from '../../src/engine/types.ts';
 import { hostId } from '../../src/model/ids.ts';
-import { makePlan } from '../../src/operations/run.ts';
-import { SAME_KUBEADM } from '../../src/ports/commands/etcd.ts';
+import { makePlan } from '../../src/operations/run/run.ts';
+import { SAME_KUBEADM } from '../../src/ports/commands/etcd/etcd.ts';
 import type { Machine } from '../../src/ports/machine.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { founded } from './sim/founded.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { hostId } from '../../src/model/ids.ts';
-import { makePlan } from '../../src/operations/run.ts';
+import { makePlan } from '../../src/operations/run/run.ts';
 import { situationOf } from '../../src/state/situation.ts';
 import type { SimCluster } from '../../src/testing/sim/cluster.ts';
 import { age } from './sim/ageing.ts';

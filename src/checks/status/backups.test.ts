@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { paths } from '../../desired/paths.ts';
-import { statusReport } from '../../operations/status.ts';
+import { statusReport } from '../../operations/status/status.ts';
 import { filesFact } from '../../testing/views/facts.ts';
 import { madePlan } from '../../testing/views/plan.ts';
 import { scene } from '../../testing/views/scene.ts';

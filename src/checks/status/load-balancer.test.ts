@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { statusReport } from '../../operations/status.ts';
+import { statusReport } from '../../operations/status/status.ts';
 import { balancerFact } from '../../testing/views/facts.ts';
 import { runningCluster } from '../../testing/views/nodes.ts';
 import { madePlan } from '../../testing/views/plan.ts';

@@ -4,7 +4,7 @@ import type { Cause } from '../../diagnosis/component-cause.ts';
 import type { NodeCertificatesFact } from '../../facts/node-certificates.ts';
 import type { KubeServerFact } from '../../facts/types.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
-import { statusReport } from '../../operations/status.ts';
+import { statusReport } from '../../operations/status/status.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { goodFingerprint, goodLeaf, placed } from '../../testing/views/certificates.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { StaticPodFact } from '../../facts/static-pods.ts';
 import { hostId } from '../../model/ids.ts';
-import { statusReport } from '../../operations/status.ts';
+import { statusReport } from '../../operations/status/status.ts';
 import { CONTROL_PLANE_LABEL } from '../../state/control-plane.ts';
 import { controlPlaneNode, kubeFacts, runningCluster, STACKED } from '../../testing/views/nodes.ts';
 import { madePlan } from '../../testing/views/plan.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { KubeWorkloadFact } from '../../facts/types.ts';
-import { statusReport } from '../../operations/status.ts';
+import { statusReport } from '../../operations/status/status.ts';
 import { kubeFacts, runningCluster } from '../../testing/views/nodes.ts';
 import { madePlan } from '../../testing/views/plan.ts';
 import { AT, scene } from '../../testing/views/scene.ts';

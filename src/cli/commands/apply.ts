@@ -13,7 +13,7 @@ import { isTyped } from '../type-name.ts';
 type Options = Parameters<Handler>[2];
 
 export const apply: Handler = async (session, [planFile], options) => {
-  const { readSavedPlan } = await import('../../operations/saved-plan.ts');
+  const { readSavedPlan } = await import('../../operations/run/saved-plan.ts');
   const approved = typeof planFile === 'string' ? await readSavedPlan(planFile, 'apply') : undefined;
   return withTarget(session, (target) => applyTo(session, target, options, approved));
 };

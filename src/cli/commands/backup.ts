@@ -48,7 +48,7 @@ function backUpToTargets(session: Session, other: Record<string, unknown>): Prom
       action: 'Leave out --out and --force, or --to-targets.',
     });
   const run = async (target: Target): Promise<number> => {
-    const { planOf } = await import('../../operations/run.ts');
+    const { planOf } = await import('../../operations/run/run.ts');
     const planning = target.plan({ kind: 'back-up' }, { signal: session.interruption.cancel });
     const planned = await session.during(target.waitsFor, planning);
     const plan = planOf(planned.report.result);

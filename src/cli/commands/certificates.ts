@@ -9,7 +9,7 @@ export const certificates: Handler = async (session) =>
   withCluster(
     session,
     async (context) => {
-      const { readCertificates } = await import('../../operations/certificates.ts');
+      const { readCertificates } = await import('../../operations/credentials/certificates.ts');
       const read = readCertificates(context, session.interruption.cancel);
       const report = await session.during(context.machines.asked, read);
       await session.print(document('Certificates', report), () =>

@@ -6,7 +6,7 @@ import { openOptions } from '../open.ts';
 
 /** Prints the environment variables for etcdctl in a form that a shell can evaluate. */
 export const etcdClient: Handler = async (session, [name], { validity, out }) => {
-  const { openEtcdClient } = await import('../../operations/etcd-client.ts');
+  const { openEtcdClient } = await import('../../operations/credentials/etcd-client.ts');
   const report = await openEtcdClient(await openOptions(session), {
     name: String(name),
     ...(typeof validity === 'string' ? { validity } : {}),

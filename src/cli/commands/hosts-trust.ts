@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../model/errors.ts';
+import type { HostKeyScan, ScannedHost, TrustRequest } from '../../operations/machines/trust.ts';
 import type { OpenOptions } from '../../operations/open/context.ts';
 import { document } from '../../operations/reports/document.ts';
-import type { HostKeyScan, ScannedHost, TrustRequest } from '../../operations/trust.ts';
 import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
@@ -42,15 +42,17 @@ export async function trustHosts(
   replaceAll: boolean,
 ): Promise<Trusted> {
   if (!replaceAll) return scanAndRecord(session, open, request);
-  const { withMachinesForgotten } = await import('../../operations/replacement.ts');
+  const { withMachinesForgotten } = await import('../../operations/machines/replacement.ts');
   await mayReplace(session, ['in the cluster'], 'Is every machine that was');
   return withMachinesForgotten(open, () => scanAndRecord(session, open, request));
 }
 
 async function scanAndRecord(session: Session, open: OpenOptions, request: TrustRequest): Promise<Trusted> {
-  const { recordScanned, refuseChangedKeys, scanCluster, unrecorded } = await import('../../operations/trust.ts');
+  const { recordScanned, refuseChangedKeys, scanCluster, unrecorded } = await import(
+    '../../operations/machines/trust.ts'
+  );
   const { replace } = request;
-  const { keepMachines, recordReplacements, replaceable } = await import('../../operations/replacement.ts');
+  const { keepMachines, recordReplacements, replaceable } = await import('../../operations/machines/replacement.ts');
   const gone = await replaceable(open, replace);
   const recorded = new Set<string>();
   const replaced = new Set<string>();

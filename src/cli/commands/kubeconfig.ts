@@ -1,5 +1,5 @@
 import { KeelsonError } from '../../model/errors.ts';
-import type { KubeconfigReport, KubeconfigRequest } from '../../operations/kubeconfig.ts';
+import type { KubeconfigReport, KubeconfigRequest } from '../../operations/credentials/kubeconfig.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { openOptions } from '../open.ts';
@@ -9,7 +9,7 @@ type Given = Readonly<Record<string, unknown>>;
 
 export const kubeconfig: Handler = async (session, _args, given) => {
   checkFlags(session, given);
-  const { kubectlFiles, openKubeconfig } = await import('../../operations/kubeconfig.ts');
+  const { kubectlFiles, openKubeconfig } = await import('../../operations/credentials/kubeconfig.ts');
   const to = destination(session, given, kubectlFiles);
   const report = await openKubeconfig(await openOptions(session), {
     ...(typeof given.user === 'string' ? { user: given.user } : {}),

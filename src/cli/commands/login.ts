@@ -5,7 +5,7 @@ import { nextCommand } from '../next-command.ts';
 import { openOptions } from '../open.ts';
 
 export const login: Handler = async (session, [host], { passwordStdin }) => {
-  const { storeLogins } = await import('../../operations/login.ts');
+  const { storeLogins } = await import('../../operations/credentials/login.ts');
   const report = await storeLogins(await openOptions(session), {
     ...(typeof host === 'string' ? { host } : {}),
     note: session.tell,

@@ -23,7 +23,7 @@ export const plan: Handler = async (session, _args, options) => {
     const { result, unfit } = report;
     const document = planDocument(report);
     if (typeof options.out === 'string' && result.ok) {
-      const { writeSavedPlan } = await import('../../operations/saved-plan.ts');
+      const { writeSavedPlan } = await import('../../operations/run/saved-plan.ts');
       await writeSavedPlan(options.out, document);
       session.tell(`Written to ${options.out}. Run just this: keelson apply ${options.out}`);
     }

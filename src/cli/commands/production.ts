@@ -9,7 +9,7 @@ export const production: Handler = async (session, _args, options) => {
   return withCluster(
     session,
     async (context) => {
-      const { readProduction } = await import('../../operations/production.ts');
+      const { readProduction } = await import('../../operations/status/production.ts');
       const read = readProduction(context, session.interruption.cancel);
       const report = await session.during(context.machines.asked, read);
       await session.print(document('Production', report), () => productionLines(report, session.out, session.columns));

@@ -38,7 +38,7 @@ async function renderMachines(session: Session, { text }: { text?: string }, fol
   return withCluster(
     session,
     async ({ ports, subject }) => {
-      const { renderCluster } = await import('../../operations/render.ts');
+      const { renderCluster } = await import('../../operations/render/render.ts');
       const report = await renderCluster(
         { subject, vault: ports.vault, bundleKubeadm: ports.bundleKubeadm, ...folder },
         session.interruption.cancel,
@@ -57,7 +57,7 @@ async function renderForPrometheus(session: Session, { text }: { text?: string }
   return withCluster(
     session,
     async ({ subject: { config } }) => {
-      const { renderMonitoring } = await import('../../operations/render-monitoring.ts');
+      const { renderMonitoring } = await import('../../operations/render/render-monitoring.ts');
       const report = await renderMonitoring({ config, ...folder });
       await session.print(document('RenderedMonitoring', report), () => [
         `${count(report.files.length, 'file')} in ${report.directory}:`,

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { KeelsonError } from '../../model/errors.ts';
-import { checkRestore, type WhichRestore } from '../../operations/restore-request.ts';
+import { checkRestore, type WhichRestore } from '../../operations/restore/restore-request.ts';
 import type { TargetOptions } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
 import { nextCommand } from '../next-command.ts';
@@ -20,7 +20,7 @@ export const restore: Handler = async (session, [named], options) => {
     import('../../operations/etcd-cluster/read.ts'),
     import('../../operations/open/context.ts'),
     import('../../operations/target.ts'),
-    import('../../operations/restore.ts'),
+    import('../../operations/restore/restore.ts'),
   ]);
   const which: WhichRestore = {
     ...(typeof named === 'string' ? { file: named } : {}),
@@ -83,7 +83,7 @@ async function unpack(session: Session, open: TargetOptions, file: string): Prom
  * Unless the vault has just come from the backup, asks only if no machine answers with its recorded key.
  */
 async function trustMachines(session: Session, open: TargetOptions, isUnpacked: boolean): Promise<void> {
-  const { scanCluster } = await import('../../operations/trust.ts');
+  const { scanCluster } = await import('../../operations/machines/trust.ts');
   const all = { hosts: [], fingerprints: new Map(), replace: [] };
   const { scanned } = await scanCluster(open, all, session.interruption.cancel);
   const having = (key: 'same' | 'changed') =>

@@ -1,8 +1,8 @@
 import { hasEnded } from '../../model/authority.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { Digest } from '../../model/ids.ts';
-import { wrongDirection } from '../../plan/refusals/rotate.ts';
-import { notNow } from '../../plan/refusals/rotate-now.ts';
+import { wrongDirection } from '../../plan/refusals/rotation/rotate.ts';
+import { notNow } from '../../plan/refusals/rotation/rotate-now.ts';
 import type { IntentOf, PlanResult } from '../../plan/types.ts';
 import { authorityAt } from '../../plan/workflows/rotate.ts';
 import { nextPass, type RotationState } from '../../ports/rotation.ts';

@@ -1,7 +1,7 @@
 import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
 import { paths } from '../../desired/paths.ts';
 import type { Desired } from '../../desired/types.ts';
-import { diskSpace, fsyncLatency } from '../../ports/commands/preflight.ts';
+import { diskSpace, fsyncLatency } from '../../ports/commands/preflight/preflight.ts';
 import { defineProbe, lines, only, UnreadableFact } from '../probe.ts';
 import type { DiskFact } from './types.ts';
 

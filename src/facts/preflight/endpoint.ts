@@ -1,5 +1,5 @@
 import { endpointWatchers } from '../../desired/load-balancer.ts';
-import { probeEndpoint } from '../../ports/commands/load-balancer.ts';
+import { probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { CA_FILE, endpointAnswer } from '../load-balancer.ts';
 import { defineProbe, only } from '../probe.ts';
 import type { EndpointFact } from '../types.ts';

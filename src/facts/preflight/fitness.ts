@@ -1,4 +1,4 @@
-import { nodeFitness } from '../../ports/commands/preflight.ts';
+import { nodeFitness } from '../../ports/commands/preflight/preflight.ts';
 import { defineProbe, keyValues, only, UnreadableFact } from '../probe.ts';
 import type { FitnessFact } from './types.ts';
 

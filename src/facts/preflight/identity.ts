@@ -1,5 +1,5 @@
 import { paths } from '../../desired/paths.ts';
-import { inspectFiles, readFiles } from '../../ports/commands/files.ts';
+import { inspectFiles, readFiles } from '../../ports/commands/files/files.ts';
 import { parseInspected, parseTexts } from '../files.ts';
 import { defineProbe, only } from '../probe.ts';
 

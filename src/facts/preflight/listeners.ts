@@ -1,4 +1,4 @@
-import { listeningPorts } from '../../ports/commands/preflight.ts';
+import { listeningPorts } from '../../ports/commands/preflight/preflight.ts';
 import { defineProbe, lines, only, UnreadableFact } from '../probe.ts';
 import type { Listener } from './types.ts';
 

@@ -1,7 +1,7 @@
 import { patienceOf } from '../../config/patience.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
-import { reachPeers } from '../../ports/commands/preflight.ts';
+import { reachPeers } from '../../ports/commands/preflight/preflight.ts';
 import { defineProbe, lines, only, type Probe, UnreadableFact } from '../probe.ts';
 import type { View } from '../types.ts';
 import type { PeersFact, Reach } from './types.ts';

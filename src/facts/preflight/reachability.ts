@@ -3,7 +3,7 @@ import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { Desired } from '../../desired/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { reachPorts, type Search } from '../../ports/commands/preflight.ts';
+import { reachPorts, type Search } from '../../ports/commands/preflight/preflight.ts';
 import { defineProbe, lines, only, type Probe, UnreadableFact } from '../probe.ts';
 import type { View } from '../types.ts';
 import { belongsToEtcd } from './peers.ts';

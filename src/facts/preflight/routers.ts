@@ -1,4 +1,4 @@
-import { heardRouters } from '../../ports/commands/load-balancer.ts';
+import { heardRouters } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { heardRoutersIn } from '../load-balancer.ts';
 import { defineProbe, lines, only } from '../probe.ts';

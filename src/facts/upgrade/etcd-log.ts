@@ -1,5 +1,5 @@
 import { ask } from '../../ports/answer.ts';
-import { etcdV2Requests } from '../../ports/commands/other-version.ts';
+import { etcdV2Requests } from '../../ports/commands/upgrade/other-version.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import type { View } from '../types.ts';
 

@@ -31,7 +31,7 @@ import { sealStream } from '../../vault/seal.ts';
 import type { Context } from '../open/context.ts';
 import { namedFiles } from '../open/named-files.ts';
 import { fileToReplace } from '../open/paths.ts';
-import { readMembers } from '../run.ts';
+import { readMembers } from '../run/run.ts';
 import { laterLog } from './compare-raft-log.ts';
 
 export interface BackupRequest {

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { theftWarnings } from '../../plan/refusals/backup.ts';
-import { beginAnewRefusals } from '../../plan/refusals/begin-anew.ts';
+import { beginAnewRefusals } from '../../plan/refusals/etcd/begin-anew.ts';
 import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/backup-keys.ts';
 import { wasCleared } from '../../state/control-plane.ts';
@@ -12,7 +12,7 @@ import { givenUpBy, tokenInstead } from '../../state/given-up.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { holdsData } from '../../state/new-member.ts';
 import { bumpOf } from '../../steps/etcd/bring-data.ts';
-import { type MadePlan, makePlan, refused } from '../run.ts';
+import { type MadePlan, makePlan, refused } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
 import type { PlannedRestore } from './restore.ts';
 

@@ -4,7 +4,7 @@ import { type HostId, hostId, type StepId } from '../../model/ids.ts';
 import type { PlannedStep } from '../../plan/types.ts';
 import type { RestoreIntent } from '../../plan/workflows/restore.ts';
 import { restoreStop } from '../../steps/etcd/restore.ts';
-import { type MadePlan, makePlan } from '../run.ts';
+import { type MadePlan, makePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
 import { withRoom } from './room.ts';
 import { verifyBackup } from './verify.ts';

@@ -3,7 +3,7 @@ import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
-import type { MadePlan } from '../run.ts';
+import type { MadePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
 
 /** The disk space that etcd's write-ahead log needs besides the database: two files of 64 MiB. */

@@ -1,6 +1,6 @@
 import { access } from 'node:fs/promises';
 import { KeelsonError } from '../../model/errors.ts';
-import { kubectlFiles } from '../kubeconfig.ts';
+import { kubectlFiles } from '../credentials/kubeconfig.ts';
 
 /** Throws if no kubeconfig exists. Without this check, kubectl would try localhost and report a misleading connection error. */
 export async function mustHaveKubeconfig(env: Readonly<Record<string, string | undefined>>): Promise<void> {

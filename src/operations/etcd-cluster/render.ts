@@ -7,7 +7,7 @@ import { namesOf, owned } from '../../etcd-cluster/render/names.ts';
 import { operatorRole, readerRole } from '../../etcd-cluster/render/role.ts';
 import { KEELSON, wantedForm } from '../../etcd-cluster/render/tls-form.ts';
 import { yamlText } from '../../render/yaml.ts';
-import { checkFolder, write } from '../render.ts';
+import { checkFolder, write } from '../render/render.ts';
 
 export interface RenderedObject {
   kind: string;

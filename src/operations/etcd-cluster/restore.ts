@@ -7,7 +7,7 @@ import { retiredName } from '../../vault/vault.ts';
 import { lastSaved, type SavedBefore, savedName } from '../backup/before-restore.ts';
 import { restoreIntent } from '../backup/restore.ts';
 import { setPlanReport } from '../reports/plan-report.ts';
-import type { Restorer } from '../restorer.ts';
+import type { Restorer } from '../restore/restorer.ts';
 import { backUpEtcdCluster, type SetBackupRequest } from './backup.ts';
 import type { EtcdClusterContext } from './open.ts';
 import { applyEtcdCluster, machinesOf, planEtcdCluster } from './run.ts';

@@ -5,8 +5,8 @@ import { KEELSON, wantedForm } from '../../etcd-cluster/render/tls-form.ts';
 import { passLacks } from '../../etcd-cluster/state/rotation.ts';
 import { setFacts } from '../../etcd-cluster/state/set.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { caOf, progressOf, type RotationReport } from '../rotation-status.ts';
-import { refused } from '../run.ts';
+import { refused } from '../run/run.ts';
+import { caOf, progressOf, type RotationReport } from '../status/rotation-status.ts';
 import type { EtcdClusterContext } from './open.ts';
 import { planEtcdCluster } from './run.ts';
 

@@ -17,8 +17,8 @@ import type { IntentOf, Plan, PlanResult } from '../../plan/types.ts';
 import type { Artefact, LockHost, WriteHost } from '../../ports/host.ts';
 import { leaseLock } from '../../ports/lease-lock.ts';
 import type { Machine } from '../../ports/machine.ts';
-import { type Operator, runLocked } from '../locked-run.ts';
-import { type Ran, type RunRequest, refused } from '../run.ts';
+import { type Operator, runLocked } from '../run/locked-run.ts';
+import { type Ran, type RunRequest, refused } from '../run/run.ts';
 import type { EtcdClusterContext } from './open.ts';
 
 const LIMITS: EngineLimits = { steps: 8, stepsPerHost: 8, hostReturnMs: 600_000, leftoverMs: 0 };

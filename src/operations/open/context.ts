@@ -15,7 +15,7 @@ import { type Digest, type HostId, hostId } from '../../model/ids.ts';
 import type { Secret } from '../../model/secret.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
 import type { FormerHost } from '../reset.ts';
-import type { Operator, Subject } from '../run.ts';
+import type { Operator, Subject } from '../run/run.ts';
 import { identityFileOf } from './identity-file.ts';
 import { deadOwner, systemClock, thisOperator } from './local.ts';
 import { parseWithNames } from './look-up.ts';

@@ -10,7 +10,7 @@ import { type ServerCertificate, serverCertificate } from '../../../test/release
 import { bundle } from '../../../test/scenarios/sim/bundle.ts';
 import { newCluster, policy, type Shape, subjectOf } from '../../../test/scenarios/sim/world.ts';
 import { configOf } from '../../testing/views/config.ts';
-import { makePlan } from '../run.ts';
+import { makePlan } from '../run/run.ts';
 import { offeredVersions, versionsBetween } from './offered-versions.ts';
 import { softwareOf } from './software.ts';
 

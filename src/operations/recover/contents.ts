@@ -6,7 +6,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
 import { ask } from '../../ports/answer.ts';
-import { readSecretFiles } from '../../ports/commands/files.ts';
+import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { RecoveredVault, VaultRemains } from '../../vault/recover.ts';
 import { recoverEncryption } from './encryption.ts';
 import type { Recovery } from './judge.ts';

@@ -5,7 +5,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
-import { readSecretFiles } from '../../ports/commands/files.ts';
+import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { EncryptionRecord } from '../../ports/encryption.ts';
 import { encryptionFilesIn } from '../../state/encrypting-servers.ts';
 import { parseEncryptionText } from '../../vault/records.ts';

@@ -19,7 +19,7 @@ import {
 import { refuseLocked } from '../lock.ts';
 import type { Context } from '../open/context.ts';
 import { vaultOptions } from '../open/ports.ts';
-import { makePlan, type Operator, refused, type Subject } from '../run.ts';
+import { makePlan, type Operator, refused, type Subject } from '../run/run.ts';
 import { contentsOf } from './contents.ts';
 import { withHistory } from './history.ts';
 import { judgeRecovery, type Recovery, UNKNOWN_MACHINE } from './judge.ts';

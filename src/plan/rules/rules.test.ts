@@ -4,7 +4,7 @@ import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
 import { policy, subjectOf } from '../../../test/scenarios/sim/world.ts';
 import type { View } from '../../facts/types.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
-import { makePlan } from '../../operations/run.ts';
+import { makePlan } from '../../operations/run/run.ts';
 import type { SimCluster } from '../../testing/sim/cluster.ts';
 import { plannedStep } from '../../testing/views/plan.ts';
 import type { SafetyRule } from '../types.ts';

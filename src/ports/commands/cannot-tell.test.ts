@@ -6,17 +6,17 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { memoryFolder } from '../../../test/memory-folder.ts';
 import type { ReadCommand } from '../command.ts';
-import { balancerUse } from './balancer-use.ts';
-import { componentManifests } from './components.ts';
-import { etcdManifest } from './etcd.ts';
-import { inspectArtefacts, inspectFiles, listDirectories, publicKeys, readFiles, readTexts } from './files.ts';
-import { foundSoftware } from './found-software.ts';
-import { certificatesIn, nodeState } from './kubeadm.ts';
-import { loadBalancerState, probeEndpoint } from './load-balancer.ts';
-import { lockState } from './lock.ts';
+import { etcdManifest } from './etcd/etcd.ts';
+import { inspectArtefacts, inspectFiles, listDirectories, publicKeys, readFiles, readTexts } from './files/files.ts';
+import { componentManifests } from './kubeadm/components.ts';
+import { certificatesIn, nodeState } from './kubeadm/kubeadm.ts';
+import { loadBalancerState, probeEndpoint } from './load-balancer/load-balancer.ts';
+import { lockState } from './lock/lock.ts';
 import { images, machine, NO_RUNTIME, versions } from './machine.ts';
-import { diskSpace, fsyncLatency, nodeFitness } from './preflight.ts';
-import { otherContainers } from './reset.ts';
+import { balancerUse } from './preflight/balancer-use.ts';
+import { foundSoftware } from './preflight/found-software.ts';
+import { diskSpace, fsyncLatency, nodeFitness } from './preflight/preflight.ts';
+import { otherContainers } from './reset/reset.ts';
 import { units } from './services.ts';
 
 // A read command that cannot find out the answer must not end as if nothing were there.

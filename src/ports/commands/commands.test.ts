@@ -18,7 +18,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Secret } from '../../model/secret.ts';
 import { withPatches } from '../../render/patches.ts';
 import type { ReadCommand, WriteCommand } from '../command.ts';
-import { etcdManifest, etcdProcess, SAME_KUBEADM } from './etcd.ts';
+import { etcdManifest, etcdProcess, SAME_KUBEADM } from './etcd/etcd.ts';
 import {
   inspectArtefacts,
   inspectFiles,
@@ -29,9 +29,9 @@ import {
   readFiles,
   readTexts,
   removePaths,
-} from './files.ts';
+} from './files/files.ts';
 import { machine, versions } from './machine.ts';
-import { diskSpace, fsyncLatency } from './preflight.ts';
+import { diskSpace, fsyncLatency } from './preflight/preflight.ts';
 import { units } from './services.ts';
 
 // These tests run our scripts in the shells that machines have. The end-to-end tests cover programs that only a machine has.

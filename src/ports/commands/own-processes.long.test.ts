@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ReadCommand, WriteCommand } from '../command.ts';
-import { etcdProcess } from './etcd.ts';
-import { nodeState } from './kubeadm.ts';
-import { leaveFormerSubnet } from './pod-subnet.ts';
-import { swapManifest } from './replace-static-pod.ts';
-import { clearData, endStaticPod, removeState } from './reset.ts';
-import { endPods } from './reset-node.ts';
+import { etcdProcess } from './etcd/etcd.ts';
+import { nodeState } from './kubeadm/kubeadm.ts';
+import { swapManifest } from './kubeadm/replace-static-pod.ts';
+import { leaveFormerSubnet } from './node/pod-subnet.ts';
+import { clearData, endStaticPod, removeState } from './reset/reset.ts';
+import { endPods } from './reset/reset-node.ts';
 
 // The tests make a machine of its own with namespaces: it has a first process, cgroups below that, and processes that only bear the names of other programs.
 

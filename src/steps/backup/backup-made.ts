@@ -6,7 +6,7 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
 import { ask } from '../../ports/answer.ts';
-import { readFiles } from '../../ports/commands/files.ts';
+import { readFiles } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { needed } from '../lib/compare.ts';

@@ -15,7 +15,7 @@ import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { backupSettings } from '../../render/backup-files.ts';
 import { BACKUP_JOB } from '../../render/backup-job.ts';

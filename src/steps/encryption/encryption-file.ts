@@ -3,7 +3,7 @@ import { encryptionFile } from '../../desired/encryption.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { removePaths } from '../../ports/commands/files.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
 import { encryptionText } from '../../ports/encryption.ts';
 import { encryptionFilesIn, hasEncryptionFile } from '../../state/encrypting-servers.ts';
 import { factOf } from '../../state/fact.ts';

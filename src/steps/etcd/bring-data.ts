@@ -4,7 +4,7 @@ import type { ManifestFact, View } from '../../facts/types.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { restoreMember } from '../../ports/commands/restore.ts';
+import { restoreMember } from '../../ports/commands/etcd/restore.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestVersion } from '../../render/manifest.ts';
 import { must } from '../lib/must.ts';

@@ -6,7 +6,7 @@ import { etcdCa } from '../../desired/certificates.ts';
 import type { HostFacts, View } from '../../facts/types.ts';
 import { hostId } from '../../model/ids.ts';
 import { parseCertificate } from '../../model/x509.ts';
-import { makePlan } from '../../operations/run.ts';
+import { makePlan } from '../../operations/run/run.ts';
 import { createIssuer } from '../../pki/issuer.ts';
 import { makeKeyPair } from '../../pki/keys.ts';
 import { goodLeaf } from '../../testing/views/certificates.ts';

@@ -3,7 +3,7 @@ import { clientEndpoint } from '../../facts/etcd.ts';
 import type { FactRef, View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { BEFORE_RESTORE, LET_GO } from '../../ports/commands/restore.ts';
+import { BEFORE_RESTORE, LET_GO } from '../../ports/commands/etcd/restore.ts';
 import type { World } from '../../ports/world.ts';
 import { lacksSpace } from '../../state/etcd-room.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';

@@ -10,7 +10,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
-import { makeDirectory } from '../../ports/commands/files.ts';
+import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';

@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { removePaths } from '../../ports/commands/files.ts';
-import { BEFORE_RESTORE, putBack, RESTORED } from '../../ports/commands/restore.ts';
+import { BEFORE_RESTORE, putBack, RESTORED } from '../../ports/commands/etcd/restore.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
 import { factOf } from '../../state/fact.ts';
 import { canPutBack, keptOn } from '../../state/set-aside-data.ts';
 import { needed } from '../lib/compare.ts';

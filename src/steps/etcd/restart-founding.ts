@@ -4,7 +4,7 @@ import { errorCodes } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { clearData, endStaticPod } from '../../ports/commands/reset.ts';
+import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { givenUpBy, tokenInstead } from '../../state/given-up.ts';

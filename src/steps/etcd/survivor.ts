@@ -2,7 +2,7 @@ import { paths, socketPath } from '../../desired/paths.ts';
 import { SURVIVOR_COPY, SURVIVOR_PORT } from '../../desired/survivor.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { endSurvivor, wakeSurvivor } from '../../ports/commands/survivor.ts';
+import { endSurvivor, wakeSurvivor } from '../../ports/commands/etcd/survivor.ts';
 import type { EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { factOf } from '../../state/fact.ts';

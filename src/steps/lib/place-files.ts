@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ownByRoot } from '../../ports/commands/files.ts';
+import { ownByRoot } from '../../ports/commands/files/files.ts';
 import type { World } from '../../ports/world.ts';
 import { factOf } from '../../state/fact.ts';
 import { must } from './must.ts';

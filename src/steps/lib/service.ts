@@ -9,7 +9,7 @@ import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
 import { ask, ifTold } from '../../ports/answer.ts';
-import { removePaths } from '../../ports/commands/files.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
 import { serviceLog, systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';

@@ -3,7 +3,7 @@ import { heardRoutersIn } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { listenForRouters } from '../../ports/commands/load-balancer.ts';
+import { listenForRouters } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
 import { isMade } from '../../state/cluster-complete.ts';
 import { foreignRouters, foreignRouterText } from '../../state/foreign-routers.ts';

@@ -3,7 +3,7 @@ import type { Program } from '../../desired/units.ts';
 import { HAPROXY, KEEPALIVED } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { removePaths } from '../../ports/commands/files.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf } from '../../state/fact.ts';
 import { isMarked } from '../../state/node-remains.ts';

@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { askAll } from '../../ports/answer.ts';
-import { probeEndpoint } from '../../ports/commands/load-balancer.ts';
+import { probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
 import { leavingMachine } from '../../state/leaving-machine.ts';
 import { waitUntil } from '../lib/wait.ts';

@@ -2,7 +2,7 @@ import { type LoadBalancer, takeoverMs } from '../../desired/load-balancer.ts';
 import { balancerIn } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
 import { ask, ifTold } from '../../ports/answer.ts';
-import { loadBalancerState } from '../../ports/commands/load-balancer.ts';
+import { loadBalancerState } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import { waitUntil } from '../lib/wait.ts';

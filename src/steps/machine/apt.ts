@@ -10,8 +10,8 @@ import {
 import { KeelsonError } from '../../model/errors.ts';
 import { ask, ifTold } from '../../ports/answer.ts';
 import type { WriteCommand } from '../../ports/command.ts';
-import { removePaths } from '../../ports/commands/files.ts';
-import { apt, packageLock } from '../../ports/commands/software.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
+import { apt, packageLock } from '../../ports/commands/software/software.ts';
 import type { World } from '../../ports/world.ts';
 import { must } from '../lib/must.ts';
 import { cannotInstall, isKubernetes, keptAway, LOCK_MS, LOOK_MS, noteSkipped } from './package-errors.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { DNF_REPOSITORY } from '../../ports/commands/dnf.ts';
+import { DNF_REPOSITORY } from '../../ports/commands/software/dnf.ts';
 import { manualClock } from '../../testing/manual-clock.ts';
 import { worldWith } from '../../testing/world.ts';
 import { installWithDnf } from './dnf.ts';

@@ -2,7 +2,7 @@ import { saidBy } from '../../diagnosis/apt-words.ts';
 import { absentPackages, brokenRepositories, errorsIn, lockedBy, type OwnSource } from '../../diagnosis/dnf-words.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { WriteCommand } from '../../ports/command.ts';
-import { dnf } from '../../ports/commands/dnf.ts';
+import { dnf } from '../../ports/commands/software/dnf.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
 import { cannotInstall, isKubernetes, keptAway, LOCK_MS, LOOK_MS, noteSkipped } from './package-errors.ts';

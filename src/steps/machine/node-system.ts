@@ -2,7 +2,7 @@ import { nodeModules, nodeSysctls } from '../../desired/node-system.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
-import { applySysctls } from '../../ports/commands/kubeadm.ts';
+import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';

@@ -2,7 +2,7 @@ import { paths, socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { ask } from '../../ports/answer.ts';
-import { otherContainers } from '../../ports/commands/reset.ts';
+import { otherContainers } from '../../ports/commands/reset/reset.ts';
 import type { ReadHost } from '../../ports/host.ts';
 import { remainsOf } from '../../state/reset-inventory.ts';
 

@@ -1,7 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { clearData } from '../../ports/commands/reset.ts';
-import { BEFORE_RESTORE, LET_GO, putAside } from '../../ports/commands/restore.ts';
+import { BEFORE_RESTORE, LET_GO, putAside } from '../../ports/commands/etcd/restore.ts';
+import { clearData } from '../../ports/commands/reset/reset.ts';
 import type { World } from '../../ports/world.ts';
 import { holdsData } from '../../state/new-member.ts';
 import { formerCluster, keptOn } from '../../state/set-aside-data.ts';

@@ -4,7 +4,7 @@ import { CONTAINERD, KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { WriteCommand } from '../../ports/command.ts';
-import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import {
   endStaticPod,
   forgetMachine,
@@ -12,8 +12,8 @@ import {
   removePod,
   removeState,
   sweepFolders,
-} from '../../ports/commands/reset.ts';
-import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/commands/reset-node.ts';
+} from '../../ports/commands/reset/reset.ts';
+import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/commands/reset/reset-node.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';

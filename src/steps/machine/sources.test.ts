@@ -5,7 +5,7 @@ import { policy, type Shape, subjectOf } from '../../../test/scenarios/sim/world
 import type { ClusterConfig } from '../../config/schema.ts';
 import { hostId } from '../../model/ids.ts';
 import { Secret } from '../../model/secret.ts';
-import { makePlan, type Subject } from '../../operations/run.ts';
+import { makePlan, type Subject } from '../../operations/run/run.ts';
 import type { SimCluster } from '../../testing/sim/cluster.ts';
 
 const shape: Shape = { members: 3, source: 'packages' };

@@ -5,7 +5,7 @@ import type { Desired } from '../../desired/types.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import type { World } from '../../ports/world.ts';
 import { answerService, forwardService, metricsScript, metricsSocket } from '../../render/monitoring/units.ts';

@@ -7,7 +7,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { list, said } from '../../model/text.ts';
-import { reboot } from '../../ports/commands/reboot.ts';
+import { reboot } from '../../ports/commands/node/reboot.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isClosed } from '../../state/cordoned.ts';

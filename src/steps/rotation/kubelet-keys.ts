@@ -1,6 +1,6 @@
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
-import { removePaths } from '../../ports/commands/files.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
 import { kubeletLacks, kubeletMark, needsRestart } from '../../state/kubelet-keys.ts';
 import { restartReplacesPods } from '../../state/pod-cgroup.ts';
 import { issueKubeletCertificate } from '../kubernetes/kubelet/kubelet-certificate.ts';

@@ -7,7 +7,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, isSameMinor } from '../../model/version.ts';
-import { exchangeControlPlane } from '../../ports/commands/other-version.ts';
+import { exchangeControlPlane } from '../../ports/commands/upgrade/other-version.ts';
 import { argumentsDigest } from '../../state/arguments-digest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { nodeOf } from '../../state/cluster-view.ts';

@@ -5,7 +5,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { WriteCommand } from '../../ports/command.ts';
-import { tryKubelet } from '../../ports/commands/other-version.ts';
+import { tryKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';

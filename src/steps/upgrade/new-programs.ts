@@ -3,7 +3,7 @@ import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf } from '../../model/version.ts';
-import type { PlacedProgram } from '../../ports/commands/other-version.ts';
+import type { PlacedProgram } from '../../ports/commands/upgrade/other-version.ts';
 import type { Artefact } from '../../ports/host.ts';
 import { factOf } from '../../state/fact.ts';
 import { kubeletVersion } from '../../state/upgrade.ts';

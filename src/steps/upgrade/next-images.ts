@@ -1,7 +1,7 @@
 import { socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { pullImages } from '../../ports/commands/next-packages.ts';
+import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage } from '../../render/manifest.ts';
 import { must } from '../lib/must.ts';

@@ -6,7 +6,7 @@ import type { View } from '../../facts/types.ts';
 import { isMap } from '../../model/fields.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
-import { readFiles } from '../../ports/commands/files.ts';
+import { readFiles } from '../../ports/commands/files/files.ts';
 import type { World } from '../../ports/world.ts';
 import { parsedFields, withFields } from '../../render/fields.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { fetchPackages, installFetched, NOTHING_FETCHED } from '../../ports/commands/next-packages.ts';
+import { fetchPackages, installFetched, NOTHING_FETCHED } from '../../ports/commands/upgrade/next-packages.ts';
 import type { World } from '../../ports/world.ts';
 import { hasReached, kubeletVersion, packagedVersions } from '../../state/upgrade.ts';
 import { placeFiles } from '../lib/place-files.ts';

@@ -2,7 +2,7 @@ import { type Bundle, WAY } from '../../desired/bundle.ts';
 import { socketPath } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { pullImages } from '../../ports/commands/next-packages.ts';
+import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
 import { noParams } from '../lib/params.ts';

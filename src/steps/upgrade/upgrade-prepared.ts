@@ -6,7 +6,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { compareVersions } from '../../model/version.ts';
-import { tryArguments, tryServer } from '../../ports/commands/other-version.ts';
+import { tryArguments, tryServer } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
 import { etcdObstacle, etcdStop } from '../../state/etcd-change.ts';

@@ -2,7 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { removeUpgrade } from '../../ports/commands/other-version.ts';
+import { removeUpgrade } from '../../ports/commands/upgrade/other-version.ts';
 import { isThere } from '../../state/fact.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';

@@ -3,7 +3,7 @@ import { readKube } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
-import { exchangeKubelet } from '../../ports/commands/other-version.ts';
+import { exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
 import { isClosed } from '../../state/cordoned.ts';
 import { hasReached, isDrained, kubeletVersion, type VersionChange } from '../../state/upgrade.ts';

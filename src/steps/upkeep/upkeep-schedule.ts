@@ -8,7 +8,7 @@ import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
-import { makeDirectory, removePaths } from '../../ports/commands/files.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { jobService, jobTimer } from '../../render/timer.ts';
 import { upkeepSettings } from '../../render/upkeep-files.ts';

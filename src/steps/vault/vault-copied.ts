@@ -2,7 +2,7 @@ import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
-import { makeDirectory } from '../../ports/commands/files.ts';
+import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { backupKeysOf } from '../../state/backup-keys.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { historyOf } from '../../state/history.ts';

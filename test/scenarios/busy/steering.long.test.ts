@@ -3,7 +3,7 @@ import { planLines } from '../../../src/cli/views/human/plan.ts';
 import { makeStyle } from '../../../src/cli/views/human/style.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { PlanReport } from '../../../src/operations/reports/plan-report.ts';
-import { planOf } from '../../../src/operations/run.ts';
+import { planOf } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { all, asked, cordoned, watchBoots } from '../sim/reboot.ts';
 import { present } from '../sim/versions.ts';

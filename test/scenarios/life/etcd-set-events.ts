@@ -3,7 +3,16 @@ import { createIssuer } from '../../../src/pki/issuer.ts';
 import { manualClock } from '../../../src/testing/manual-clock.ts';
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
 import type { Rng } from '../../../src/testing/sim/random.ts';
-import { applyKilled, configOf, newSet, planned, readyIn, restored, titles, tracked } from '../etcd-set-cases.ts';
+import {
+  applyKilled,
+  configOf,
+  newSet,
+  planned,
+  readyIn,
+  restored,
+  titles,
+  tracked,
+} from '../etcd-set/etcd-set-cases.ts';
 import { corrected, fields, fileText, NO_IMAGE, type SetFile, WRONG_FLAG } from './etcd-set-file.ts';
 import { drawSetRotation, type SetRotates, setRotates, setRotationLine } from './etcd-set-rotations.ts';
 

@@ -1,5 +1,5 @@
 import type { Rng } from '../../../src/testing/sim/random.ts';
-import { BACKUP, textOf } from '../etcd-set-cases.ts';
+import { BACKUP, textOf } from '../etcd-set/etcd-set-cases.ts';
 
 export const NO_IMAGE = ', image: { repository: nowhere/etcd }';
 export const WRONG_FLAG = ', extraArgs: [{ name: snapshot-count, value: many }]';

@@ -1,6 +1,6 @@
 import { etcdSetObjects } from '../../../src/etcd-cluster/render/index.ts';
 import { rng } from '../../../src/testing/sim/random.ts';
-import { apply, configOf, found, planned, readyIn, reset, titles } from '../etcd-set-cases.ts';
+import { apply, configOf, found, planned, readyIn, reset, titles } from '../etcd-set/etcd-set-cases.ts';
 import { happensToSet, newSetLife, restoredIn, type SetEvent, type SetLife, setFeatures } from './etcd-set-events.ts';
 import { corrected, fileText, firstFile, type SetFile } from './etcd-set-file.ts';
 import { endSetRotation } from './etcd-set-rotations.ts';

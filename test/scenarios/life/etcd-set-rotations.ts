@@ -1,6 +1,6 @@
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
 import type { Rng } from '../../../src/testing/sim/random.ts';
-import { rotated } from '../etcd-set-rotating.ts';
+import { rotated } from '../etcd-set/etcd-set-rotating.ts';
 
 /** The operator agrees to `passes` plans of `keelson rotate etcd-ca`. `killedAt` counts the command's writes. */
 export interface SetRotates {

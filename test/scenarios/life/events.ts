@@ -2,7 +2,7 @@ import { keyWords } from '../../../src/desired/key-rotation.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { Intent } from '../../../src/plan/types.ts';
-import { BEFORE_RESTORE } from '../../../src/ports/commands/restore.ts';
+import { BEFORE_RESTORE } from '../../../src/ports/commands/etcd/restore.ts';
 import { age } from '../sim/ageing.ts';
 import { apply } from '../sim/apply.ts';
 import { fresh, noted, type Process, releaseLock, runOne } from '../sim/commands.ts';

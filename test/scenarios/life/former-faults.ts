@@ -12,7 +12,7 @@ export interface FormerFault {
 export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'a restore makes the cluster anew while its old machines serve': {
     lives: 'life',
-    file: 'plan/refusals/begin-anew.ts',
+    file: 'plan/refusals/etcd/begin-anew.ts',
     edits: [
       [
         '  heldElsewhere,\n  oldVault,\n  ...backupRefusals,\n  olderVersion,\n  newerVersion,\n  oldCluster,\n',
@@ -22,7 +22,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   },
   'a vault from before the last restore is accepted': {
     lives: 'life',
-    file: 'plan/refusals/old-vault.ts',
+    file: 'plan/refusals/vault/old-vault.ts',
     edits: [['isOld ? later : servedInstead(view, present, ended)', '[]']],
   },
   'a member that has missed a restore loses its newer data': {

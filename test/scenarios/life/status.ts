@@ -1,4 +1,4 @@
-import { readStatus } from '../../../src/operations/status.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
 import { endedCertificates } from '../sim/ageing.ts';
 import { fresh } from '../sim/commands.ts';
 import { subjectOf } from '../sim/world.ts';

@@ -1,4 +1,4 @@
-import type { Subject } from '../../../src/operations/run.ts';
+import type { Subject } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { apply, describeApplied } from './apply.ts';
 import { type Shape, subjectOf } from './world.ts';

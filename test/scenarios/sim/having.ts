@@ -4,7 +4,7 @@ import { ClusterConfig } from '../../../src/config/schema.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
 import type { Ports } from '../../../src/engine/types.ts';
 import type { KubeObject } from '../../../src/model/kube-object.ts';
-import type { Subject } from '../../../src/operations/run.ts';
+import type { Subject } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { type ApplyOptions, apply, describeApplied } from './apply.ts';
 import { type Shape, subjectOf } from './world.ts';

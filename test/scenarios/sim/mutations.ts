@@ -6,7 +6,7 @@ import { Secret } from '../../../src/model/secret.ts';
 import { clusterId } from '../../../src/plan/rules/cluster-id.ts';
 import { dataGone } from '../../../src/plan/rules/data-gone.ts';
 import type { Plan } from '../../../src/plan/types.ts';
-import { kubeadm } from '../../../src/ports/commands/kubeadm.ts';
+import { kubeadm } from '../../../src/ports/commands/kubeadm/kubeadm.ts';
 import type { CommandResult, LockMark } from '../../../src/ports/host.ts';
 import type { Machine } from '../../../src/ports/machine.ts';
 import type { RunStore } from '../../../src/ports/run-store.ts';

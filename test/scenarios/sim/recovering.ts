@@ -1,6 +1,6 @@
 import type { RecoveryPlan } from '../../../src/operations/recover/plan.ts';
 import { makeNewVault, type RecoveryReport } from '../../../src/operations/recover/recover.ts';
-import type { Subject } from '../../../src/operations/run.ts';
+import type { Subject } from '../../../src/operations/run/run.ts';
 import { signersIn } from '../../../src/ports/key-rotation.ts';
 import { authoritiesIn } from '../../../src/ports/rotation.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';

@@ -1,7 +1,7 @@
 import { paths } from '../../../src/desired/paths.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { planReset, type ResetRequest, runReset } from '../../../src/operations/reset.ts';
-import { refused, type Subject } from '../../../src/operations/run.ts';
+import { refused, type Subject } from '../../../src/operations/run/run.ts';
 import type { Plan } from '../../../src/plan/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';

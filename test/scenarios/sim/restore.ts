@@ -8,8 +8,8 @@ import { isGone, planRebirth, type Rebirth } from '../../../src/operations/backu
 import { planRestore, restoreIntent } from '../../../src/operations/backup/restore.ts';
 import type { Means } from '../../../src/operations/means.ts';
 import { systemClock } from '../../../src/operations/open/local.ts';
-import { restore as restoreTo } from '../../../src/operations/restore.ts';
-import { makePlan, type Subject } from '../../../src/operations/run.ts';
+import { restore as restoreTo } from '../../../src/operations/restore/restore.ts';
+import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
 import { realFileSystem } from '../../../src/vault/files.ts';

@@ -1,7 +1,7 @@
 import { certificateFiles, etcdCa } from '../../../src/desired/certificates.ts';
 import { certificatesIn } from '../../../src/model/trusted.ts';
 import { chainsTo } from '../../../src/model/x509.ts';
-import type { Subject } from '../../../src/operations/run.ts';
+import type { Subject } from '../../../src/operations/run/run.ts';
 import type { IntentOf } from '../../../src/plan/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';

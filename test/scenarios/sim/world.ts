@@ -6,7 +6,7 @@ import { nodesOf } from '../../../src/desired/nodes.ts';
 import { noFiles } from '../../../src/desired/operator-files.ts';
 import type { Desired, Software } from '../../../src/desired/types.ts';
 import type { Encryptable } from '../../../src/model/encryptable.ts';
-import type { Subject } from '../../../src/operations/run.ts';
+import type { Subject } from '../../../src/operations/run/run.ts';
 import { createIssuer } from '../../../src/pki/issuer.ts';
 import { type Policy, standardPolicy } from '../../../src/plan/policy.ts';
 import type { Issuer } from '../../../src/ports/issuer.ts';

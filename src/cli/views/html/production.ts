@@ -1,6 +1,6 @@
 import { quorumOf } from '../../../model/quorum.ts';
-import type { Demand, ProductionReport } from '../../../operations/production.ts';
 import type { Layout } from '../../../operations/reports/layout.ts';
+import type { Demand, ProductionReport } from '../../../operations/status/production.ts';
 import { silence, titles } from '../human/production.ts';
 import { count } from '../human/text.ts';
 import { type Html, html } from './html.ts';

@@ -1,4 +1,4 @@
-import type { CertificatesReport, ListedCertificate } from '../../../operations/certificates.ts';
+import type { CertificatesReport, ListedCertificate } from '../../../operations/credentials/certificates.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';

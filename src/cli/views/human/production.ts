@@ -1,5 +1,5 @@
 import { list } from '../../../model/text.ts';
-import type { Demand, ProductionReport } from '../../../operations/production.ts';
+import type { Demand, ProductionReport } from '../../../operations/status/production.ts';
 import type { Style } from './style.ts';
 import { count, harmlessReport, wrap } from './text.ts';
 

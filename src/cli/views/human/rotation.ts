@@ -1,4 +1,4 @@
-import type { RotationReport } from '../../../operations/rotation-status.ts';
+import type { RotationReport } from '../../../operations/status/rotation-status.ts';
 import { list } from './text.ts';
 
 type RotationPass = NonNullable<RotationReport['rotation']>['pass'];

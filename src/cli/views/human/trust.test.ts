@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { KeelsonError } from '../../../model/errors.ts';
 import { hostId } from '../../../model/ids.ts';
-import type { ScannedHost } from '../../../operations/trust.ts';
+import type { ScannedHost } from '../../../operations/machines/trust.ts';
 import { plainStyle } from './style.ts';
 import { width } from './text.ts';
 import { hostKeyLines } from './trust.ts';

@@ -1,4 +1,4 @@
-import type { HostKeyScan, ScannedHost } from '../../../operations/trust.ts';
+import type { HostKeyScan, ScannedHost } from '../../../operations/machines/trust.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { harmless } from './text.ts';

@@ -7,7 +7,7 @@ import { serviceAddresses } from '../../../desired/service-addresses.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { ISSUED, kubeadmCertificates } from '../../../ports/commands/kubeadm.ts';
+import { ISSUED, kubeadmCertificates } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import type { ClusterKeyName } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';

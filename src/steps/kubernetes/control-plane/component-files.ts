@@ -5,7 +5,7 @@ import { paths } from '../../../desired/paths.ts';
 import type { FilesFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { makeDirectory, removePaths } from '../../../ports/commands/files.ts';
+import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
 import { manifestImage } from '../../../render/manifest.ts';
 import { factOf } from '../../../state/fact.ts';

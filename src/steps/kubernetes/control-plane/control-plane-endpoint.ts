@@ -4,7 +4,7 @@ import type { EndpointFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { ask } from '../../../ports/answer.ts';
-import { probeEndpoint } from '../../../ports/commands/load-balancer.ts';
+import { probeEndpoint } from '../../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeOf } from '../../../state/cluster-view.ts';
 import { endpointFault, endpointText, endpointWord, mayWake } from '../../../state/endpoint.ts';

@@ -1,8 +1,8 @@
 import { type Component, componentKubeconfigs, components } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { removePaths } from '../../../ports/commands/files.ts';
-import { kubeadmKubeconfigs } from '../../../ports/commands/kubeadm.ts';
+import { removePaths } from '../../../ports/commands/files/files.ts';
+import { kubeadmKubeconfigs } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../../ports/world.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';

@@ -4,7 +4,7 @@ import { lastWords } from '../../../diagnosis/last-words.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { tryArguments, tryServer } from '../../../ports/commands/other-version.ts';
+import { tryArguments, tryServer } from '../../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts } from '../../../render/manifest.ts';
 

@@ -10,7 +10,7 @@ import { finding } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { Secret } from '../../../model/secret.ts';
 import { ask } from '../../../ports/answer.ts';
-import { makeDirectory, readSecretFiles } from '../../../ports/commands/files.ts';
+import { makeDirectory, readSecretFiles } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, isThere } from '../../../state/fact.ts';

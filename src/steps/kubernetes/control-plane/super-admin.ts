@@ -1,4 +1,4 @@
-import { removePaths } from '../../../ports/commands/files.ts';
+import { removePaths } from '../../../ports/commands/files/files.ts';
 import { isMade } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';

@@ -7,7 +7,7 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
-import { makeDirectory } from '../../../ports/commands/files.ts';
+import { makeDirectory } from '../../../ports/commands/files/files.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';

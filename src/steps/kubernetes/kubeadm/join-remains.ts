@@ -1,7 +1,7 @@
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { removePaths } from '../../../ports/commands/files.ts';
+import { removePaths } from '../../../ports/commands/files/files.ts';
 import type { World } from '../../../ports/world.ts';
 import { factOf } from '../../../state/fact.ts';
 import { must } from '../../lib/must.ts';

@@ -2,7 +2,7 @@ import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { makeDirectory, removePaths } from '../../../ports/commands/files.ts';
+import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
 import { factOf } from '../../../state/fact.ts';
 import { fileChanges, folderChanges, needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';

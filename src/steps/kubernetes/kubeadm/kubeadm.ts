@@ -5,8 +5,13 @@ import { Secret } from '../../../model/secret.ts';
 import { plainText, withoutPasswords } from '../../../model/text.ts';
 import { ask } from '../../../ports/answer.ts';
 import type { WriteCommand } from '../../../ports/command.ts';
-import { type KubeadmVerb, kubeadm, kubeadmBeginJoin, kubeadmEndJoin } from '../../../ports/commands/kubeadm.ts';
-import { nodeWords } from '../../../ports/commands/node-words.ts';
+import {
+  type KubeadmVerb,
+  kubeadm,
+  kubeadmBeginJoin,
+  kubeadmEndJoin,
+} from '../../../ports/commands/kubeadm/kubeadm.ts';
+import { nodeWords } from '../../../ports/commands/node/node-words.ts';
 import type { World } from '../../../ports/world.ts';
 
 const KEPT = 16_000;

@@ -3,7 +3,7 @@ import { KUBELET } from '../../../desired/units.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
-import { useKubeletCertificate } from '../../../ports/commands/kubeadm.ts';
+import { useKubeletCertificate } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { isMade } from '../../../state/cluster-complete.ts';

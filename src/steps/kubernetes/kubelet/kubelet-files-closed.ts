@@ -2,7 +2,7 @@ import { packagedKubeletUnits } from '../../../desired/hardening.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { closeFile } from '../../../ports/commands/files.ts';
+import { closeFile } from '../../../ports/commands/files/files.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
 import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';

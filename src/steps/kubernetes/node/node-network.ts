@@ -4,7 +4,7 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { ask, ifTold } from '../../../ports/answer.ts';
-import { reachProblem, serviceReach } from '../../../ports/commands/service-reach.ts';
+import { reachProblem, serviceReach } from '../../../ports/commands/node/service-reach.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { isNetworkSeen, networkSeenOn } from '../../../state/network-seen.ts';

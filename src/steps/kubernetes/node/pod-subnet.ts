@@ -1,4 +1,4 @@
-import { leaveFormerSubnet } from '../../../ports/commands/pod-subnet.ts';
+import { leaveFormerSubnet } from '../../../ports/commands/node/pod-subnet.ts';
 import { formerSubnet, subnetOf } from '../../../state/pod-subnet.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';

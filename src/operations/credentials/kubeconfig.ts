@@ -1,0 +1,229 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ClusterConfig } from '../../config/schema.ts';
+import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
+import { nodesOf } from '../../desired/nodes.ts';
+import { endpointRefuses } from '../../kube/endpoint-refuses.ts';
+import {
+  type KubeconfigEntry,
+  type KubeconfigFile,
+  type KubectlLogin,
+  mergeKubeconfig,
+  printKubeconfig,
+  writeKubeconfig,
+} from '../../kube/kubeconfig.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { parseCertificate } from '../../model/x509.ts';
+import { createIssuer } from '../../pki/issuer.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { Issuer } from '../../ports/issuer.ts';
+import type { Vault } from '../../ports/vault.ts';
+import { locate, type OpenOptions } from '../open/context.ts';
+import { systemClock } from '../open/local.ts';
+import { fileToReplace, homeFolder } from '../open/paths.ts';
+import { openVault } from '../open/ports.ts';
+import { validitySeconds } from './validity.ts';
+
+export interface KubeconfigRequest {
+  /** The user's name; by default kubernetes-admin. */
+  user?: string;
+  /** Whether to write a kubeconfig that all users can share. It has no secret, because kubectl logs in through the company's OIDC provider. */
+  login?: boolean;
+  /** Whether the user bypasses RBAC, for emergencies in which the RBAC roles themselves are broken. */
+  superAdmin: boolean;
+  /** The certificate's validity, as a Go duration. By default `spec.pki.leafValidity`, or one day for a super-admin. */
+  validity?: string;
+  /** If set, keelson asks the cluster's endpoint afterwards, and calls this if it refuses the vault's CA. An unreachable endpoint is ignored. */
+  warn?: (text: string) => void;
+  to:
+    | { is: 'output'; write: (text: string) => void }
+    /** Writes a separate file, by default CLUSTER.kubeconfig in the working directory. */
+    | { is: 'file'; path?: string }
+    /** Merges the new entries into kubectl's own files. {@link kubectlFiles} returns their `paths`. */
+    | { is: 'merge'; paths: readonly string[]; use: boolean };
+}
+
+/** Describes the new kubeconfig. The report does not contain the private key. */
+export interface KubeconfigReport {
+  /** The path of the written file; null if the kubeconfig was written to standard output. */
+  file: string | null;
+  /** The file's permissions in octal digits; null without a file. A merge keeps the permissions of an existing file. */
+  mode: string | null;
+  cluster: string;
+  user: string;
+  groups: readonly string[];
+  context: string;
+  /** Whether the new context is the current context. After a merge, this takes into account all files that kubectl reads. */
+  current: boolean;
+  server: string;
+  /** The expiry time of the user's certificate, in ISO 8601. For a kubeconfig without a client certificate, this is the expiry time of the cluster's CA. */
+  expiresAt: string;
+}
+
+export interface KubeconfigSources {
+  config: ClusterConfig;
+  vault: Pick<Vault, 'clusterKey'>;
+  issuer: Pick<Issuer, 'issue'>;
+  clock: Clock;
+}
+
+/** Opens the configuration and the vault that `options` names, and calls {@link makeKubeconfig}. */
+export async function openKubeconfig(options: OpenOptions, request: KubeconfigRequest): Promise<KubeconfigReport> {
+  const located = await locate(options);
+  const clock = systemClock;
+  const sources = { config: located.config, vault: openVault(located), issuer: createIssuer({ clock }), clock };
+  const report = await makeKubeconfig(sources, request);
+  // The kubeconfig is written, so a failure of this check must not fail the command.
+  if (request.warn !== undefined && (await refusesVault(report.server, sources).catch(() => false)))
+    request.warn(
+      `Warning: ${report.server} refuses certificates of this vault’s Kubernetes CA, so this kubeconfig will not work. The vault may be an old copy: run keelson status.`,
+    );
+  return report;
+}
+
+/** Whether the API server refuses the vault's Kubernetes CA. Asks with a short-lived certificate that has no permissions. */
+async function refusesVault(server: string, { config, vault, issuer }: KubeconfigSources): Promise<boolean> {
+  const ca = await vault.clusterKey('kubernetes-ca');
+  const { algorithm } = config.spec.pki;
+  const client = await issuer.issue(
+    { commonName: 'keelson:probe', ekus: ['clientAuth'], dns: [], ips: [], algorithm, validitySeconds: 3_600 },
+    { certificate: ca.public, key: ca.key },
+  );
+  return endpointRefuses(server, client);
+}
+
+/** The group of kubeadm's admin.conf. RBAC binds this group to cluster-admin, and the binding can be removed. */
+const ADMINS = 'kubeadm:cluster-admins';
+/** The API server allows this group everything without checking RBAC. */
+const MASTERS = 'system:masters';
+const SUPER_ADMIN_VALIDITY = '24h';
+
+/** Issues a client certificate from the vault's Kubernetes CA and writes a kubeconfig with it. Connects to no machine. */
+export async function makeKubeconfig(
+  { config, vault, issuer, clock }: KubeconfigSources,
+  request: KubeconfigRequest,
+): Promise<KubeconfigReport> {
+  if (!nodesOf(config).some((node) => node.role === 'control-plane'))
+    throw new KeelsonError('usage', 'cluster.yaml lists no control plane: etcd alone has no kubeconfig', {
+      action: 'Use this command for a cluster with control planes.',
+    });
+  const { superAdmin, to } = request;
+  const ca = await vault.clusterKey('kubernetes-ca');
+  const cluster = config.metadata.name;
+  const place = { cluster, server: `https://${controlPlaneEndpoint(config)}`, ca: ca.public };
+  if (request.login === true) {
+    const entry = { ...place, context: cluster, user: { is: 'login' as const, login: loginOf(config, request) } };
+    const expiresAt = parseCertificate(ca.public).notAfter;
+    return { ...(await written(entry, to)), user: 'login', groups: [], expiresAt };
+  }
+  const user = userOf(request);
+  const groups = groupsOf(config, request);
+  const { algorithm, leafValidity } = config.spec.pki;
+  const authority = { name: 'the Kubernetes CA', certificate: ca.public };
+  const usual = superAdmin ? SUPER_ADMIN_VALIDITY : leafValidity;
+  const seconds = validitySeconds(request.validity, usual, authority, clock);
+  const pair = await issuer.issue(
+    {
+      commonName: user,
+      organizations: groups,
+      ekus: ['clientAuth'],
+      dns: [],
+      ips: [],
+      algorithm,
+      validitySeconds: seconds,
+    },
+    { certificate: ca.public, key: ca.key },
+  );
+  const entry: KubeconfigEntry = { ...place, context: `${user}@${cluster}`, user: { is: 'certificate', ...pair } };
+  return {
+    ...(await written(entry, to)),
+    user,
+    groups,
+    expiresAt: parseCertificate(pair.certificate).notAfter,
+  };
+}
+
+async function written(
+  entry: KubeconfigEntry,
+  to: KubeconfigRequest['to'],
+): Promise<Omit<KubeconfigReport, 'user' | 'groups' | 'expiresAt'>> {
+  const { file, current } = await put(entry, to);
+  const { cluster, context, server } = entry;
+  const mode = file === null ? null : ((await stat(file)).mode & 0o777).toString(8);
+  return { file, mode, cluster, context, current, server };
+}
+
+function loginOf({ spec }: ClusterConfig, { user, validity, superAdmin }: KubeconfigRequest): KubectlLogin {
+  if (user !== undefined || validity !== undefined || superAdmin)
+    throw new KeelsonError('usage', '--login writes one file for everybody, without a certificate', {
+      action: 'Leave out --user, --validity and --super-admin.',
+    });
+  const login = spec.access?.login;
+  if (login === undefined)
+    throw new KeelsonError('usage', 'cluster.yaml names no login', {
+      action: 'Add spec.access.login with its issuer and client, and run keelson apply.',
+    });
+  const { issuer, client, scopes = ['email'] } = login;
+  return { issuer, client, scopes };
+}
+
+/**
+ * Returns the groups for the user's certificate. If cluster.yaml defines access permissions, a named user gets no groups, and has only the permissions listed there. So
+ * removing the user from cluster.yaml revokes the permissions, although the certificate cannot be revoked.
+ */
+function groupsOf({ spec }: ClusterConfig, { user, superAdmin }: KubeconfigRequest): readonly string[] {
+  if (superAdmin) return [MASTERS];
+  const { access, namespaces } = spec;
+  if (user === undefined || (access === undefined && namespaces === undefined)) return [ADMINS];
+  const places = [access ?? {}, ...(namespaces ?? [])];
+  const names = new Set(
+    places.flatMap(({ admins = [], editors = [], viewers = [] }) => [...admins, ...editors, ...viewers]),
+  );
+  if (names.has(user)) return [];
+  throw new KeelsonError('usage', `cluster.yaml does not say what ${user} may do`, {
+    action: 'Add the name to spec.access or to a namespace, run keelson apply, and then this command again.',
+  });
+}
+
+async function put(
+  entry: KubeconfigEntry,
+  to: KubeconfigRequest['to'],
+): Promise<{ file: string | null; current: boolean }> {
+  if (to.is === 'output') {
+    printKubeconfig(entry, to.write);
+    return { file: null, current: true };
+  }
+  if (to.is === 'merge') {
+    const { file, isCurrent } = await mergeKubeconfig(await replaceable(to.paths), entry, to.use);
+    return { file, current: isCurrent };
+  }
+  // The shared login kubeconfig has a different default name, so that it and the administrator's kubeconfig do not overwrite each other.
+  const file = to.path ?? `${entry.cluster}${entry.user.is === 'login' ? '-login' : ''}.kubeconfig`;
+  await writeKubeconfig({ path: file, target: await fileToReplace(file) }, entry);
+  return { file, current: true };
+}
+
+/** Returns the user's name. Refuses the names of Kubernetes' own components, because the user would get their permissions. */
+function userOf({ user, superAdmin }: KubeconfigRequest): string {
+  if (superAdmin && user !== undefined)
+    throw new KeelsonError('usage', '--super-admin has a name of its own', { action: 'Leave out --user.' });
+  const name = user ?? (superAdmin ? 'kubernetes-super-admin' : 'kubernetes-admin');
+  if (/^[A-Za-z0-9](?:[A-Za-z0-9._@-]{0,62}[A-Za-z0-9])?$/.test(name)) return name;
+  throw new KeelsonError('usage', `--user ${JSON.stringify(name)} is not a valid name for a person`, {
+    action: 'Use up to 64 letters and digits, with . _ @ - only between them.',
+  });
+}
+
+/** Returns the kubeconfig files that can be replaced. Devices such as /dev/null are skipped. Rejects if no path is left. */
+async function replaceable(paths: readonly string[]): Promise<KubeconfigFile[]> {
+  const found = await Promise.allSettled(paths.map(async (path) => ({ path, target: await fileToReplace(path) })));
+  const files = found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  if (files.length > 0) return files;
+  throw found.find((one) => one.status === 'rejected')?.reason;
+}
+
+/** Returns the files that kubectl reads, in order of precedence: the files in KUBECONFIG, or the one in the home directory. */
+export function kubectlFiles(env: Readonly<Record<string, string | undefined>>): readonly string[] {
+  const named = new Set((env.KUBECONFIG ?? '').split(':').filter((path) => path !== ''));
+  return named.size > 0 ? [...named] : [join(homeFolder(), '.kube', 'config')];
+}

@@ -1,0 +1,53 @@
+import { loginsOf, passwordName } from '../../desired/registries.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Secret } from '../../model/secret.ts';
+import { makeVault } from '../../steps/lib/make-vault.ts';
+import { locate, type OpenOptions } from '../open/context.ts';
+import { systemClock, systemRandom } from '../open/local.ts';
+import { openVault } from '../open/ports.ts';
+
+export interface LoginRequest {
+  /** The registry or proxy host, as written in cluster.yaml. By default, all hosts whose password is not in the vault. */
+  host?: string;
+  ask: (login: { host: string; user: string }) => Promise<Secret>;
+  note: (text: string) => void;
+}
+
+export interface LoginReport {
+  /** All accounts that cluster.yaml names. */
+  accounts: readonly { host: string; user: string }[];
+  /** The accounts whose passwords were stored in the vault. */
+  stored: readonly { host: string; user: string }[];
+}
+
+/** Stores passwords for registries and the proxy in the vault, and creates the vault if it does not exist yet. Connects to no machine. */
+export async function storeLogins(options: OpenOptions, { host, ask, note }: LoginRequest): Promise<LoginReport> {
+  const located = await locate(options);
+  const { config } = located;
+  const logins = loginsOf(config.spec);
+  if (host !== undefined && !logins.some((login) => login.host === host)) {
+    const known = logins.map((login) => login.host);
+    throw new KeelsonError('usage', `cluster.yaml names no account at ${host}`, {
+      action: known.length === 0 ? 'Add a user to its entry in spec.registries first.' : `Name ${known.join(' or ')}.`,
+    });
+  }
+  const vault = openVault(located);
+  const isNew = (await vault.read()).is === 'absent';
+  const known = isNew ? new Map() : await vault.backupAccess();
+  const wanted = logins.filter((login) =>
+    host === undefined ? !known.has(passwordName(login.host)) : login.host === host,
+  );
+  const stored: { host: string; user: string }[] = [];
+  for (const login of wanted) {
+    const password = await ask(login);
+    if (!password.isOneLine())
+      throw new KeelsonError('usage', `this is not a password for ${login.host}: a password must be one line of text`, {
+        action: 'Run the same command again. Nothing was stored.',
+      });
+    if (isNew && stored.length === 0)
+      await makeVault({ vault, random: systemRandom, clock: systemClock, note }, config.metadata.name);
+    await vault.storeBackupAccess(passwordName(login.host), password);
+    stored.push(login);
+  }
+  return { accounts: logins, stored };
+}

@@ -1,0 +1,24 @@
+import { goDurationSeconds, parseGoDuration } from '../../config/fields/duration.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { parseCertificate } from '../../model/x509.ts';
+import type { Clock } from '../../ports/clock.ts';
+
+/** Returns the validity for a new certificate in seconds, from `--validity` or else from `fallback`. The certificate must not outlive its CA. */
+export function validitySeconds(
+  given: string | undefined,
+  fallback: string,
+  ca: { name: string; certificate: string },
+  clock: Clock,
+): number {
+  const text = given ?? fallback;
+  const seconds = given === undefined ? goDurationSeconds(text) : Math.floor(parseGoDuration(text) ?? 0);
+  if (seconds < 60)
+    throw new KeelsonError('usage', `--validity ${text} is not a duration of at least a minute, such as 24h`, {
+      action: 'Write it like 30m, 24h or 8760h.',
+    });
+  const { notAfter } = parseCertificate(ca.certificate);
+  if (clock.now().getTime() + seconds * 1000 <= Date.parse(notAfter)) return seconds;
+  throw new KeelsonError('usage', `${ca.name} expires on ${notAfter}, before the end of ${text}`, {
+    action: 'Give a shorter --validity.',
+  });
+}

@@ -1,0 +1,57 @@
+import { drainFindings } from '../../checks/drain/index.ts';
+import type { Ports } from '../../engine/types.ts';
+import type { View } from '../../facts/types.ts';
+import { gatherWorkloads } from '../../facts/upgrade/gather.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { type HostId, hostId } from '../../model/ids.ts';
+import { awayWorkers } from '../../plan/away.ts';
+import type { Intent, PlannedStep } from '../../plan/types.ts';
+import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { isClosed, LEAVING } from '../../state/cordoned.ts';
+import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
+import { movingNode } from '../../steps/reboot/leave-machine.ts';
+import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
+import type { MadePlan } from '../run/run.ts';
+
+/** Runs the checks for the drains of a reboot, and of nodes that leave. The checks of an upgrade include its own drains. */
+export async function findBeforeDrains(
+  { result, view }: MadePlan,
+  { kube }: Pick<Ports, 'kube'>,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  if (!result.ok) return [];
+  const drainedBy = ({ kind, on, risk, params }: PlannedStep): readonly (readonly [string, HostId])[] => {
+    const node = kind === machineRebooted.kind && risk !== 'safe' ? movingNode(view, on) : undefined;
+    if (node !== undefined) return [[node.name, on]];
+    const { host = '', machine } = params as { host?: string; machine?: string };
+    return kind === nodeDrain.kind && machine !== 'away' ? [[host, hostId(host)]] : [];
+  };
+  const nodes = new Map(result.plan.steps.flatMap(drainedBy));
+  if (nodes.size === 0) return [];
+  const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : 'removal';
+  const hasBegun = view.desired.nodes.some(({ host }) => isClosed(view, host));
+  const found = drainFindings({ view, purpose, nodes, hasBegun }, await gatherWorkloads(view, kube, signal));
+  return purpose === 'reboot' ? [...lostWhileDrained(view, result.plan.intent), ...found] : found;
+}
+
+/**
+ * Finds unreachable workers that keelson has cordoned, such as one that has not come back from the reboot in its upgrade.
+ * The finding names no host, so that it holds all nodes: the next one would probably not come back either.
+ */
+export function lostWhileDrained(view: View, intent: Intent): readonly Finding[] {
+  const { held = [] } = 'held' in intent ? intent : {};
+  const isCordoned = (on: HostId): boolean =>
+    nodeFactOf(view, nodeOf(view, on).name)?.annotations[LEAVING] !== undefined;
+  return awayWorkers(view, intent)
+    .filter((on) => !held.includes(on) && isCordoned(on))
+    .map((on) =>
+      finding(
+        'upgrade.not-ready',
+        'error',
+        `${on} has become unreachable while it was drained, so no other node is drained`,
+        {
+          action: `Bring ${on} back, and run the same command again. To continue without it, add --except ${on}.`,
+        },
+      ),
+    );
+}

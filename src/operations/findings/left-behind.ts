@@ -1,0 +1,115 @@
+import { plural } from '../../checks/text.ts';
+import { rotates } from '../../desired/key-rotation.ts';
+import { paths } from '../../desired/paths.ts';
+import { CLUSTER_INFO, runningPods, TRUSTED_SINCE } from '../../facts/kube-trust.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { list } from '../../model/text.ts';
+import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
+import { listFacts } from '../../ports/kube-list.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+
+const MOST_NAMED = 10;
+
+/**
+ * Finds what a later pass of a rotation of Kubernetes' keys may break, and keelson does not manage: pods that run since before the new CA was published,
+ * tokens of the old key, nodes that cluster.yaml does not list, and extension API servers. Call it when the present pass is complete.
+ */
+export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
+  const { desired } = view;
+  const { keyRotation } = desired;
+  const cluster = clusterOf(view);
+  if (keyRotation === undefined || keyRotation.back === true || keyRotation.pass === 'drop' || cluster === null)
+    return [];
+  // As long as the old CA cross-signs the new one, pods go on that trust only the old CA.
+  const breaksPods =
+    rotates(desired, 'kubernetes-ca') && (keyRotation.pass === 'issue' || keyRotation.cross === undefined);
+  const call = { on: cluster.through, signal };
+  const hasTokens = rotates(desired, 'service-account') && keyRotation.pass === 'issue';
+  const running = breaksPods || hasTokens ? await runningPods(kube, call) : [];
+  const since = breaksPods ? await publishedAt(kube, call, keyRotation.begunAt) : 0;
+  const pods = running?.filter(({ hasCa, startedAt }) => hasCa && startedAt < since).map(({ name }) => name) ?? null;
+  const signsSince = passBeganAt(view);
+  const holders = (hasTokens ? (running ?? []) : []).filter(
+    ({ name, hasToken, startedAt }) => hasToken && startedAt < signsSince && !pods?.includes(name),
+  );
+  const secrets = (cluster.trust?.oldTokens ?? []).map(({ namespace, name }) => `${namespace}/${name}`);
+  const found: Finding[] = [];
+  if (pods === null || pods.length > 0) {
+    const which =
+      pods === null
+        ? 'some pods (the API server does not list them)'
+        : `${plural(pods.length, 'pod')} (${list(pods, MOST_NAMED)})`;
+    found.push(finding('rotate.old-pods', 'warning', `${which} may trust only the old Kubernetes CA`));
+  }
+  if (secrets.length > 0)
+    found.push(
+      finding(
+        'rotate.old-tokens',
+        'warning',
+        `the last pass replaces the token in ${plural(secrets.length, 'Secret')}: ${list(secrets, MOST_NAMED)}`,
+      ),
+    );
+  const unlisted = [...cluster.nodes.keys()].filter((name) => !desired.nodes.some((node) => node.name === name));
+  const extensions = keyRotation.pass === 'issue' ? await failingExtensions(kube, call) : [];
+  return [
+    ...found,
+    ...oldClients(
+      holders.map(({ name }) => name),
+      'these pods have started with a token of the old key',
+      'Most programs read their token again. Restart those that read it once, or that copy it.',
+    ),
+    ...oldClients(
+      rotates(desired, 'kubernetes-ca') ? unlisted : [],
+      'cluster.yaml does not list these nodes, and the new CA cuts their kubelets off',
+      'Add their machines to cluster.yaml, and run keelson apply. Or drain and delete these nodes.',
+    ),
+    ...oldClients(
+      extensions,
+      'these extension API servers do not answer the API servers, perhaps because of the new keys',
+      'Restart their pods, until kubectl get apiservices shows them as available.',
+    ),
+  ];
+}
+
+function oldClients(names: readonly string[], what: string, action: string): readonly Finding[] {
+  return names.length === 0
+    ? []
+    : [finding('rotate.old-clients', 'warning', `${what}: ${list(names, MOST_NAMED)}`, { action })];
+}
+
+/** Returns the time from which new pods trust both CAs. */
+async function publishedAt(kube: KubeApi, call: KubeCall, begunAt: string): Promise<number> {
+  const info = await kube.get(call, CLUSTER_INFO);
+  const published = (info.is === 'ok' ? info.object.metadata.annotations?.[TRUSTED_SINCE] : undefined) ?? '';
+  return Date.parse(published > begunAt ? published : begunAt) - 1000;
+}
+
+/** Returns when the present pass reached the last control plane. */
+function passBeganAt({ desired, facts }: View): number {
+  const times = [...desired.controlPlanes.keys()].map((on) => {
+    const files = facts.hosts.get(on)?.files;
+    const mark = files?.is === 'known' ? files.value.at.get(paths.keyRotation) : undefined;
+    return mark?.is === 'file' ? mark.mtime * 1000 : 0;
+  });
+  return Math.max(...times);
+}
+
+/** API servers call each extension with the front proxy's present certificate, and publish the result. */
+async function failingExtensions(kube: KubeApi, call: KubeCall): Promise<readonly string[]> {
+  const listed = await listFacts(
+    kube,
+    call,
+    { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService' },
+    {},
+    (service) => {
+      const { conditions = [] } = (service.status ?? {}) as {
+        conditions?: readonly { type: string; status: string }[];
+      };
+      return conditions.some(({ type, status }) => type === 'Available' && status === 'False')
+        ? [service.metadata.name]
+        : [];
+    },
+  );
+  return listed.is === 'ok' ? listed.objects : [];
+}

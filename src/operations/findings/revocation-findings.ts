@@ -1,0 +1,36 @@
+import { gatherGrants } from '../../facts/live-grants.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { bindingText, type Grant, grantedBy, subjectText } from '../../model/rbac.ts';
+import { said } from '../../model/text.ts';
+import type { KubeApi } from '../../ports/kube-api.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { holdersText, revokedGrants } from '../../state/revoked-rights.ts';
+
+export function rightsKept(grants: readonly Grant[]): Finding {
+  const message = `rights that cluster.yaml no longer gives are still in effect for ${holdersText(grants)}`;
+  return finding('plan.rights-kept', 'warning', message);
+}
+
+/** Lists the other bindings of each subject that loses permissions. Asks the API only if there is such a subject. */
+export async function findOtherBindings(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
+  const cluster = clusterOf(view);
+  const losing = new Set(revokedGrants(view).map(subjectText));
+  if (cluster === null || losing.size === 0) return [];
+  const grants = await gatherGrants(kube, { on: cluster.through, signal });
+  if (grants === null) {
+    const message =
+      'the API server did not list the role bindings, so keelson cannot tell which other permissions stay';
+    return [finding('check.unknown', 'warning', message, { action: 'Run keelson plan again.' })];
+  }
+  const isOwn = grantedBy([...cluster.rights.values()]);
+  const others = grants.filter((grant) => losing.has(subjectText(grant)) && !isOwn(grant));
+  return [...Map.groupBy(others, subjectText)].map(([subject, own]) => {
+    const bindings = own.map((grant) => said(`${bindingText(grant)} (${grant.role.name})`)).join(', ');
+    return finding(
+      'plan.other-bindings',
+      'warning',
+      `${said(subject)} keeps the permissions of other bindings: ${bindings}`,
+    );
+  });
+}

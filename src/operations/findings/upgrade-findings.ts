@@ -1,0 +1,138 @@
+import { upgradeFindings } from '../../checks/upgrade/index.ts';
+import type { Ports } from '../../engine/types.ts';
+import type { View } from '../../facts/types.ts';
+import { gatherUpgrade } from '../../facts/upgrade/gather.ts';
+import type { ErrorCode } from '../../model/codes.ts';
+import type { Finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { isSameMinor } from '../../model/version.ts';
+import { plannedView, withoutAway } from '../../plan/away.ts';
+import { heldIn, stayingBehind } from '../../plan/held.ts';
+import { isOfUpgrade } from '../../plan/later.ts';
+import { plan as planner } from '../../plan/planner.ts';
+import { type Policy, standardPolicy } from '../../plan/policy.ts';
+import type { Intent, PlanResult } from '../../plan/types.ts';
+import { isBroken } from '../../state/components-at-work.ts';
+import { configuredEtcd, replayObstacle } from '../../state/etcd-change.ts';
+import { isDrained, type VersionChange, versionChangeOf, versionsOfServers } from '../../state/upgrade.ts';
+import { workersChangeOf } from '../../state/workers-behind.ts';
+import type { MadePlan } from '../run/run.ts';
+import { lostWhileDrained } from './drain-findings.ts';
+
+type Asked = Pick<Ports, 'machines' | 'kube' | 'clock'>;
+
+const OF_DRAINS: ReadonlySet<ErrorCode> = new Set(['drain.alone', 'drain.budget', 'upgrade.webhook']);
+
+/** The plan that `apply` runs, and the findings of the checks before an upgrade. An error refuses the plan. */
+export interface CheckedPlan {
+  result: PlanResult;
+  found: readonly Finding[];
+}
+
+/**
+ * Runs the checks before a Kubernetes upgrade. Once a control plane has changed, an error that concerns only some nodes
+ * does not refuse the plan while other work is left: the plan holds these nodes, and the plan after it is refused.
+ */
+export async function checkUpgrade(
+  made: MadePlan,
+  intent: Intent,
+  ports: Asked,
+  signal: AbortSignal,
+  policy: Policy = standardPolicy,
+): Promise<CheckedPlan> {
+  const { result, view } = made;
+  const found = intent.kind === 'apply' ? await runChecks(made, intent, ports, signal) : [];
+  const blocked = blockedBy(errorsIn(found), view);
+  if (!result.ok || blocked === null) return { result, found };
+  const { basis } = result.plan;
+  const unchecked = plannedView(view, intent).desired.away.map(({ id }) => id);
+  const held = [...new Set([...heldIn(view, intent), ...blocked, ...unchecked])];
+  const rest = planner(view, { kind: 'apply', held }, policy, basis.config, basis.at).result;
+  if (!rest.ok || rest.plan.steps.length === 0) return { result, found };
+  const later = { when: 'the rest is done, to check the upgrade again', hosts: blocked };
+  return {
+    result: { ...result, plan: { ...rest.plan, later } },
+    found: found.map((one) => (one.severity === 'error' ? { ...one, severity: 'warning' } : one)),
+  };
+}
+
+/** Returns the findings of {@link checkUpgrade} for an `apply` that holds no node. */
+export async function findBeforeUpgrade(
+  made: MadePlan,
+  ports: Asked,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  return (await checkUpgrade(made, { kind: 'apply' }, ports, signal)).found;
+}
+
+/**
+ * Queries no machine if the plan upgrades nothing, and no worker that it leaves behind. The checks also run for a
+ * refused plan, unless the new version itself was refused.
+ */
+async function runChecks(
+  { result, view: all }: MadePlan,
+  intent: Intent,
+  ports: Asked,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const isMeant = result.ok
+    ? result.plan.steps.some(isOfUpgrade)
+    : !result.refusals.some(({ code }) => code === 'change.kubernetes-version');
+  if (!isMeant) return [];
+  const staying = stayingBehind(all, intent);
+  const workers = staying.filter((on) => !all.desired.controlPlanes.has(on));
+  const view = withoutAway(plannedView(all, intent), workers);
+  const change = versionChangeOf(view) ?? workersChangeOf(view);
+  if (change === null) return [];
+  const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
+  const drains = view.desired.nodes.some(({ host }) => isDrained(view, host, change.to));
+  const members = view.desired.members.map(({ host }) => host);
+  const logs = members.filter((on) => replayObstacle(view, on, configuredEtcd(view)) !== null);
+  const changed = { drains, logs, apis: versionChangeOf(view) !== null && !isSameMinor(change.from, change.to) };
+  const facts = await gatherUpgrade(view, { hosts, kube: ports.kube, clock: ports.clock }, changed, signal);
+  // A machine that has a refusal is not reported as unhealthy too.
+  const refused = result.ok ? [] : result.refusals.map(({ host }) => host);
+  const found = upgradeFindings({ view, change, facts, now: ports.clock.now().getTime() }).filter(({ code, host }) => {
+    if (host === undefined) return true;
+    return code === 'upgrade.unhealthy' ? !refused.includes(host) : !(OF_DRAINS.has(code) && staying.includes(host));
+  });
+  return [...(versionChangeOf(all) === null ? lostWhileDrained(all, intent) : []), ...found];
+}
+
+/** Returns the nodes that these errors keep from their upgrade; null if there is no error, or the errors stop everything. */
+function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | null {
+  if (errors.length === 0) return null;
+  const change = versionChangeOf(view);
+  if (change !== null && !hasChangedServer(view, change)) return null;
+  const { nodes, controlPlanes, config } = view.desired;
+  const workers = nodes.filter(({ role }) => role === 'worker').map(({ host }) => host);
+  const drained = nodes.map(({ host }) => host).filter((on) => isDrained(view, on, config.spec.kubernetesVersion));
+  const blocked = new Set<HostId>();
+  for (const { code, host } of errors) {
+    if (host !== undefined && (OF_DRAINS.has(code) || workers.includes(host))) blocked.add(host);
+    else if (OF_DRAINS.has(code) || change === null)
+      for (const on of change === null ? workers : drained) blocked.add(on);
+    else return null;
+  }
+  // Only the rest of its upgrade repairs a control plane that does not work.
+  return [...blocked].filter((on) => !controlPlanes.has(on) || !isBroken(view, on));
+}
+
+function hasChangedServer(view: View, { from }: VersionChange): boolean {
+  return versionsOfServers(view).some((version) => version !== from);
+}
+
+/** Returns the findings that block the upgrade. */
+export function errorsIn(found: readonly Finding[]): readonly Finding[] {
+  return found.filter(({ severity }) => severity === 'error');
+}
+
+/**
+ * Adds the upgrade findings to a plan result. Warnings are always added. Errors are added only to a refused plan: for a valid plan, `apply` gets them from
+ * `unfit`.
+ */
+export function withFindings(result: PlanResult, found: readonly Finding[]): PlanResult {
+  const errors = errorsIn(found);
+  const warnings = [...result.warnings, ...found.filter((one) => !errors.includes(one))];
+  return result.ok ? { ...result, warnings } : { ...result, refusals: [...result.refusals, ...errors], warnings };
+}

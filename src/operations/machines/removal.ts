@@ -1,0 +1,36 @@
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { Plan } from '../../plan/types.ts';
+import type { PlanReport } from '../reports/plan-report.ts';
+
+/** Returns the machines that the plan removes from the cluster, but that the user has not named. Throws when the user has named a machine that stays. */
+export function unnamedRemovals(
+  { leaving = [] }: Plan,
+  { hosts }: Pick<PlanReport, 'hosts'>,
+  named: readonly string[],
+): HostId[] {
+  const stays = named.filter(
+    (name) => hosts.some(({ host }) => host === name) && !leaving.some(({ host }) => host === name),
+  );
+  if (stays.length > 0) {
+    throw new KeelsonError('usage', `--remove ${stays.join(', ')}: cluster.yaml lists it`, {
+      action: 'First remove the machine from spec.hosts in cluster.yaml. --remove only confirms this.',
+    });
+  }
+  return leaving.map(({ host }) => host).filter((host) => !named.includes(host));
+}
+
+/**
+ * Throws `leave.unnamed` if the removal of a machine needs `--remove NAME`. `--yes` alone is enough to remove one machine. If several machines leave, or if
+ * `--remove` is used at all, every leaving machine must be named. So a mistyped name cannot confirm the removal of another machine. Unknown names in `named`
+ * are allowed, because those machines may have left already.
+ */
+export function refuseUnnamed({ leaving = [] }: Plan, unnamed: readonly HostId[], named: readonly string[]): void {
+  if (unnamed.length === 0 || (leaving.length < 2 && named.length === 0)) return;
+  const flags = leaving.map(({ host }) => `--remove ${host}`).join(' ');
+  throw new KeelsonError(
+    'leave.unnamed',
+    `the plan removes ${leaving.map(({ host }) => host).join(', ')} from the cluster, but --remove does not name ${unnamed.join(', ')}`,
+    { action: `If this is right, add ${flags}. Nothing was changed.` },
+  );
+}

@@ -1,0 +1,105 @@
+import type { ClusterConfig } from '../../config/schema.ts';
+import { readKnownHosts, recordHostKeys } from '../../host/known-hosts.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Inventory, InventoryHost, Vault } from '../../ports/vault.ts';
+import { locate, type OpenOptions } from '../open/context.ts';
+
+/**
+ * Returns those of `names` that are in the inventory, and that new machines can therefore replace. Other names only need a new host key. Rejects if a machine
+ * cannot be replaced. Records nothing.
+ */
+export async function replaceable(options: OpenOptions, names: readonly string[]): Promise<readonly string[]> {
+  if (names.length === 0) return [];
+  const { vault } = await opened(options);
+  const inventory = await inventoryOf(vault);
+  const known = names.filter((name) => inventory?.hosts.some((host) => host.name === name));
+  if (inventory !== undefined && known.length > 0) mayGo(inventory, known);
+  return known;
+}
+
+/** Removes the host keys of all machines from the vault, because other machines have replaced them. */
+export async function forgetMachines(options: OpenOptions): Promise<void> {
+  const { config, vault } = await opened(options);
+  await vault.forgetHostKeys(config.spec.hosts.map(({ address }) => address));
+}
+
+/**
+ * Calls {@link forgetMachines}, and then `trust`. If that fails before it has recorded a key, the old keys are put back, so
+ * that the next command also notices the new machines.
+ */
+export async function withMachinesForgotten<T>(options: OpenOptions, trust: () => Promise<T>): Promise<T> {
+  const { knownHostsFile } = await locate(options);
+  const before = await readKnownHosts(knownHostsFile);
+  await forgetMachines(options);
+  const left = await readKnownHosts(knownHostsFile);
+  try {
+    return await trust();
+  } catch (error) {
+    const kept = new Set(left.split('\n'));
+    const removed = before.split('\n').filter((line) => !kept.has(line));
+    if (removed.length > 0 && (await readKnownHosts(knownHostsFile)) === left)
+      await recordHostKeys(knownHostsFile, removed);
+    throw error;
+  }
+}
+
+/** Records in the vault that the machines with these names are permanently lost, and that other machines replace them. */
+export async function recordReplacements(options: OpenOptions, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return;
+  const { vault } = await opened(options);
+  await record(vault, names, true);
+}
+
+/**
+ * Cancels the recorded replacement of these machines, because the user has trusted their current host keys. Returns the names of the machines that were
+ * affected.
+ */
+export async function keepMachines(options: OpenOptions, names: readonly string[]): Promise<readonly string[]> {
+  const [{ vaultFolder }, { readInventory }] = await Promise.all([locate(options), import('../../vault/inventory.ts')]);
+  const { hosts = [] } = (await readInventory(vaultFolder)) ?? {};
+  const kept = hosts.filter(({ name, replaced }) => replaced === true && names.includes(name)).map(({ name }) => name);
+  if (kept.length === 0) return kept;
+  const { vault } = await opened(options);
+  await record(vault, kept, false);
+  return kept;
+}
+
+async function record(vault: Vault, names: readonly string[], replaced: boolean): Promise<void> {
+  const inventory = await inventoryOf(vault);
+  if (inventory === undefined) return;
+  const hosts = inventory.hosts.map((host): InventoryHost => {
+    if (!names.includes(host.name)) return host;
+    const { replaced: _, ...rest } = host;
+    return replaced ? { ...rest, replaced } : rest;
+  });
+  await vault.saveInventory({ ...inventory, hosts });
+}
+
+async function opened(options: OpenOptions): Promise<{ config: ClusterConfig; vault: Vault }> {
+  const [located, { openVault }] = await Promise.all([locate(options), import('../open/ports.ts')]);
+  return { config: located.config, vault: openVault(located) };
+}
+
+async function inventoryOf(vault: Vault): Promise<Inventory | undefined> {
+  const state = await vault.read();
+  if (state.is === 'sealed') throw new KeelsonError(state.code, state.because);
+  return state.is === 'open' ? state.inventory : undefined;
+}
+
+const AFTER_TOTAL_LOSS =
+  'If all control planes are permanently lost, run keelson hosts trust --replace-all, and then keelson restore FILE.';
+
+function mayGo(inventory: Inventory, names: readonly string[]): void {
+  const stay = inventory.hosts.filter(({ name, replaced }) => replaced !== true && !names.includes(name));
+  const last = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('control-plane'));
+  if (last !== undefined && !stay.some(({ roles }) => roles.includes('control-plane')))
+    throw new KeelsonError('leave.last-control-plane', `--replace ${last.name}: it is the last control plane`, {
+      action: AFTER_TOTAL_LOSS,
+    });
+  const member = inventory.hosts.find(({ name, roles }) => names.includes(name) && roles.includes('etcd'));
+  if (member !== undefined && !stay.some(({ roles }) => roles.includes('etcd')))
+    throw new KeelsonError(
+      'safety.all-data-gone',
+      `--replace ${member.name}: then no member of etcd with data would be left`,
+    );
+}

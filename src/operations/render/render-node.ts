@@ -1,0 +1,64 @@
+import { CERTIFICATE_MODE, etcdCa, etcdClientCertificateOf, KEY_MODE } from '../../desired/certificates.ts';
+import { controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
+import { generatedFiles } from '../../desired/component-files.ts';
+import type { Node } from '../../desired/nodes.ts';
+import type { View } from '../../facts/types.ts';
+import { sharedKeys } from '../../steps/kubernetes/control-plane/cluster-keys.ts';
+import { setsOf } from '../../steps/kubernetes/control-plane/component-files.ts';
+import { patchFiles } from '../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
+import type { Rendered } from './render.ts';
+
+const MADE = 'made by the first apply';
+const SEALED = 'a private key: made by apply, never rendered';
+
+/** Returns the kubeadm files of a control plane or a worker: patches, shared keys and configuration. The kubelet's files are not included. */
+export function renderedNode(view: View, node: Node): readonly Rendered[] {
+  const patches = patchFiles(view, node.host).map(({ path, mode, content }) => ({
+    path,
+    mode,
+    content: typeof content === 'string' ? content : null,
+  }));
+  if (node.role === 'worker') return patches;
+  const { desired } = view;
+  return [
+    ...sharedKeys(view).flatMap(({ public: path, key, half }): Rendered[] => [
+      { path, mode: CERTIFICATE_MODE, content: half, ...(half === null ? { note: MADE } : {}) },
+      { path: key, mode: KEY_MODE, content: null, note: SEALED },
+    ]),
+    ...(desired.config.spec.etcd.topology === 'stacked' ? [] : clientOfEtcd(view, node)),
+    ...controlPlaneCertificateFiles.flatMap(({ certPath, keyPath }): Rendered[] => [
+      { path: certPath, mode: CERTIFICATE_MODE, content: null, note: 'issued by kubeadm on the machine' },
+      { path: keyPath, mode: KEY_MODE, content: null, note: 'issued by kubeadm on the machine' },
+    ]),
+    ...patches,
+    ...setsOf(view, node.host).flatMap(({ folder, files }) =>
+      files.map(({ name }): Rendered => {
+        const file = { path: `${folder}/${name}`, mode: '600' };
+        const content = generatedFiles(desired.config, desired.files).get(name);
+        return content !== undefined
+          ? { ...file, content }
+          : { ...file, content: null, note: 'a copy of your file, which may hold secrets: never rendered' };
+      }),
+    ),
+    {
+      path: 'kubeadm.yaml',
+      mode: '600',
+      content: desired.controlPlanes.get(node.host) ?? null,
+      note: 'no file on the machine: what its API server, controller manager and scheduler are made from; kubeadm reads it from standard input',
+    },
+  ];
+}
+
+function clientOfEtcd({ desired: { caCertificate } }: View, node: Node): Rendered[] {
+  const { certPath, keyPath, commonName } = etcdClientCertificateOf(node);
+  return [
+    {
+      path: etcdCa.certPath,
+      mode: CERTIFICATE_MODE,
+      content: caCertificate,
+      ...(caCertificate === null ? { note: MADE } : {}),
+    },
+    { path: certPath, mode: CERTIFICATE_MODE, content: null, note: `issued by apply: CN=${commonName}` },
+    { path: keyPath, mode: KEY_MODE, content: null, note: SEALED },
+  ];
+}

@@ -1,0 +1,53 @@
+import type { Intent } from '../../plan/types.ts';
+import { refuseQuorum } from '../backup/from-member.ts';
+import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
+import { withRoom } from '../backup/room.ts';
+import type { Means } from '../means.ts';
+import type { Context } from '../open/context.ts';
+import { planReport } from '../reports/plan-report.ts';
+import { type MadePlan, makePlan, planOf, runPlan, withoutDead } from '../run/run.ts';
+import type { Target } from '../target.ts';
+import type { PlannedRun, Restorer } from './restorer.ts';
+
+/** Returns the parts of a restore for a cluster of machines. */
+export function machinesRestorer(context: Context, means: Means, reopen: () => Promise<Target>): Restorer {
+  const { subject, ports, identityFile, text: configuration } = context;
+  const make = (intent: Intent, signal: AbortSignal) => makePlan(subject, ports, intent, signal, means.policy);
+  const toRun = (intent: Intent, { result, view }: MadePlan): PlannedRun => ({
+    report: planReport(context, intent, result),
+    locked: withoutDead(ports, view, intent).machines,
+    run: (approved) => (operator, request) =>
+      runPlan(subject, ports, operator, { ...request, intent, approved, seen: view }, means.policy),
+  });
+  return {
+    lastSaved: () => means.lastSaved(subject.config.metadata.name),
+    plan: async (request, signal) => {
+      const intent = await means.restoreIntent(request, identityFile);
+      const made = await withRoom(await make(intent, signal), intent.backup.bytes, context, signal);
+      const { view } = made;
+      if (isGone(view)) {
+        const { plan, ...rebuild } = await planRebirth(context, { view, intent }, signal);
+        return { is: 'rebuild', ...rebuild, plan: planOf(plan.result) };
+      }
+      return {
+        is: 'restore',
+        ...toRun(intent, made),
+        createdAt: intent.backup.createdAt,
+        saveFirst: ({ note: _note, ...asked }, limit) =>
+          means.saveBeforeRestore(context, view, { ...asked, configuration }, limit),
+      };
+    },
+    machines: {
+      planOldData: async (kind, signal) => toRun({ kind }, await make({ kind }, signal)),
+      planSurvivors: async (intent, signal) => {
+        const made = await make(intent, signal);
+        if (made.result.ok) refuseQuorum(made.view);
+        return {
+          ...toRun(intent, made),
+          save: (asked, limit) => means.backupFromMember(context, made.view, { ...asked, configuration }, limit),
+        };
+      },
+      reopen,
+    },
+  };
+}

@@ -1,0 +1,52 @@
+import type { RunSignals } from '../../engine/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Plan } from '../../plan/types.ts';
+import type { ApplyRequest } from '../apply.ts';
+import type { BackupRequest } from '../backup/create.ts';
+import type { Tells } from '../run/run-and-report.ts';
+import type { Target } from '../target.ts';
+
+/** Selects the work of a restore. Exactly one of `file`, `undo`, `fromMember` and `discardOld` must be given. */
+export interface WhichRestore {
+  /** The path of a backup. `backupToRestore` fetches one from the targets. */
+  file?: string;
+  /** Whether to return to the data from before the last restore. */
+  undo?: boolean;
+  /** Whether to restore an etcd without a quorum from the member with the most recent Raft log. */
+  fromMember?: boolean;
+  /** Whether to delete the data that earlier restores have moved aside. */
+  discardOld?: boolean;
+  /** Machines that do not answer, and that are permanently lost. */
+  destroyed?: readonly string[];
+}
+
+/** `name` and `remove` confirm the removal of machines in the `apply` that follows the restore. */
+export interface RestoreTargetRequest
+  extends WhichRestore,
+    Tells,
+    Pick<ApplyRequest, 'name' | 'remove'>,
+    Pick<BackupRequest, 'onProgress'> {
+  /** Asks whether to run this plan. `consequence` is a sentence that says what is at stake. */
+  confirm: (plan: Plan, consequence: string) => Promise<boolean>;
+  /** Whether to leave out the backup of the data that the restore replaces. */
+  skipBackup?: boolean;
+  /** Returns the command line that an error suggests for a command such as `restore --undo`. */
+  commandLine?: (command: string) => string;
+  signals?: RunSignals;
+}
+
+/** Throws unless the request asks for exactly one thing that this kind of target can do. */
+export function checkRestore(kind: Target['kind'], which: WhichRestore): void {
+  const { file, undo, fromMember, discardOld, destroyed = [] } = which;
+  if (kind === 'etcd' && (discardOld === true || destroyed.length > 0))
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines, and puts no old data aside', {
+      action: 'Leave out --discard-old and --destroyed.',
+    });
+  const ways = [file !== undefined, undo, ...(kind === 'cluster' ? [fromMember, discardOld] : [])];
+  const asked = ways.filter(Boolean).length;
+  if (asked === 1) return;
+  const choices = kind === 'cluster' ? 'latest, --from-member, --undo or --discard-old' : 'latest or --undo';
+  throw new KeelsonError('usage', asked === 0 ? 'no backup is named' : 'more than one thing is asked for', {
+    action: `Give a backup, ${choices}, and only one of them.`,
+  });
+}

@@ -1,0 +1,52 @@
+import type { IntentOf, Plan } from '../../plan/types.ts';
+import type { SavedBefore } from '../backup/before-restore.ts';
+import type { BackupReport, BackupRequest } from '../backup/create.ts';
+import type { Rebirth } from '../backup/rebuild-cluster.ts';
+import type { RestoreRequest } from '../backup/restore.ts';
+import type { Planned, Target } from '../target.ts';
+
+/** The parts of a restore that differ between a cluster of machines and an etcd on Kubernetes. `restore` puts them in order. */
+export interface Restorer {
+  /** Returns the backup that was made before the last restore. */
+  readonly lastSaved: () => Promise<string>;
+  /** Verifies the backup, and plans its restore. Changes nothing. */
+  readonly plan: (request: RestoreRequest, signal: AbortSignal) => Promise<PlannedBackup | PlannedRebuild>;
+  /** Absent for an etcd on Kubernetes, which keeps no old data and is complete after the restore's run. */
+  readonly machines?: MachinesRestorer;
+}
+
+export interface MachinesRestorer {
+  /** Plans work on the data that earlier restores have moved aside. */
+  readonly planOldData: (kind: 'put-back' | 'discard-old', signal: AbortSignal) => Promise<PlannedRun>;
+  /** Plans to start or to end temporary etcd processes on copies of the members' data. Rejects if etcd has a quorum. */
+  readonly planSurvivors: (intent: IntentOf<'survivors'>, signal: AbortSignal) => Promise<PlannedSurvivors>;
+  /** Opens the cluster again, because a restore can change which machines the vault records. */
+  readonly reopen: () => Promise<Target>;
+}
+
+export type PlannedRun = Pick<Planned, 'report' | 'locked' | 'run'>;
+
+export interface SaveRequest extends Pick<BackupRequest, 'onProgress'> {
+  /** Whether this restore undoes an earlier one. */
+  undoes: boolean;
+  note: (text: string) => void;
+}
+
+export interface PlannedBackup extends PlannedRun {
+  readonly is: 'restore';
+  /** The time of the backup, in ISO 8601. */
+  readonly createdAt: string;
+  /** Saves the data that the restore replaces. Resolves to null if no member answers. */
+  readonly saveFirst: (request: SaveRequest, signal: AbortSignal) => Promise<SavedBefore | null>;
+}
+
+/** No machine has any data of the cluster, so `apply` must bootstrap it again from the backup. */
+export interface PlannedRebuild extends Omit<Rebirth, 'plan'> {
+  readonly is: 'rebuild';
+  readonly plan: Plan;
+}
+
+export interface PlannedSurvivors extends PlannedRun {
+  /** Saves the data of the member with the most recent Raft log. The temporary etcd processes must be running. */
+  readonly save: (request: Pick<BackupRequest, 'onProgress'>, signal: AbortSignal) => Promise<BackupReport>;
+}

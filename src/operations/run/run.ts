@@ -1,0 +1,232 @@
+import { goDurationSeconds } from '../../config/fields/duration.ts';
+import { patienceOf } from '../../config/patience.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import type { OperatorFiles } from '../../desired/operator-files.ts';
+import type { Renewal, Software } from '../../desired/types.ts';
+import { executePlan } from '../../engine/execute.ts';
+import type { EngineDeps, Ports, RunOutcome, RunSignals } from '../../engine/types.ts';
+import { machineViews } from '../../engine/views.ts';
+import { type ReadView, viewReader } from '../../facts/gather.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { RunEvent } from '../../model/events.ts';
+import type { Finding } from '../../model/finding.ts';
+import type { Digest, HostId, RunId } from '../../model/ids.ts';
+import { withoutWaiting } from '../../plan/approved.ts';
+import { awayWorkers, withoutAway } from '../../plan/away.ts';
+import { plan as planner } from '../../plan/planner.ts';
+import { type Policy, standardPolicy } from '../../plan/policy.ts';
+import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
+import { recordJoining } from '../../steps/vault/joining.ts';
+import { readWhole } from '../open/whole-view.ts';
+import { planWithMembersBack } from './await-members.ts';
+import { withoutTimers } from './hold-off-timers.ts';
+import { type Operator, runLocked } from './locked-run.ts';
+
+export type { Operator };
+
+/** The configuration of the cluster, with the files that belong to it. */
+export interface Subject {
+  config: ClusterConfig;
+  configDigest: Digest;
+  software: Software;
+  /** PEM of the CA that the configuration names; null when keelson creates the CA. */
+  configuredCa: string | null;
+  files: OperatorFiles;
+  renewal?: Renewal;
+  /** The reason why the software source or the files could not be read. If set, `software` or `files` is a placeholder, and every plan is refused. */
+  softwareUnread?: Finding;
+}
+
+export interface MadePlan {
+  result: PlanResult;
+  view: View;
+}
+
+/** Reads only the facts of etcd. This is much faster than reading all facts. */
+export async function readMembers(subject: Subject, ports: Ports, signal: AbortSignal): Promise<View> {
+  return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal, ['etcd']);
+}
+
+export function readAll(subject: Subject, ports: Ports, signal: AbortSignal): Promise<View> {
+  return readWhole(readerOf(subject, ports, standardPolicy), null, ports.clock, signal);
+}
+
+/** Reads all facts and makes a plan. Writes nothing. Facts in `seen` are reused only if the machines report that nothing has changed. */
+export async function makePlan(
+  subject: Subject,
+  ports: Ports,
+  intent: Intent,
+  signal: AbortSignal,
+  policy: Policy = standardPolicy,
+  seen: View | null = null,
+): Promise<MadePlan & { planned: View; readView: ReadView }> {
+  const readView = readerOf(subject, ports, policy);
+  const view = await readWhole(readView, seen, ports.clock, signal);
+  const { softwareUnread, configDigest } = subject;
+  const refusals: Policy['refusals'] = (...asked) => [
+    ...policy.refusals(...asked),
+    ...(softwareUnread === undefined ? [] : [softwareUnread]),
+  ];
+  const now = ports.clock.now().toISOString();
+  const { result, view: planned } = planner(view, intent, { ...policy, refusals }, configDigest, now);
+  return { result, view, planned, readView };
+}
+
+function readerOf(subject: Subject, ports: Ports, policy: Policy): ReadView {
+  const { renewal } = subject;
+  return viewReader({
+    config: subject.config,
+    software: subject.software,
+    configuredCa: subject.configuredCa,
+    files: subject.files,
+    hosts: new Map([...ports.machines].map(([id, machine]) => [id, machine.read])),
+    etcd: ports.etcd,
+    kube: ports.kube,
+    vault: ports.vault,
+    cache: ports.cache,
+    clock: ports.clock,
+    bundleKubeadm: ports.bundleKubeadm,
+    desire: renewal === undefined ? policy.desire : (...given) => ({ ...policy.desire(...given), renewal }),
+  });
+}
+
+export interface RunRequest {
+  intent: Intent;
+  /** The run must lock a majority of these machines. The default is all machines. The engine locks any other machine before it first writes to that machine. */
+  lockOn?: readonly HostId[];
+  /** The plan that the user has approved. The run is refused if the fresh plan has a step that this plan lacks. */
+  approved: Plan;
+  /** The facts from the earlier planning. The run reuses those that have not changed, and skips machines that were already dead. */
+  seen?: View;
+  emit: (event: RunEvent) => void;
+  /** Receives a finding for each unreachable machine that the fresh plan leaves out. */
+  leftOut?: (found: readonly Finding[]) => void;
+  /** Receives messages that belong to no step: unreachable machines, locks that were taken over. */
+  note: (text: string) => void;
+  signals: RunSignals;
+  question?: EngineDeps['question'];
+}
+
+export interface Ran<V = View> extends RunOutcome<V> {
+  run: RunId;
+  plan: Plan;
+}
+
+/**
+ * Opens the journal, takes the lock, stops leftover commands of earlier runs, and plans again with fresh facts. Runs the new plan only if the approved plan
+ * contains all its steps. Returns `nothing-to-do` if the new plan is empty.
+ */
+export async function runPlan(
+  subject: Subject,
+  all: Ports,
+  operator: Operator,
+  request: RunRequest,
+  policy: Policy = standardPolicy,
+): Promise<Ran | 'nothing-to-do'> {
+  const ports = withoutDead(all, request.seen, request.intent);
+  const { clock } = ports;
+  const { cancel, stop } = request.signals;
+  const lockable = [...ports.machines.values()].map((m) => m.lock);
+  const { lockOn } = request;
+  const locks = lockOn === undefined ? lockable : lockable.filter((l) => lockOn.includes(l.id));
+  const limits = limitsOf(subject.config);
+  const cluster = subject.config.metadata.name;
+  const { note, signals } = request;
+  const locking = { cluster, locks, lockable, operator, leftoverMs: limits.leftoverMs, note, signals };
+  return runLocked(ports, locking, async ({ run, lock, locked, journal, engineBegins }) => {
+    const signal = AbortSignal.any([cancel, stop]);
+    const fresh = await planWithMembersBack(
+      () => makePlan(subject, ports, request.intent, signal, policy, request.seen),
+      { clock, note, signal },
+    );
+    if (!fresh.result.ok) throw refused(fresh.result.refusals);
+    const { warnings } = fresh.result;
+    const plan = withoutWaiting(fresh.result.plan, request.approved);
+    const away = fresh.planned.desired.away.map(({ id }) => id);
+    request.leftOut?.(warnings);
+    if (plan.steps.length === 0) return 'nothing-to-do';
+    policy.approves(plan, request.approved);
+    await ports.runStore.savePlan(plan.digest, plan);
+    const view = await recorded(ports, fresh.planned, request.intent);
+    engineBegins();
+    const held = { view: fresh.view, run, note, signal };
+    const outcome = await withoutTimers(ports, held, () =>
+      executePlan(
+        plan,
+        {
+          cluster,
+          holder: lock.holder,
+          locks,
+          locked,
+          machines: withoutDead(ports, fresh.view, request.intent).machines,
+          view,
+          readView: async (...asked) => withoutAway(await fresh.readView(...asked), away),
+          views: machineViews,
+          kinds: policy.kinds,
+          rules: policy.rules,
+          etcd: ports.etcd,
+          kube: ports.kube,
+          pki: ports.pki,
+          vault: ports.vault,
+          clock,
+          random: ports.random,
+          ...(ports.runLocally === undefined ? {} : { runLocally: ports.runLocally }),
+          journal,
+          emit: request.emit,
+          limits,
+          ...(request.question === undefined ? {} : { question: request.question }),
+        },
+        signals,
+      ),
+    );
+    return { ...outcome, run, plan };
+  });
+}
+
+/** Records joining machines in the vault. If there is no vault yet, the step that creates the vault records them instead. */
+async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise<View> {
+  const isOpen = view.facts.vault.is === 'known' && view.facts.vault.value.is === 'open';
+  return kind === 'apply' && isOpen ? recordJoining(vault, view) : view;
+}
+
+/**
+ * Removes dead machines from the ports: unreachable workers, and unreachable machines that are leaving or were declared destroyed. The run neither locks these
+ * machines nor waits for them.
+ */
+export function withoutDead(ports: Ports, seen: View | undefined, intent: Intent): Ports {
+  if (seen === undefined) return ports;
+  const leaving = seen.desired.leaving.filter(({ host, replaced }) => !replaced && isSilent(seen, host));
+  const { destroyed = [] } = intent.kind === 'restore' || intent.kind === 'survivors' ? intent : {};
+  const gone = destroyed.filter((host) => isSilent(seen, host));
+  const dead = new Set([...leaving.map(({ host }) => host), ...awayWorkers(seen, intent), ...gone]);
+  return { ...ports, machines: new Map([...ports.machines].filter(([id]) => !dead.has(id))) };
+}
+
+/** Returns the plan. Throws when it was refused. */
+export function planOf(result: PlanResult): Plan {
+  if (!result.ok) throw refused(result.refusals);
+  return result.plan;
+}
+
+/** Returns an error with the code and message of the first refusal. Its `findings` contain all refusals. */
+export function refused(refusals: readonly Finding[]): KeelsonError {
+  const [first] = refusals;
+  if (first === undefined) throw new Error('a refusal without a reason');
+  return new KeelsonError(first.code, first.message, {
+    action: first.action,
+    ...(first.host === undefined ? {} : { host: first.host }),
+    findings: refusals,
+  });
+}
+
+function limitsOf(config: ClusterConfig) {
+  return {
+    steps: config.spec.concurrency.hosts * 2,
+    stepsPerHost: 2,
+    hostReturnMs: goDurationSeconds(config.spec.timeouts.hostReturn) * 1000,
+    leftoverMs: goDurationSeconds(config.spec.timeouts.lostCommand) * 1000,
+    patience: patienceOf(config).starts,
+  };
+}

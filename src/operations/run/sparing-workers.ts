@@ -1,0 +1,18 @@
+import type { HostId } from '../../model/ids.ts';
+import { workerUpgraded } from '../../steps/upgrade/worker-upgraded.ts';
+import type { Target } from '../target.ts';
+
+/** Returns the target for an `apply` that nobody confirms. Its plans hold the workers that they would upgrade. */
+export function sparingWorkers(target: Target): Target {
+  const held: HostId[] = [];
+  const plan: Target['plan'] = async (wanted, request) => {
+    const isHolding = wanted.kind === 'apply' && held.length > 0;
+    const planned = await target.plan(isHolding ? { ...wanted, held: [...held] } : wanted, request);
+    const { result } = planned.report;
+    const upgraded = result.ok ? result.plan.steps.filter(({ kind }) => kind === workerUpgraded.kind) : [];
+    if (upgraded.length === 0) return planned;
+    held.push(...upgraded.map(({ on }) => on));
+    return plan(wanted, request);
+  };
+  return { ...target, plan };
+}

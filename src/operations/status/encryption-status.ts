@@ -1,0 +1,23 @@
+import type { View } from '../../facts/types.ts';
+import { type EncryptionPass, encryptionLacks, hasOwnKeys, passOf } from '../../state/encryption.ts';
+
+/** How API servers encrypt objects by `spec.encryption`. */
+export interface EncryptionReport {
+  /** The name of the key that encrypts; null while nothing is encrypted. */
+  key: string | null;
+  resources: readonly string[];
+  /** The work that the present pass still needs. */
+  missing: readonly string[];
+  /** Absent when no rotation of the key is in progress. */
+  rotation?: { pass: EncryptionPass; begunAt: string };
+}
+
+export function encryptionReport(view: View): { encryption?: EncryptionReport } {
+  const { desired } = view;
+  const state = desired.encryption;
+  if (state === undefined || state.reads.length === 0 || hasOwnKeys(desired)) return {};
+  const { writes: key, resources, rotation } = state;
+  const rotating =
+    rotation === undefined ? {} : { rotation: { pass: passOf(desired, state), begunAt: rotation.begunAt } };
+  return { encryption: { key, resources, missing: encryptionLacks(view, state), ...rotating } };
+}

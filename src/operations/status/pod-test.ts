@@ -1,0 +1,163 @@
+import { sortFindings } from '../../checks/finding.ts';
+import { networkFindings } from '../../checks/status/pod-reach.ts';
+import { list } from '../../checks/text.ts';
+import { patienceOf } from '../../config/patience.ts';
+import type { Node } from '../../desired/nodes.ts';
+import type { Ports } from '../../engine/types.ts';
+import { gatherPodReach, type PodReach } from '../../facts/pod-reach.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { readAll, type Subject } from '../run/run.ts';
+import { type TestPod, withTestPods } from './test-pods.ts';
+
+/** The results of one node. Null means that this part was not tested. */
+export interface TestedNode {
+  host: HostId;
+  starts: boolean | null;
+  /** Whether the DNS address that pods get has resolved `kubernetes.default`. */
+  dns: boolean | null;
+  /** Whether the CoreDNS pods on up to two other nodes have answered. */
+  otherNodes: boolean | null;
+}
+
+export interface PodTestReport {
+  cluster: string;
+  at: string;
+  /** True only if each node was tested, and nothing has failed. */
+  passed: boolean;
+  nodes: readonly TestedNode[];
+  findings: readonly Finding[];
+}
+
+interface Opened {
+  subject: Subject;
+  ports: Ports;
+}
+
+/** A pod has this time to start, and then the same time to reach the others. After a run, CoreDNS and the pod network may still be starting. */
+const LIMIT_MS = { asked: 30_000, afterRun: 120_000 };
+/** A network policy may be the cause of a warning, and then waiting does not help. */
+const WARNING_MS = 10_000;
+const PAUSE_MS = 1_000;
+
+/** Starts a pod on each node, or on the named ones, tests its DNS and its way to other nodes, and deletes it. */
+export async function testPods(
+  { subject, ports }: Opened,
+  { hosts = [], signal }: { hosts?: readonly string[]; signal: AbortSignal },
+): Promise<PodTestReport> {
+  const view = await readAll(subject, ports, signal);
+  const { nodes } = view.desired;
+  if (nodes.length === 0)
+    throw new KeelsonError('usage', 'this cluster has only etcd, and no nodes for pods', {
+      action: 'Run keelson status.',
+    });
+  const unknown = hosts.find((name) => !nodes.some(({ host }) => host === name));
+  if (unknown !== undefined)
+    throw new KeelsonError('host.unknown', `${unknown} is not a node of this cluster`, {
+      action: `Name one of ${list(nodes.map(({ host }) => host))}.`,
+    });
+  const chosen = nodes.filter(({ host }) => hosts.length === 0 || hosts.includes(host));
+  return testOn(view, chosen, LIMIT_MS.asked, ports, signal);
+}
+
+/** Tests the Ready nodes among the machines that a run has changed. Rejects if a pod fails there. `note` receives all other results. */
+export async function testAfterRun(
+  { subject, ports }: Opened,
+  { changed, note }: { changed: readonly HostId[]; note: (text: string) => void },
+  signal: AbortSignal,
+): Promise<void> {
+  async function findProblems(): Promise<readonly Finding[]> {
+    const view = await readAll(subject, ports, signal);
+    const nodes = view.desired.nodes.filter(
+      ({ host, name }) => changed.includes(host) && nodeFactOf(view, name)?.ready,
+    );
+    if (nodes.length === 0) return [];
+    const names = nodes.map(({ host }) => host);
+    note(`Starting a test pod on ${list(names, 3)}.`);
+    const { passed, findings } = await testOn(view, nodes, LIMIT_MS.afterRun, ports, signal);
+    if (passed) note('The pod test has passed.');
+    return findings;
+  }
+
+  const findings = await findProblems().catch((error: unknown) => {
+    // The run is complete. A test that cannot be made, or that the user ends, does not turn it into a failure.
+    if (!(error instanceof KeelsonError) && !signal.aborted) throw error;
+    return [finding('node.untested', 'warning', signal.aborted ? 'it was interrupted' : (error as Error).message)];
+  });
+  const [first] = findings;
+  if (first === undefined) return;
+  if (first.severity !== 'error') return note(`The pod test has not passed: ${first.message}. Run keelson test.`);
+  throw new KeelsonError(first.code, `all steps are done, but ${first.message}`, {
+    ...(first.host && { host: first.host }),
+    action: `${first.action}\nThen run keelson test.`,
+    output: findings.map(({ message }) => message).join('\n'),
+  });
+}
+
+async function testOn(
+  view: View,
+  nodes: readonly Node[],
+  limitMs: number,
+  ports: Ports,
+  signal: AbortSignal,
+): Promise<PodTestReport> {
+  const on = clusterOf(view)?.through;
+  if (on === undefined)
+    throw new KeelsonError('status.no-api-server', 'no API server answers, so no test pod can be started');
+  const withinMs = limitMs * patienceOf(view.desired.config).starts;
+  return withTestPods({ view, nodes, call: { on, signal }, withinMs }, ports, async (pods) => {
+    const reach = await reachFrom(pods, view, withinMs, ports, signal);
+    const hosts = nodes.map(({ host }) => host);
+    const findings = [...networkFindings(view, reach), ...[...pods].flatMap((pod) => podFindings(...pod, reach))];
+    return {
+      cluster: view.desired.cluster.name,
+      at: ports.clock.now().toISOString(),
+      passed: findings.length === 0,
+      nodes: hosts.map((host) => testedNode(host, pods.get(host), reach.get(host))),
+      findings: sortFindings(findings, hosts),
+    };
+  });
+}
+
+/** Asks from each started pod, and again from those that have failed, until all succeed or the time is up. */
+async function reachFrom(
+  pods: ReadonlyMap<HostId, TestPod>,
+  view: View,
+  withinMs: number,
+  { machines, kube, clock }: Ports,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<HostId, PodReach>> {
+  const hosts = new Map([...machines].map(([id, machine]) => [id, machine.read]));
+  const open = new Map([...pods].flatMap(([host, pod]) => (pod.is === 'started' ? [[host, pod.uid] as const] : [])));
+  const reach = new Map<HostId, PodReach>();
+  for (const began = clock.monotonicMs(); ; await clock.sleep(PAUSE_MS, signal)) {
+    for (const [host, found] of await gatherPodReach(view, { hosts, kube }, signal, open)) {
+      reach.set(host, found);
+      const { dns, otherNodes } = testedNode(host, pods.get(host), found);
+      if (dns !== false && otherNodes !== false) open.delete(host);
+    }
+    const hasError = networkFindings(view, reach).some(({ severity }) => severity === 'error');
+    if (open.size === 0 || clock.monotonicMs() - began >= (hasError ? withinMs : WARNING_MS)) return reach;
+  }
+}
+
+function podFindings(host: HostId, pod: TestPod, reach: ReadonlyMap<HostId, PodReach>): Finding[] {
+  if (pod.is === 'failed')
+    return [finding('node.no-pod', 'error', `no new pod starts on ${host}: ${pod.why}`, { host })];
+  if (reach.has(host)) return [];
+  const why = pod.is === 'started' ? 'keelson cannot enter the network namespace of the test pod' : pod.why;
+  return [finding('node.untested', 'warning', `pods on ${host} were not tested: ${why}`, { host })];
+}
+
+function testedNode(host: HostId, pod: TestPod | undefined, reach: PodReach | undefined): TestedNode {
+  const answers = [...(reach?.peers.values() ?? [])];
+  return {
+    host,
+    starts: pod === undefined || pod.is === 'untested' ? null : pod.is === 'started',
+    dns: reach?.dns ? reach.dns.problem === null : null,
+    otherNodes: answers.length === 0 ? null : !answers.includes(false),
+  };
+}

@@ -1,0 +1,268 @@
+import { sortFindings } from '../../checks/finding.ts';
+import { lastBackup } from '../../checks/status/backups.ts';
+import { certificatesOf } from '../../checks/status/certificates.ts';
+import { recordedClusterId, recordOf, traces } from '../../checks/status/data.ts';
+import { statusFindings } from '../../checks/status/index.ts';
+import { observeKubernetes } from '../../checks/status/kubernetes.ts';
+import { observe } from '../../checks/status/observe.ts';
+import type { HeldLock, ObservedCluster, StatusInput } from '../../checks/status/types.ts';
+import { failingWorkloads, weakWorkloads } from '../../checks/status/workloads.ts';
+import type { Cause } from '../../diagnosis/component-cause.ts';
+import { type PodTrouble, podTroubles } from '../../diagnosis/pod-trouble.ts';
+import type { Ports } from '../../engine/types.ts';
+import { gatherServedByMembers, type ServedByMember } from '../../facts/etcd.ts';
+import { gatherIgnoredPolicies } from '../../facts/ignored-policies.ts';
+import { gatherGrants } from '../../facts/live-grants.ts';
+import { gatherLoginErrors } from '../../facts/login-errors.ts';
+import { gatherNodeCertificates, type NodeCertificatesFact } from '../../facts/node-certificates.ts';
+import { gatherPodReach, type PodReach } from '../../facts/pod-reach.ts';
+import { gatherDiskSpace } from '../../facts/preflight/disk-space.ts';
+import { gatherStaticPods, type StaticPods } from '../../facts/static-pods.ts';
+import type { View } from '../../facts/types.ts';
+import { gatherWaiting, type WaitingObjects } from '../../facts/waiting-objects.ts';
+import type { Finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { KubeApi } from '../../ports/kube-api.ts';
+import type { EtcdPhase } from '../../ports/vault.ts';
+import { SYSTEM_NAMESPACE } from '../../state/administrators.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { notJoined } from '../../state/new-member.ts';
+import { isSilentForLoad } from '../../state/overload.ts';
+import { renewedUntil } from '../../state/self-renewal.ts';
+import { unreached } from '../check.ts';
+import { readHolders } from '../lock.ts';
+import type { Context } from '../open/context.ts';
+import type { KubernetesReport, StatusReport } from '../report-types.ts';
+import { type MadePlan, makePlan, type Subject } from '../run/run.ts';
+import { componentCauses, kubeletErrorsOf } from './component-causes.ts';
+import { foreignHolders } from './virtual-ip-strangers.ts';
+
+const ASK_AGAIN = 2;
+const PAUSE_MS = 5_000;
+
+/** Reads the state of the whole cluster and changes nothing. The report names the parts that cannot be read. Never rejects because a machine is unreachable. */
+export async function readStatus(
+  { subject, ports, operator }: { subject: Subject; ports: Ports; operator?: Context['operator'] },
+  signal: AbortSignal,
+): Promise<StatusReport> {
+  let made = await makePlan(subject, ports, { kind: 'apply' }, signal);
+  // An overloaded machine usually answers normally some seconds later.
+  for (let n = 0; n < ASK_AGAIN && isSilentForLoad(made.view); n++) {
+    await ports.clock.sleep(PAUSE_MS, signal);
+    made = await makePlan(subject, ports, { kind: 'apply' }, signal);
+  }
+  const hosts = new Map([...ports.machines].map(([id, machine]) => [id, machine.read]));
+  const { view } = made;
+  const isDead = (await operator?.('status'))?.isDead ?? (() => false);
+  const answering = new Map([...ports.machines].filter(([id]) => view.facts.hosts.get(id)?.files.is === 'known'));
+  const through = clusterOf(view)?.through;
+  const call = through === undefined ? undefined : { on: through, signal };
+  const { room, ...extras } = await allOf({
+    room: gatherDiskSpace(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
+    served: gatherServedByMembers(view, ports.etcd, signal),
+    causes: componentCauses(view, hosts, signal),
+    kubeletErrors: kubeletErrorsOf(view, hosts, signal),
+    reach: gatherPodReach(view, { hosts, kube: ports.kube }, signal),
+    nodeCertificates: gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
+    strangers: foreignHolders(view, hosts, signal),
+    staticPods: gatherStaticPods(view, ports.kube, signal),
+    locks: readHolders(answering, isDead, signal),
+    waiting: call === undefined ? null : gatherWaiting(ports.kube, call),
+    loginErrors: gatherLoginErrors(view, ports, signal),
+    grants: call && gatherGrants(ports.kube, call, { namespace: SYSTEM_NAMESPACE }),
+    ignoredPolicies: call && gatherIgnoredPolicies(view.desired, ports.kube, call),
+  });
+  const troubles = await troublesOf(view, extras.staticPods, ports.kube, signal);
+  return statusReport(made, room, ports.clock.now(), { ...extras, troubles });
+}
+
+/** Waits for all values of an object. */
+async function allOf<T extends object>(pending: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {
+  const entries = await Promise.all(Object.entries(pending).map(async ([name, value]) => [name, await value]));
+  return Object.fromEntries(entries) as { [K in keyof T]: Awaited<T[K]> };
+}
+
+/** Returns the reasons why pods do not run. The API is queried only if a pod or a node is not ready. */
+async function troublesOf(
+  view: View,
+  staticPods: ReadonlyMap<HostId, StaticPods>,
+  kube: KubeApi,
+  signal: AbortSignal,
+): Promise<readonly PodTrouble[]> {
+  const kubernetes = observeKubernetes(view);
+  const through = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster?.through : undefined;
+  if (kubernetes === null || through === undefined) return [];
+  const allReady = [...staticPods.values()].every((pods) => [...pods.values()].every(({ ready }) => ready));
+  if (allReady && [...failingWorkloads(kubernetes), ...weakWorkloads(kubernetes)].length === 0 && !isAnyUnready(view))
+    return [];
+  return await podTroubles({ kube, signal }, view.desired, through, 'all');
+}
+
+/** Whether any node's kubelet reports that it is not ready. The pod network's pod on that node may be the reason. */
+function isAnyUnready({ facts }: View): boolean {
+  const nodes = facts.kube.is === 'known' ? facts.kube.value.cluster?.nodes : undefined;
+  return [...(nodes?.values() ?? [])].some(({ ready, silent }) => !ready && !silent);
+}
+
+/** The facts that only `status` reads. */
+export interface StatusExtras extends Pick<StatusInput, 'grants' | 'ignoredPolicies'> {
+  served?: ReadonlyMap<HostId, ServedByMember>;
+  causes?: ReadonlyMap<HostId, Cause>;
+  reach?: ReadonlyMap<HostId, PodReach>;
+  kubeletErrors?: ReadonlyMap<HostId, string>;
+  nodeCertificates?: ReadonlyMap<HostId, NodeCertificatesFact>;
+  troubles?: readonly PodTrouble[];
+  strangers?: readonly string[];
+  staticPods?: ReadonlyMap<HostId, StaticPods>;
+  locks?: readonly HeldLock[];
+  waiting?: WaitingObjects | null;
+  loginErrors?: ReadonlyMap<HostId, string>;
+}
+
+/** Builds the status report from facts that were already read, and from the plan for these facts. */
+export function statusReport(
+  { view, result }: MadePlan,
+  room: StatusInput['room'],
+  at: Date,
+  {
+    served,
+    causes = new Map(),
+    kubeletErrors = new Map(),
+    reach = new Map(),
+    nodeCertificates,
+    troubles = [],
+    strangers = [],
+    staticPods = new Map(),
+    locks = [],
+    waiting = null,
+    loginErrors = new Map(),
+    ...security
+  }: StatusExtras = {},
+): StatusReport {
+  const { machines, cluster } = view.desired;
+  const hosts = machines.map((machine) => machine.id);
+  const observed = observe(view);
+  const kubernetes = observeKubernetes(view);
+  const now = at.getTime();
+  const certificates = certificatesOf(view, now, nodeCertificates, served);
+  const input = {
+    view,
+    plan: result,
+    cluster: observed,
+    kubernetes,
+    certificates,
+    troubles,
+    causes,
+    kubeletErrors,
+    reach,
+    strangers,
+    staticPods,
+    locks,
+    waiting,
+    loginErrors,
+    ...security,
+    room,
+    now,
+  };
+  const joining = notJoined(view);
+  // Problems of a machine that has not joined are only warnings, because the cluster works without it.
+  const found = [
+    ...hosts.flatMap((host) => outOfSight(view, observed, kubernetes, host)),
+    ...statusFindings(input),
+  ].map(
+    (one): Finding =>
+      one.severity === 'error' && one.host !== undefined && joining.includes(one.host)
+        ? { ...one, severity: 'warning' }
+        : one,
+  );
+  const findings = sortFindings(found, hosts);
+  const isWell = isHealthy(view, observed, joining) && isAllReady(kubernetes, joining);
+  return {
+    cluster: cluster.name,
+    at: at.toISOString(),
+    healthy: isWell && !findings.some((f) => f.severity === 'error'),
+    notJoined: joining,
+    kubernetesVersion: view.desired.config.spec.kubernetesVersion,
+    etcd: {
+      clusterId: clusterIdOf(view, observed),
+      topology: view.desired.config.spec.etcd.topology,
+      phase: phaseOf(view),
+      leader: observed.leader,
+      quorum: observed.quorum,
+      members: observed.members,
+      asked: observed.asked,
+    },
+    ...(kubernetes === null ? {} : { kubernetes }),
+    ...(view.desired.config.spec.backup === undefined ? {} : { backup: lastBackup(view, now) }),
+    certificates,
+    ...(view.desired.config.spec.pki.autoRenew === true ? { renewedUntil: renewedUntil(view) } : {}),
+    findings,
+  };
+}
+
+const STILL_READY = 'its node is shown as Ready, as it is for most of a minute after a machine falls silent';
+
+/** Returns the findings for a machine that is unreachable over SSH. They also say what etcd and the API report about the machine's member and node. */
+function outOfSight(
+  view: View,
+  { asked, members }: ObservedCluster,
+  kubernetes: KubernetesReport | null,
+  host: HostId,
+): Finding[] {
+  const health = members.find((m) => m.host === host)?.health ?? null;
+  const node = kubernetes?.nodes.find((n) => n.host === host) ?? null;
+  const server = kubernetes?.servers.find((s) => s.host === host) ?? null;
+  const found = unreached(view, host);
+  // If the host key has changed, a different machine may now have this address.
+  const changed = found.some(({ code }) => code === 'host.key-changed');
+  const remarks = [
+    ...(health === 'healthy' ? ['its member answers and is healthy'] : []),
+    ...(node?.ready === true ? [changed ? 'its node is Ready' : STILL_READY] : []),
+    ...(asked && health === 'unknown' ? ['cannot tell whether its member is healthy'] : []),
+    ...(node?.ready === true && server?.ready === null ? ['cannot tell whether its API server is ready'] : []),
+  ];
+  // A Ready node alone does not prove that the machine is alive, because the API's data may be outdated. Its etcd member or API server must answer.
+  const well =
+    (health === null ? server !== null : health === 'healthy') &&
+    (node === null || node.ready === true) &&
+    (server === null || server.ready !== null);
+  return found.map((finding): Finding => {
+    // A changed host key is always an error.
+    const severity = well && !changed ? 'warning' : 'error';
+    return { ...finding, message: [finding.message, ...remarks].join('; '), severity };
+  });
+}
+
+/** Whether every configured member is a healthy voter, and all of them belong to the vault's cluster. */
+function isHealthy(view: View, { asked, members, clusterIds }: ObservedCluster, joining: readonly HostId[]): boolean {
+  const { etcdClusterId } = view.desired.cluster;
+  const [clusterId] = clusterIds;
+  const one = clusterIds.length === 1 && (etcdClusterId === null || clusterId === etcdClusterId);
+  const present = view.desired.members.filter(({ host }) => !joining.includes(host));
+  return asked && one && present.every((m) => members.some((o) => o.host === m.host && o.healthy));
+}
+
+/** Whether all API servers and all configured nodes are ready. True for an etcd without Kubernetes. */
+function isAllReady(kubernetes: KubernetesReport | null, joining: readonly HostId[]): boolean {
+  if (kubernetes === null) return true;
+  const { servers, nodes } = kubernetes;
+  const configured = nodes.filter(({ host }) => host !== null);
+  return [...servers, ...configured].every(({ host, ready }) => ready === true || joining.includes(host as HostId));
+}
+
+function clusterIdOf(view: View, { clusterIds }: ObservedCluster): string | null {
+  const known = view.desired.cluster.etcdClusterId ?? clusterIds[0];
+  return known ?? view.desired.members.map((m) => recordedClusterId(view, m.host)).find((id) => id !== null) ?? null;
+}
+
+function phaseOf(view: View): EtcdPhase | null {
+  const { vault } = view.facts;
+  if (vault.is === 'unknown' || vault.value.is === 'sealed') return null;
+  // Without a vault the phase is unknown if any machine has, or may have, traces of a cluster.
+  if (vault.value.is === 'absent') {
+    const { running, data, unknown } = traces(view);
+    if (running.length + data.length + unknown.length > 0) return null;
+    if (view.desired.members.some((m) => recordOf(view, m.host) !== null)) return null;
+  }
+  return view.desired.cluster.phase;
+}

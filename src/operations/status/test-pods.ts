@@ -1,0 +1,117 @@
+import pLimit from 'p-limit';
+import { said } from '../../checks/text.ts';
+import type { Node } from '../../desired/nodes.ts';
+import { whyNotRunning } from '../../diagnosis/pod-trouble.ts';
+import type { Ports } from '../../engine/types.ts';
+import { AT_A_TIME } from '../../facts/kube-applied.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import { listAll } from '../../ports/kube-list.ts';
+import { waitFor } from '../../ports/wait.ts';
+import { TEST_LABEL, TEST_NAMESPACE, testPod } from '../../render/test-pod.ts';
+import { nodeFactOf } from '../../state/cluster-view.ts';
+
+/** `untested` means that the pod says nothing about the node: admission has refused it, or the node is full. */
+export type TestPod = { is: 'started'; uid: string } | { is: 'failed' | 'untested'; why: string };
+
+type Means = Pick<Ports, 'kube' | 'clock' | 'random'>;
+
+const POD = { apiVersion: 'v1', kind: 'Pod' };
+const REMOVAL_MS = 30_000;
+
+/** Starts a test pod on each node, passes the results to `use`, and deletes the pods, also after an error or a Ctrl-C. */
+export async function withTestPods<T>(
+  { view, nodes, call, withinMs }: { view: View; nodes: readonly Node[]; call: KubeCall; withinMs: number },
+  ports: Means,
+  use: (pods: ReadonlyMap<HostId, TestPod>) => Promise<T>,
+): Promise<T> {
+  const test = ports.random.hex(4);
+  try {
+    const refusals = await pLimit(AT_A_TIME).map(nodes, (node) => create(view, node, test, ports, call));
+    const pods = new Map(refusals.flat());
+    const created = nodes.filter(({ host }) => !pods.has(host));
+    for (const [host, pod] of await awaitPods(created, test, withinMs, ports, call)) pods.set(host, pod);
+    return await use(pods);
+  } finally {
+    await removePods(test, ports, { ...call, signal: AbortSignal.timeout(REMOVAL_MS) });
+  }
+}
+
+/** Returns nothing if the pod was created. */
+async function create(
+  view: View,
+  { host, name }: Node,
+  test: string,
+  { kube }: Means,
+  call: KubeCall,
+): Promise<[HostId, TestPod][]> {
+  const untested = (why: string): [HostId, TestPod][] => [[host, { is: 'untested', why }]];
+  const node = nodeFactOf(view, name);
+  if (node?.ready !== true) return untested('its node is not Ready');
+  const runtime = view.facts.hosts.get(host)?.runtime;
+  if (runtime?.is !== 'known') return untested('the machine does not answer');
+  const image = runtime.value.is === 'containerd' ? runtime.value.sandboxImage : '';
+  if (image === '') return untested('its container runtime names no sandbox image');
+  const made = await kube.create(call, testPod({ name, uid: node.uid }, image, test));
+  return 'message' in made ? untested(`the API server refuses the test pod: ${said(made.message)}`) : [];
+}
+
+interface PodShape {
+  spec?: { nodeName?: string };
+  status?: { phase?: string; podIP?: string; message?: string; containerStatuses?: readonly ContainerShape[] };
+}
+
+interface ContainerShape {
+  state?: { running?: object; waiting?: { reason?: string } };
+}
+
+async function awaitPods(
+  nodes: readonly Node[],
+  test: string,
+  deadlineMs: number,
+  { kube, clock }: Means,
+  call: KubeCall,
+): Promise<[HostId, TestPod][]> {
+  let pods = new Map<string | undefined, KubeObject>();
+  const until = async () => {
+    const listed = await listAll(kube, call, POD, { namespace: TEST_NAMESPACE, labels: `${TEST_LABEL}=${test}` });
+    if (listed.is !== 'ok') throw new KeelsonError('kube.refused', `the test pods cannot be read: ${listed.message}`);
+    pods = new Map(listed.objects.map((pod) => [(pod as PodShape).spec?.nodeName, pod]));
+    const isSettled = listed.objects.every((pod) => resultOf(pod) !== null);
+    return isSettled ? ({ is: 'met', value: null } as const) : ({ is: 'waiting', state: '' } as const);
+  };
+  await waitFor({ until, everyMs: { from: 200, to: 1_000 }, deadlineMs, clock, signal: call.signal });
+  return pLimit(AT_A_TIME).map(nodes, async ({ host, name }): Promise<[HostId, TestPod]> => {
+    const pod = pods.get(name);
+    if (pod === undefined) return [host, { is: 'untested', why: 'somebody has deleted the test pod' }];
+    const late = `the test pod has not started within ${Math.round(deadlineMs / 1000)} seconds`;
+    return [host, resultOf(pod) ?? { is: 'failed', why: (await whyNotRunning(kube, call, pod)) ?? late }];
+  });
+}
+
+/** Returns null while the pod may still start. */
+function resultOf(pod: KubeObject): TestPod | null {
+  const { phase, podIP, message = '', containerStatuses = [] } = (pod as PodShape).status ?? {};
+  if (phase === 'Failed') return { is: 'untested', why: `the kubelet has rejected the test pod: ${said(message)}` };
+  // The sandbox is enough for the test if a policy, such as AlwaysPullImages, asks for a registry that the node cannot reach.
+  const isUp = ({ state }: ContainerShape): boolean =>
+    state?.running !== undefined || /Image/.test(state?.waiting?.reason ?? '');
+  return podIP !== undefined && containerStatuses.some(isUp) ? { is: 'started', uid: pod.metadata.uid ?? '' } : null;
+}
+
+/** Deletes the pods of this test, and the ended pods of tests that were killed. A pod that stays ends by itself, and the next test deletes it. */
+async function removePods(test: string, { kube }: Means, call: KubeCall): Promise<void> {
+  const isDue = (pod: KubeObject): boolean =>
+    pod.metadata.labels?.[TEST_LABEL] === test || (pod as PodShape).status?.phase === 'Failed';
+  try {
+    const listed = await listAll(kube, call, POD, { namespace: TEST_NAMESPACE, labels: TEST_LABEL });
+    await pLimit(AT_A_TIME).map(listed.is === 'ok' ? listed.objects.filter(isDue) : [], ({ metadata: { name } }) =>
+      kube.remove(call, { ...POD, namespace: TEST_NAMESPACE, name }),
+    );
+  } catch (error) {
+    if (!(error instanceof KeelsonError) && !call.signal.aborted) throw error;
+  }
+}

@@ -1,0 +1,35 @@
+import { holdersOf } from '../../desired/load-balancer.ts';
+import type { View } from '../../facts/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { otherHolders } from '../../ports/commands/load-balancer/other-holders.ts';
+import type { ReadHost } from '../../ports/host.ts';
+import { hasAddress } from '../../state/virtual-ip.ts';
+
+/**
+ * Returns the MAC addresses of unknown machines that also answer for the virtual IP. This happens when a dead machine was removed from the cluster and later
+ * comes back. That machine does not receive the other machines' VRRP advertisements, so it takes the virtual IP.
+ */
+export async function foreignHolders(
+  { desired, facts }: View,
+  hosts: ReadonlyMap<HostId, ReadHost>,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { loadBalancer } = desired;
+  if (loadBalancer === null) return [];
+  const holders = holdersOf(desired).filter((host) => {
+    const fact = facts.hosts.get(host)?.balancer;
+    return fact?.is === 'known' && hasAddress(fact.value, loadBalancer.virtualIp);
+  });
+  const [holder] = holders;
+  const connection = holder === undefined ? undefined : hosts.get(holder);
+  // If several machines of the cluster have the virtual IP, another finding reports that.
+  if (connection === undefined || holders.length > 1) return [];
+  try {
+    const { stdout } = await ask(connection, otherHolders(loadBalancer.virtualIp), signal);
+    return [...stdout.matchAll(/^other=(\S+)$/gm)].map(([, mac = '']) => mac);
+  } catch {
+    signal.throwIfAborted();
+    return [];
+  }
+}

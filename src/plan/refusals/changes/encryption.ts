@@ -1,0 +1,84 @@
+import { ENCRYPTION_FLAG, encryptionFile, serialOf } from '../../../desired/encryption.ts';
+import { inventoryIn } from '../../../facts/inventory.ts';
+import type { FilesFact, View } from '../../../facts/types.ts';
+import { type Finding, finding, refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { encryptionFilesIn, hasEncryptionFile, namedFiles } from '../../../state/encrypting-servers.ts';
+import { hasOwnKeys, noteIn } from '../../../state/encryption.ts';
+import { versionChangeOf } from '../../../state/upgrade.ts';
+import type { IntentOf } from '../../types.ts';
+import { another, notNow, unready } from '../rotation/rotate-now.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/** Returns the files of the cluster's control planes, as far as they are known. */
+function filesOfServers(view: View): readonly { host: HostId; files: FilesFact }[] {
+  return (inventoryIn(view)?.hosts ?? []).flatMap(({ name: host, roles, replaced }) => {
+    const files = view.facts.hosts.get(host)?.files;
+    const counts = roles.includes('control-plane') && replaced !== true;
+    return counts && files?.is === 'known' ? [{ host, files: files.value }] : [];
+  });
+}
+
+/** Refuses a copy of the vault that does not know a control plane's encryption keys. With such a copy, keelson would take these keys away. */
+export function oldEncryption(view: View): Finding[] {
+  const { encryption } = view.desired;
+  const isUnknown = (path: string | null): boolean =>
+    path !== null && path !== encryptionFile(encryption) && (serialOf(path) ?? -1) >= (encryption?.serial ?? 0);
+  const first = filesOfServers(view).find(({ files }) =>
+    [...encryptionFilesIn(files), ...namedFiles(files)].some(isUnknown),
+  );
+  if (first === undefined) return [];
+  const message = `${first.host} has encryption keys that this copy of the vault does not know: they have changed after the copy was made`;
+  return [refusal('safety.vault-old', message, first.host)];
+}
+
+/** Refuses changes after which API servers would lack keys. */
+export const encryptionChanges: PlanRefusal = (view) => {
+  const { desired } = view;
+  if (hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null) {
+    const message = `objects are encrypted with the vault’s keys, which the file in ${ENCRYPTION_FLAG} does not have`;
+    const action = `Remove spec.encryption and ${ENCRYPTION_FLAG}, and run keelson apply, which decrypts all objects. Add the argument afterwards.`;
+    return [finding('change.encryption', 'error', message, { action })];
+  }
+  const servers = filesOfServers(view);
+  const foreign = servers.find(({ files }) =>
+    namedFiles(files).some((path) => path !== null && serialOf(path) === null),
+  );
+  if (desired.config.spec.encryption !== undefined && foreign !== undefined) {
+    const message = `the API server on ${foreign.host} encrypts with keys of your own, which spec.encryption would take away`;
+    return [refusal('change.encryption', message, foreign.host)];
+  }
+  const change = versionChangeOf(view);
+  const lacking = servers.find(({ files }) => namedFiles(files).length > 0 && !hasEncryptionFile(view, files));
+  if (change === null || lacking === undefined || !desired.controlPlanes.has(lacking.host)) return [];
+  const action = `Write spec.kubernetesVersion: ${change.from}, run keelson apply, and upgrade afterwards.`;
+  const message = `${lacking.host} does not have the present encryption keys yet`;
+  return [finding('change.kubernetes-version', 'error', message, { action })];
+};
+
+/** Refuses to begin or continue a rotation of the encryption key when the cluster does not allow that. */
+export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
+  const { config, encryption, rotation, keyRotation } = view.desired;
+  if (undo === true) {
+    const action = 'Run keelson rotate encryption-key to its end. The vault keeps the old key for older backups.';
+    return [finding('rotate.direction', 'error', 'a rotation of the encryption key is not undone', { action })];
+  }
+  if (config.spec.encryption === undefined) {
+    const action = hasOwnKeys(view.desired)
+      ? `The keys in ${ENCRYPTION_FLAG} are yours: change them on the control planes, and run keelson apply.`
+      : 'Add spec.encryption to cluster.yaml, and run keelson apply.';
+    return [notNow('cluster.yaml has no spec.encryption, so the vault has no key to replace', action)];
+  }
+  if ((encryption?.wanted ?? null) === null)
+    return [notNow('the encryption is not switched on yet', 'Run keelson apply.')];
+  if (keyRotation !== undefined) return [another(keyRotation)];
+  if (rotation !== undefined)
+    return [notNow('etcd’s CA is being replaced, and one rotation runs at a time', 'Run keelson rotate etcd-ca.')];
+  const pending = unready(view, 'the encryption key');
+  if (pending.length > 0) return pending;
+  if (noteIn(view) === undefined) return [notNow('etcd does not answer', 'Run keelson status.')];
+  // An interrupted pass may have to bring an API server back.
+  const isDown = clusterOf(view) === null && encryption?.rotation === undefined;
+  return isDown ? [notNow('no API server is ready', 'Run keelson status.')] : [];
+};

@@ -1,0 +1,145 @@
+import { componentManifests } from '../../../desired/components.ts';
+import { API_SERVER_PORT, KUBEADM_IMAGES, kubeadmClusterOf } from '../../../desired/kubeadm-cluster.ts';
+import { paths } from '../../../desired/paths.ts';
+import { serviceAddresses } from '../../../desired/service-addresses.ts';
+import type { View } from '../../../facts/types.ts';
+import type { Finding } from '../../../model/finding.ts';
+import { finding, refusal } from '../../../model/finding.ts';
+import { toldSetting } from '../../../render/cluster-configuration.ts';
+import { type FieldPath, sameValue } from '../../../render/fields.ts';
+import { manifestCommand } from '../../../render/manifest.ts';
+import { perhapsTold, toldBefore } from '../../../state/last-applied.ts';
+import { isMarked } from '../../../state/node-remains.ts';
+import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/** Refuses changed node settings that no step can apply to an existing cluster. Otherwise keelson would ignore them silently. */
+export const settingChanges: PlanRefusal = (view) => {
+  if (view.desired.nodes.length === 0) return [];
+  return [
+    ...ofKubeadm(view),
+    ...ofKubelets(view),
+    ...apiServerPort(view),
+    ...balancerKind(view),
+    ...recorded(view),
+    ...ofKubeadmsOwn(view),
+    ...kubeProxyGone(view),
+  ];
+};
+
+/** Compares cluster.yaml with the ClusterConfiguration that kubeadm stores in the cluster. */
+function ofKubeadm({ desired, facts }: View): Finding[] {
+  const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeadmConfig ?? null) : null;
+  if (text === null) return [];
+  const { imageRepository = KUBEADM_IMAGES, etcd } = kubeadmClusterOf(desired.config);
+  const names = etcd.is === 'local' ? etcd : null;
+  const fields: readonly { path: FieldPath; wanted: unknown; none: unknown; where: string }[] = [
+    { path: ['imageRepository'], wanted: imageRepository, none: KUBEADM_IMAGES, where: 'controlPlane.imageRepository' },
+    ...(names === null
+      ? []
+      : (['serverCertSANs', 'peerCertSANs'] as const).map((name) => ({
+          path: ['etcd', 'local', name],
+          wanted: names[name],
+          none: [],
+          where: `etcd.${name}`,
+        }))),
+  ];
+  return fields.flatMap(({ path, wanted, none, where }) => {
+    const told = toldSetting(text, path) ?? none;
+    return sameValue(told, wanted) ? [] : [changed(where, told, wanted)];
+  });
+}
+
+function ofKubelets({ desired, facts }: View): Finding[] {
+  const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeletConfig ?? null) : null;
+  const wanted = desired.config.spec.runtime.cgroupDriver;
+  const told = text === null ? undefined : toldSetting(text, ['cgroupDriver']);
+  return wanted === undefined || told === undefined || told === wanted
+    ? []
+    : [changed('runtime.cgroupDriver', told, wanted)];
+}
+
+/** Refuses to change the port of the API servers, because the port is in kubeconfigs on all machines. */
+function apiServerPort({ desired, facts }: View): Finding[] {
+  const wanted = desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
+  for (const host of desired.controlPlanes.keys()) {
+    const files = facts.hosts.get(host)?.files;
+    const text = files?.is === 'known' ? files.value.text.get(componentManifests['kube-apiserver']) : undefined;
+    const flag = manifestCommand(text ?? '').findLast((argument) => argument.startsWith('--secure-port='));
+    const told = Number(flag?.slice('--secure-port='.length) ?? wanted);
+    if (told !== wanted) return [changed('controlPlane.apiServerPort', told, wanted)];
+  }
+  return [];
+}
+
+const balancers = [
+  { kind: 'haproxy-keepalived', path: paths.haproxyConfig },
+  { kind: 'haproxy-keepalived', path: paths.keepalivedConfig },
+  { kind: 'kube-vip', path: paths.kubeVipManifest },
+];
+
+/** Refuses to change the kind of load balancer: the old load balancer would keep running and hold the virtual IP, and keelson would no longer maintain it. */
+function balancerKind({ desired, facts }: View): Finding[] {
+  const wanted = desired.loadBalancer?.kind ?? 'external';
+  for (const host of desired.controlPlanes.keys()) {
+    const files = facts.hosts.get(host)?.files;
+    if (files?.is !== 'known') continue;
+    const other = balancers.find(({ kind, path }) => kind !== wanted && isMarked(files.value, path));
+    if (other === undefined) continue;
+    const action =
+      'Restore the old value. Or first remove the old load balancer by hand: the guide load-balancers.md shows how.';
+    return [{ ...changed('controlPlane.loadBalancer.kind', other.kind, wanted), action }];
+  }
+  return [];
+}
+
+/** Compares cluster.yaml with the last applied settings in the vault. This covers settings that cannot be read from any machine. */
+function recorded(view: View): Finding[] {
+  const told = toldBefore(view);
+  if (told === null) return [];
+  const { spec } = view.desired.config;
+  const found: Finding[] = [];
+  if (told.cni !== spec.network.cni.kind) found.push(changed('network.cni.kind', told.cni, spec.network.cni.kind));
+  if (told.criSocket !== view.desired.criSocket)
+    found.push(changed('runtime.criSocket', told.criSocket, view.desired.criSocket));
+  return found;
+}
+
+/** Refuses to delete a kubelet field that kubeadm computes, because the kubelets would keep the deleted value. */
+function ofKubeadmsOwn(view: View): Finding[] {
+  const text = view.facts.kube.is === 'known' ? (view.facts.kube.value.cluster?.kubeletConfig ?? '') : '';
+  const [before, perhaps] = [toldBefore(view)?.kubelet ?? {}, perhapsTold(view).kubelet];
+  return [...workedOut].flatMap((name) => {
+    const value = perhaps[name];
+    if (value === undefined || view.desired.config.spec.kubelet[name] !== undefined) return [];
+    const isTold = before[name] !== undefined || sameValue(toldSetting(text, [name]), value);
+    const computed = name === 'clusterDNS' ? [serviceAddresses(view.desired.config).dns] : undefined;
+    if (!isTold || (sameValue(value, computed) && sameValue(before[name] ?? value, computed))) return [];
+    const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}`;
+    const action =
+      computed === undefined
+        ? 'Keep the field, with the file that the kubelets should read.'
+        : `Set it to [${computed.join()}], the address of the Service kube-dns, and run keelson apply. Then you can delete the line.`;
+    return [finding('change.setting', 'error', message, { action })];
+  });
+}
+
+function changed(where: string, told: unknown, wanted: unknown): Finding {
+  const message = `this cluster was made with ${worded(told)} for spec.${where}; cluster.yaml says ${worded(wanted)}`;
+  return refusal('change.setting', message);
+}
+
+function worded(value: unknown): string {
+  if (Array.isArray(value) && value.length === 0) return 'nothing';
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+/** Refuses `withoutKubeProxy` while kube-proxy runs. The user has to delete kube-proxy, because only the user knows whether the pod network can replace it. */
+function kubeProxyGone({ desired, facts }: View): Finding[] {
+  const running = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeProxy ?? null) : null;
+  if (desired.config.spec.network.withoutKubeProxy !== true || running === null) return [];
+  const message = 'spec.network.withoutKubeProxy is set, but this cluster has a kube-proxy';
+  const action =
+    'If your pod network forwards connections to Services itself, run kubectl -n kube-system delete daemonset,configmap kube-proxy. Otherwise remove the field.';
+  return [finding('change.setting', 'error', message, { action })];
+}

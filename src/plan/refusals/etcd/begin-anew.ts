@@ -1,0 +1,72 @@
+import { inventoryIn } from '../../../facts/inventory.ts';
+import { refusal } from '../../../model/finding.ts';
+import { compareVersions, minorOf } from '../../../model/version.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { hasOurRecord } from '../../../state/known-machine.ts';
+import { memberHealth } from '../../../state/member-health.ts';
+import { holdsData } from '../../../state/new-member.ts';
+import { versionsOfManifests } from '../../../state/upgrade.ts';
+import type { IntentOf } from '../../types.ts';
+import { backupRefusals } from '../backup.ts';
+import type { PlanRefusal } from '../types.ts';
+import { oldCluster } from '../vault/old-cluster.ts';
+import { oldVault } from '../vault/old-vault.ts';
+
+type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
+
+/**
+ * Refuses while machines that cluster.yaml no longer lists still belong to the cluster. Such a machine could keep running with its data beside the new cluster.
+ * The vault would also forget these machines, although their private keys stay valid.
+ */
+const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
+  const { cluster, leaving, nodes } = view.desired;
+  const held = leaving.filter(
+    ({ host, replaced }) => !replaced && !destroyed.includes(host) && hasOurRecord(view, host),
+  );
+  if (held.length === 0) return [];
+  const works = held.some(({ host, member }) => member !== null && memberHealth(view, host) === null);
+  const names = held.map(({ host }) => host).join(', ');
+  const action =
+    works && (nodes.length === 0 || clusterOf(view) !== null)
+      ? 'Run keelson apply, which moves the data to the machines in cluster.yaml. After that you can restore a backup there.'
+      : `Add ${names} to cluster.yaml again, then run the same command again. Afterwards keelson apply can remove them. If these machines never come back, switch them off instead, and name each with --destroyed.`;
+  return held.map(({ host }) => {
+    const message = holdsData(view, host)
+      ? `${host}, which cluster.yaml does not list, has the data of ${cluster.name}: keelson would create a second cluster`
+      : `${host}, which cluster.yaml does not list, has private keys of ${cluster.name}, and a new cluster would not know this machine`;
+    return { ...refusal('restore.may-live', message, host), action };
+  });
+};
+
+/** Refuses a minor version that is older than the lost cluster's. The cluster's workers still run, and a kubelet must not be newer than an API server. */
+const olderVersion: RestoreRefusal = (view) => {
+  const before = inventoryIn(view)?.kubernetesVersion;
+  const { nodes, config } = view.desired;
+  const now = config.spec.kubernetesVersion;
+  if (before === undefined || minorOf(now) >= minorOf(before) || !nodes.some(({ role }) => role === 'worker'))
+    return [];
+  const message = `the workers run Kubernetes ${before}, and cluster.yaml says ${now}`;
+  const action = `Write ${before} into spec.kubernetesVersion, and run the same command again. Afterwards keelson apply can change the version.`;
+  return [{ ...refusal('change.kubernetes-version', message), action }];
+};
+
+/** Refuses an upgrade of control planes that have outlived their etcd. The restore would run `kubeadm init` there, and skip the upgrade's checks and order. */
+const newerVersion: RestoreRefusal = (view) => {
+  const { controlPlanes, config } = view.desired;
+  const now = config.spec.kubernetesVersion;
+  const [before, ...others] = new Set([...controlPlanes.keys()].flatMap((host) => versionsOfManifests(view, host)));
+  if (before === undefined || others.length > 0 || compareVersions(before, now) >= 0) return [];
+  const message = `the control planes run Kubernetes ${before}, and cluster.yaml says ${now}`;
+  const action = `Write ${before} into spec.kubernetesVersion, with its software, and run the same command again. Afterwards keelson apply can upgrade.`;
+  return [{ ...refusal('change.kubernetes-version', message), action }];
+};
+
+/** The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. Those of `apply` are checked when its plan is made. */
+export const beginAnewRefusals: readonly RestoreRefusal[] = [
+  heldElsewhere,
+  oldVault,
+  ...backupRefusals,
+  olderVersion,
+  newerVersion,
+  oldCluster,
+];

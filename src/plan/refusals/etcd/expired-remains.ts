@@ -1,0 +1,47 @@
+import { API_SERVER_CERTIFICATE } from '../../../desired/node-certificates.ts';
+import { paths } from '../../../desired/paths.ts';
+import type { View } from '../../../facts/types.ts';
+import { refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { tryParseCertificate } from '../../../model/x509.ts';
+import { readAt } from '../../../state/certificates.ts';
+import { isMade, kubeadmBegan } from '../../../state/cluster-complete.ts';
+import { isControlPlane } from '../../../state/control-plane.ts';
+import { isKnownMachine } from '../../../state/known-machine.ts';
+import { holdsData } from '../../../state/new-member.ts';
+import { trustsOurs } from '../../../state/node-remains.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/**
+ * Refuses while kubeadm has yet to finish on a machine whose certificates have expired since it began. kubeadm keeps the certificates that it finds, so each
+ * run would wait for an API server that nobody accepts.
+ */
+export const expiredRemains: PlanRefusal = (view) =>
+  [...view.desired.controlPlanes.keys()].flatMap((host, place) => {
+    const end = expiryOn(view, host);
+    if (end === null || isKnownMachine(view, host)) return [];
+    // Other steps renew the certificates of a finished control plane. Only `kubeadm init` comes before them.
+    if (isControlPlane(view, host) && (isMade(view) || place > 0)) return [];
+    const message = `kubeadm has yet to finish on ${host}, and would keep the certificates there, which expired at ${end}`;
+    return [{ ...refusal('kubeadm.expired', message, host), action: actionFor(view, host) }];
+  });
+
+function actionFor(view: View, host: HostId): string {
+  // `kubeadm reset` deletes etcd's data, which the quorum may need.
+  if (isMade(view) && !holdsData(view, host)) return `Run kubeadm reset on ${host}, and then the same command again.`;
+  const renew = `Run kubeadm certs renew all on ${host}, reboot it, and run the same command again.`;
+  const anew =
+    'If the cluster has nothing of value, you can instead start over: run keelson reset, and then keelson apply.';
+  return isMade(view) || view.desired.cluster.seed !== null ? renew : `${renew} ${anew}`;
+}
+
+/** Returns when the certificate of the API server or of a stacked member has expired; null if they are valid, or kubeadm has not begun on the machine. */
+function expiryOn(view: View, host: HostId): string | null {
+  const { files, node } = view.facts.hosts.get(host) ?? {};
+  if (files?.is !== 'known' || node?.is !== 'known' || !trustsOurs(view, host)) return null;
+  if (!kubeadmBegan(node.value) && node.value?.kubeletConfigured !== true) return null;
+  const ends = [API_SERVER_CERTIFICATE, `${paths.etcdPkiDirectory}/server.crt`].flatMap(
+    (path) => tryParseCertificate(files.value.text.get(path) ?? '')?.notAfter ?? [],
+  );
+  return ends.find((end) => Date.parse(end) <= readAt(view, host)) ?? null;
+}

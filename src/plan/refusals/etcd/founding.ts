@@ -1,0 +1,108 @@
+import { paths } from '../../../desired/paths.ts';
+import type { View } from '../../../facts/types.ts';
+import type { Finding } from '../../../model/finding.ts';
+import { refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
+import { givenUpBy } from '../../../state/given-up.ts';
+import { holdsData } from '../../../state/new-member.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/**
+ * Refuses to bootstrap a cluster unless the vault records no cluster, and all machines are known to have no etcd data. Data from an interrupted bootstrap is
+ * accepted. It is recognised by the machine's record and by the token in the machine's kubeadm configuration.
+ */
+export const founding: PlanRefusal = (view) => {
+  if (isBootstrapped(view.desired.cluster.phase)) return [];
+  return view.desired.members.flatMap(({ host }) => {
+    const facts = view.facts.hosts.get(host);
+    if (facts === undefined || facts.etcdData.is === 'unknown') {
+      const because = facts?.etcdData.is === 'unknown' ? facts.etcdData.because : 'nobody asked';
+      return [
+        refusal(
+          'safety.unknown-fact',
+          `cannot tell whether ${host} holds etcd data (${because}); keelson creates a cluster only on machines that are certainly empty`,
+          host,
+        ),
+      ];
+    }
+    const record = facts.record.is === 'known' && facts.record.value.is === 'record' ? facts.record.value.record : null;
+    // There is no vault, and so no cluster uid to compare with. `ownership` has already refused the machine, because its record names a cluster.
+    if (record !== null && view.desired.cluster.uid === null) return [];
+    // keelson's record survives a manual `kubeadm reset`. So it may still name the lost etcd cluster that this bootstrap replaces, which is accepted.
+    const isGivenUp = !holdsData(view, host) && givenUpBy(view.desired.cluster.token) === record?.etcdClusterId;
+    if (record?.etcdClusterId !== undefined && !isGivenUp) return [unknownCluster(view, host, record.etcdClusterId)];
+    // Stacked members are nodes, and `foreignNodes` already checks nodes for the files of another control plane.
+    const stacked = view.desired.config.spec.etcd.topology === 'stacked';
+    return [...dataFindings(view, host, record !== null), ...(stacked ? [] : strangers(view, host))];
+  });
+};
+
+/** Returns the finding for a record of an unknown etcd cluster. During a restore keelson cannot tell an old vault from a machine that has missed an earlier restore. */
+function unknownCluster(view: View, host: HostId, id: string): Finding {
+  const found = refusal(
+    'safety.vault-old',
+    `${host} belongs to etcd cluster ${id}, but this vault does not know that cluster`,
+    host,
+  );
+  if (holdsData(view, host) || givenUpBy(view.desired.cluster.token) === undefined) return found;
+  const action = `Restore the newest copy of the vault directory. If this copy is the newest, ${host} has missed an earlier restore: delete ${paths.record} there, and run the same command again.`;
+  return { ...found, action };
+}
+
+function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
+  const data = view.facts.hosts.get(host)?.etcdData;
+  if (data?.is !== 'known') return [];
+  const { dataDir } = view.desired.config.spec.etcd;
+  if (data.value.is === 'foreign')
+    return [
+      refusal(
+        'safety.foreign-data',
+        `${dataDir} on ${host} contains files that are not from etcd: ${data.value.entries.slice(0, 3).join(', ')}`,
+        host,
+      ),
+    ];
+  if (data.value.is !== 'data' && data.value.is !== 'remains') return [];
+  const files = view.facts.hosts.get(host)?.files;
+  const config = files?.is === 'known' ? files.value.text.get(paths.kubeadmConfig) : undefined;
+  const { token, phase } = view.desired.cluster;
+  // After kubeadm has taken over a stacked member, the member's configuration no longer contains the cluster token.
+  const stacked = view.desired.config.spec.etcd.topology === 'stacked';
+  if (phase === 'founding' && recorded && (stacked || (token !== null && config?.includes(token)))) return [];
+  return [
+    refusal(
+      'safety.foreign-data',
+      `${dataDir} on ${host} holds the data of an etcd that this vault does not know`,
+      host,
+    ),
+  ];
+}
+
+/** Finds static pods and CA keys of another control plane. */
+function strangers(view: View, host: HostId): Finding[] {
+  const files = view.facts.hosts.get(host)?.files;
+  if (files?.is !== 'known') return [];
+  const managed = new Set(files.value.at.keys());
+  const strange = files.value.entries.filter(
+    (e) =>
+      e.type !== 'directory' &&
+      !managed.has(e.path) &&
+      (isManifest(e.path) || /\/(?:ca|sa|apiserver|front-proxy-ca)\.(?:key|crt|pub)$/.test(e.path)),
+  );
+  if (strange.length === 0) return [];
+  return [
+    refusal(
+      'safety.foreign-control-plane',
+      `${host} already has ${strange
+        .slice(0, 3)
+        .map((e) => e.path)
+        .join(', ')}`,
+      host,
+    ),
+  ];
+}
+
+/** Whether the kubelet reads the file as a manifest. The kubelet ignores names that start with a dot, and the kubelet package installs one such file. */
+function isManifest(path: string): boolean {
+  return path.startsWith(`${paths.manifestDirectory}/`) && !path.startsWith(`${paths.manifestDirectory}/.`);
+}

@@ -1,0 +1,131 @@
+import type { Member } from '../../../desired/types.ts';
+import type { View } from '../../../facts/types.ts';
+import type { ErrorCode } from '../../../model/codes.ts';
+import { type Finding, finding, refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { quorumOf } from '../../../model/quorum.ts';
+import { list } from '../../../model/text.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
+import { isSilent } from '../../../state/leaving-machine.ts';
+import { lossOf } from '../../../state/lost-member.ts';
+import { memberHealth } from '../../../state/member-health.ts';
+import { memberLists } from '../../../state/member-lists.ts';
+import { holdsData, isMember, presentMembers, voters } from '../../../state/new-member.ts';
+import { restoredOn } from '../../../state/restored-on.ts';
+import { isBetween, isHalfRestored } from '../../../state/set-aside-data.ts';
+import { situationOf } from '../../../state/situation.ts';
+import type { IntentOf } from '../../types.ts';
+import type { PlanRefusal } from '../types.ts';
+import { foundingMembers, isBeginning } from './founding-members.ts';
+
+/**
+ * Refuses when members of a bootstrapped cluster have lost their data and cannot be replaced. keelson never starts or bootstraps such a member again. `apply`
+ * replaces it only while the other members have a quorum.
+ */
+export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
+  if (!isBootstrapped(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
+  // A machine that has never been a member has lost nothing. Another refusal reports such a machine.
+  if (foundingMembers(view, intent).length > 0) return [];
+  const members = presentMembers(view);
+  const gone = members.filter(({ host }) => lossOf(view, host) === 'data');
+  const former = view.desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));
+  const half = [...view.desired.members, ...former].filter(({ host }) => isHalfRestored(view, host));
+  if (half.length > 0) return half.map(({ host }) => halfRestored(host));
+  const losses = { members, gone, aside: gone.filter(({ host }) => isBetween(view, host)), former };
+  const total = totalLoss(view, losses);
+  if (total !== null) return [total];
+  // API servers work, so etcd has a quorum. Its member list can be read after the plan.
+  return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
+};
+
+interface Losses {
+  /** The members that cluster.yaml lists. */
+  members: readonly Member[];
+  /** The listed members without data. */
+  gone: readonly Member[];
+  /** The listed members whose data an unfinished restore has moved aside. */
+  aside: readonly Member[];
+  /** The members that cluster.yaml no longer lists. */
+  former: readonly Member[];
+}
+
+/** Returns the finding if no machine has data in use. */
+function totalLoss(view: View, { members, gone, aside, former }: Losses): Finding | null {
+  // If a leaving member still has its data, the other members can join it again.
+  if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
+  const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
+  if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
+  // If cluster.yaml lists only new machines, the old ones must be known to be empty.
+  if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
+  const { cluster, config } = view.desired;
+  const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
+  return refusal('safety.all-data-gone', message);
+}
+
+/** Finds the members without data if the others cannot have a quorum. A safety rule checks the actual quorum right before a member is replaced. */
+function withoutQuorum(view: View, losses: Losses): Finding[] {
+  const { gone, aside, former } = losses;
+  const all = voters(view);
+  const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);
+  const able = all.filter(({ host }) => lossOf(view, host) !== 'data' && !emptied.includes(host));
+  if (able.length >= quorumOf(all.length) && !isBeginning(view)) return [];
+  if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
+  if (isBeginning(view)) return gone.map(lostTooEarly);
+  // A leaving member without data counts against the quorum, too.
+  const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isSilent(view, host));
+  return lost.map(({ host }) => {
+    const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
+    return { ...refusal('safety.data-gone', message, host), ...listAgain(view, losses) };
+  });
+}
+
+/** Advises to list leaving members again if they can bring the quorum back. keelson repairs nothing on leaving machines. */
+function listAgain(view: View, { members, gone, former }: Losses): { action?: string } {
+  const held = former.filter(({ host }) => holdsData(view, host) && memberHealth(view, host) !== null);
+  const kept = members.length - gone.length;
+  const isRestored = held.some(({ host }) => host === restoredOn(view));
+  const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
+  const action = `Add ${list(held.map(({ host }) => host))} to cluster.yaml again, and run keelson apply. When etcd works, keelson apply can remove machines.`;
+  return helps ? { action } : {};
+}
+
+function isEmpty({ facts }: View, host: HostId): boolean {
+  const data = facts.hosts.get(host)?.etcdData;
+  return data?.is === 'known' && data.value.is !== 'data';
+}
+
+/** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
+function lostFounders(view: View): Finding[] {
+  if (view.desired.cluster.phase !== 'founding') return [];
+  // A member gets its client URLs in the list when it has started; a first member has its name from the beginning. A list without a quorum counts, too: etcd asks any member.
+  const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
+  const lost = view.desired.members.filter((member) => {
+    const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;
+    const isDown = etcdProcess?.is === 'known' && etcdProcess.value.is === 'absent';
+    return isDown && isEmpty(view, member.host) && started.some((entry) => isMember(entry, member));
+  });
+  return lost.map(lostTooEarly);
+}
+
+function lostTooEarly({ host }: Member): Finding {
+  const message = `${host} has lost etcd’s data before the first apply has ended, and keelson cannot replace a member until then`;
+  const action =
+    'First check whether the disk is simply not mounted. If the data is lost, start over: run keelson reset, which deletes the data of the other members, and then keelson apply.';
+  return { ...refusal('safety.data-gone', message, host), action };
+}
+
+/** Returns the finding for an unfinished restore that has moved the members' data aside. The data is not lost in this case. */
+function unfinished(code: ErrorCode, aside: readonly Member[]): Finding {
+  const names = aside.map(({ host }) => host).join(', ');
+  return finding(code, 'error', `a restore has moved the etcd data on ${names} away, and has not finished`, {
+    action: 'Run the same keelson restore again. Or run keelson restore --undo, which brings back the old data.',
+  });
+}
+
+/** Returns the finding for an unfinished restore that has replaced the data. The vault lacks the restored cluster's id, so `apply` would wait for the old cluster. */
+function halfRestored(host: HostId): Finding {
+  const message = `a restore has replaced the etcd data on ${host}, and has not finished`;
+  const action =
+    'Run the same keelson restore again. Or run keelson restore --undo, which brings back the data that this restore has saved first.';
+  return { ...refusal('safety.cluster-id', message, host), action };
+}

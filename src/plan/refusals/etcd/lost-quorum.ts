@@ -1,0 +1,33 @@
+import type { Member } from '../../../desired/types.ts';
+import { refusal } from '../../../model/finding.ts';
+import { quorumOf } from '../../../model/quorum.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
+import { isSilent } from '../../../state/leaving-machine.ts';
+import { lossOf } from '../../../state/lost-member.ts';
+import { currentLists } from '../../../state/member-lists.ts';
+import { holdsData, presentMembers, voters } from '../../../state/new-member.ts';
+import type { IntentOf } from '../../types.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/**
+ * Refuses when etcd has no quorum, and could regain it only with unreachable machines that cluster.yaml no longer lists. Without a quorum, the remaining
+ * members cannot remove these machines from etcd, and a restarted API server would not come back.
+ */
+export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
+  const { cluster, leaving } = view.desired;
+  if (!isBootstrapped(cluster.phase) || currentLists(view).length > 0) return [];
+  // If all machines in cluster.yaml are new, no member can report etcd's member list. The leaving members are then taken as the voters.
+  const former = leaving.flatMap(({ member }) => (member === null ? [] : [member]));
+  const all = presentMembers(view).length === 0 ? former : voters(view);
+  const away = all.filter(({ host }) => leaving.some((one) => one.host === host) && isSilent(view, host));
+  const hasData = ({ host }: Member): boolean =>
+    leaving.some((one) => one.host === host) ? holdsData(view, host) : lossOf(view, host) !== 'data';
+  const able = all.filter((member) => !away.includes(member) && hasData(member));
+  if (away.length === 0 || able.length >= quorumOf(all.length)) return [];
+  const gone = away.filter(({ host }) => !leaving.some((one) => one.host === host && one.replaced));
+  const names = away.map((member) => (gone.includes(member) ? member.host : `the machine that was ${member.host}`));
+  const destroyed = gone.length === 0 ? '' : `, with ${gone.map(({ host }) => `--destroyed ${host}`).join(' ')}`;
+  const message = `etcd has no quorum without machines that do not answer, and that cluster.yaml does not list: ${names.join(', ')}`;
+  const action = `Bring enough of these machines back with their disks. If they are permanently lost, restore a backup: keelson restore${destroyed}.`;
+  return [{ ...refusal('safety.quorum', message, away[0]?.host), action }];
+};

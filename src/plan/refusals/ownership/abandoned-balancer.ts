@@ -1,0 +1,36 @@
+import { inventoryIn } from '../../../facts/inventory.ts';
+import type { View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { list } from '../../../model/text.ts';
+import { recordedHosts } from '../../../ports/vault.ts';
+import { balances } from '../../../steps/load-balancer/load-balancer-leave.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/**
+ * Refuses to move the load balancer to other machines before the first apply, or the one after a restore, has finished. keelson clears the old machines only
+ * in a complete cluster, so they would hold the virtual IP beside the new ones.
+ */
+export const abandonedBalancer: PlanRefusal = (view) => {
+  const { desired, facts } = view;
+  if (desired.loadBalancer === null || inventoryIn(view) !== undefined) return [];
+  const former = desired.machines.find(({ id }) => balances(view, id) && !isBalancer(view, id));
+  if (former !== undefined) return [stillBalances(former.id)];
+  const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
+  const begun = recordedHosts(vault).filter(({ roles }) => roles.includes('load-balancer'));
+  if (begun.length === 0 || begun.some(({ name }) => desired.machines.some(({ id }) => id === name))) return [];
+  const names = list(begun.map(({ name }) => name));
+  const message = `${names}, which cluster.yaml no longer lists, may hold the virtual IP, and cannot leave before an apply has finished`;
+  const action = `Add ${names} to cluster.yaml again, and run keelson apply. Afterwards you can change the load balancer. If a machine is permanently lost, list a new one under its name.`;
+  return [{ ...refusal('load-balancer.unknown-peer', message), action }];
+};
+
+function isBalancer({ desired: { loadBalancer } }: View, on: HostId): boolean {
+  return loadBalancer?.kind === 'haproxy-keepalived' && loadBalancer.hosts.some(({ host }) => host === on);
+}
+
+function stillBalances(host: HostId): Finding {
+  const message = `${host} runs the old load balancer, which cannot move before an apply has finished`;
+  const action = 'Take back the change of spec.controlPlane.loadBalancer, and run keelson apply.';
+  return { ...refusal('load-balancer.unknown-peer', message, host), action };
+}

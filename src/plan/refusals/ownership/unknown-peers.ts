@@ -1,0 +1,27 @@
+import { paths } from '../../../desired/paths.ts';
+import { refusal } from '../../../model/finding.ts';
+import { keepalivedPeers } from '../../../render/keepalived.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/**
+ * Refuses while keepalived has a peer that keelson does not know. This happens when an interrupted run added a machine, and the machine was removed from
+ * cluster.yaml before an apply recorded it. keelson would remove the peer from the other machines' lists, and two machines would then hold the virtual IP at
+ * once.
+ */
+export const unknownPeers: PlanRefusal = ({ desired, facts }) => {
+  const { loadBalancer, machines, leaving } = desired;
+  if (loadBalancer?.kind !== 'haproxy-keepalived') return [];
+  const known = new Set([...machines, ...leaving].map(({ address }) => address));
+  const found = loadBalancer.hosts.flatMap(({ host }) => {
+    const files = facts.hosts.get(host)?.files;
+    const text = files?.is === 'known' ? files.value.text.get(paths.keepalivedConfig) : undefined;
+    return keepalivedPeers(text ?? '')
+      .filter((address) => !known.has(address))
+      .map((address) => ({ host, address }));
+  });
+  const [first] = found;
+  if (first === undefined) return [];
+  const { host, address } = first;
+  const message = `${host} shares the virtual IP with ${address}, which cluster.yaml does not list`;
+  return [refusal('load-balancer.unknown-peer', message, host)];
+};

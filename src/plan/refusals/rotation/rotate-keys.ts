@@ -1,0 +1,69 @@
+import { commandOf, keyTitles, signerOf } from '../../../desired/key-rotation.ts';
+import type { View } from '../../../facts/types.ts';
+import { hasEnded } from '../../../model/authority.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { list } from '../../../model/text.ts';
+import type { KeyRotation } from '../../../ports/key-rotation.ts';
+import { formerSigns } from '../../../ports/rotation.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { keysLacking } from '../../../state/key-rotation.ts';
+import { versionChangeOf } from '../../../state/upgrade.ts';
+import type { IntentOf } from '../../types.ts';
+import type { PlanRefusal } from '../types.ts';
+import { another, notNow, unready } from './rotate-now.ts';
+
+/** Refuses to begin, continue or undo a rotation of Kubernetes' keys when the state of the cluster or of the rotation does not allow that. */
+export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys = [] }) => {
+  const { rotation, keyRotation, nodes } = view.desired;
+  const what = list(keys.map((name) => keyTitles[name]));
+  if (nodes.length === 0) return [notNow(`cluster.yaml lists no control plane, so there is no ${what.slice(4)}`, ETCD)];
+  if (rotation !== undefined) return [notNow('etcd’s CA is being replaced, and one rotation runs at a time', ETCD)];
+  if (keyRotation === undefined && undo === true)
+    return [refusal('rotate.direction', `no rotation of ${what} is in progress, so nothing can be undone`)];
+  if (keyRotation !== undefined && keys.join() !== [...keyRotation.others.keys()].join()) return [another(keyRotation)];
+  const wrong = keyRotation === undefined ? [] : wrongDirection(view, keyRotation, undo === true);
+  if (wrong.length > 0) return wrong;
+  const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
+  if (pending.length > 0) return pending;
+  // An interrupted pass may have to bring an API server back.
+  const mends = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
+  return clusterOf(view) === null && !mends ? [notNow('no API server is ready', 'Run keelson status.')] : [];
+};
+
+/** Refuses an upgrade during a rotation, because kubeadm would write only one of the two CAs into the files and objects that it renews. */
+export const upgradeInRotation: PlanRefusal = (view) => {
+  const { keyRotation } = view.desired;
+  const change = versionChangeOf(view);
+  if (keyRotation === undefined || change === null) return [];
+  const action = `Write spec.kubernetesVersion: ${change.from}, run ${commandOf(keyRotation)} to its end, and upgrade afterwards.`;
+  return [{ ...refusal('change.kubernetes-version', 'keys of Kubernetes are being replaced'), action }];
+};
+
+const ETCD = 'Run keelson rotate etcd-ca.';
+
+/** API servers tell which tokens they accept only if their issuer is an https URL. */
+function unprovable({ desired }: View, keys: readonly string[]): Finding[] {
+  const args = desired.config.spec.controlPlane?.apiServer.extraArgs ?? [];
+  const issuer = args.find(({ name }) => name === 'service-account-issuer')?.value;
+  if (!keys.includes('service-account') || issuer === undefined || issuer.startsWith('https://')) return [];
+  const message = `keelson could not prove a new key for service accounts: their issuer ${issuer} is no https URL`;
+  return [
+    notNow(message, 'Put a service-account-issuer with an https URL before it in extraArgs, and run keelson apply.'),
+  ];
+}
+
+function wrongDirection({ desired, facts }: View, keyRotation: KeyRotation, undo: boolean): Finding[] {
+  const { pass, back, others } = keyRotation;
+  const action = `Run ${commandOf(keyRotation)} to its end. Then a new rotation can begin.`;
+  const wrong = (message: string): Finding[] => [{ ...refusal('rotate.direction', message), action }];
+  if (back === true) return undo ? [] : wrong('the rotation is being undone');
+  if (!undo) return [];
+  if (pass === 'drop') return wrong('the last pass has begun: the old keys are refused already');
+  if (keyRotation.keyLost === true) return wrong('the old keys were lost with the vault, so they cannot sign again');
+  const now = new Date(facts.vault.is === 'known' ? facts.vault.at : 0);
+  const ended = [...others].find(
+    ([name, other]) =>
+      name !== 'service-account' && hasEnded(formerSigns(keyRotation) ? signerOf(desired, name) : other, now),
+  );
+  return ended === undefined ? [] : wrong(`the old certificate of ${keyTitles[ended[0]]} has expired`);
+}

@@ -1,0 +1,39 @@
+import { commandOf, keyTitles } from '../../../desired/key-rotation.ts';
+import { inventoryIn } from '../../../facts/inventory.ts';
+import type { View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { list } from '../../../model/text.ts';
+import type { KeyRotation } from '../../../ports/key-rotation.ts';
+import { versionChangeOf } from '../../../state/upgrade.ts';
+
+/** Refuses a rotation while other changes to the cluster are pending. `what` names the keys. */
+export function unready(view: View, what: string): Finding[] {
+  const { desired } = view;
+  const known = inventoryIn(view)?.hosts.map(({ name }) => name) ?? [];
+  const joining = desired.machines.find(({ id }) => !known.includes(id));
+  const [leaving] = desired.leaving;
+  const why =
+    desired.cluster.phase !== 'handed-over' || known.length === 0
+      ? `no apply of ${desired.cluster.name} has finished`
+      : joining !== undefined
+        ? `${joining.id} has not joined yet`
+        : leaving !== undefined
+          ? `${leaving.host} has not left yet`
+          : versionChangeOf(view) !== null
+            ? 'the version of Kubernetes is to change'
+            : null;
+  return why === null ? [] : [refusal('rotate.not-ready', `keelson does not replace ${what} now: ${why}`)];
+}
+
+/** Returns the refusal of any other rotation while this one is in progress. */
+export function another(keyRotation: KeyRotation): Finding {
+  const what = list([...keyRotation.others.keys()].map((name) => keyTitles[name]));
+  return notNow(
+    `a rotation of ${what} is in progress, and one rotation runs at a time`,
+    `Run ${commandOf(keyRotation)} to its end.`,
+  );
+}
+
+export function notNow(message: string, action: string): Finding {
+  return { ...refusal('rotate.not-ready', message), action };
+}

@@ -1,0 +1,63 @@
+import type { View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { OPERATOR } from '../../../model/ids.ts';
+import { compareVersions } from '../../../model/version.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { votersLeft } from '../../../state/leaving-members.ts';
+import { replacements } from '../../../state/lost-control-plane.ts';
+import { restoredOn } from '../../../state/restored-on.ts';
+import {
+  isControlPlaneAt,
+  minorsOnTheWay,
+  standingControlPlanes,
+  versionChangeOf,
+  versionsOfManifests,
+} from '../../../state/upgrade.ts';
+import { bundleOnTheWay, versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/** Refuses an upgrade when control planes are lost, so that the remaining ones cannot be upgraded one at a time. */
+export const upgradeMembers: PlanRefusal = (view, intent) => {
+  const change = versionChangeOf(view);
+  if (change === null) return [];
+  const late = restoredOn(view) !== undefined && clusterOf(view) === null ? upgradeAfterRestore(view, intent) : [];
+  if (late.length > 0) return late;
+  const joining = replacements(view);
+  const [next] = minorsOnTheWay(view, change);
+  if (joining.length > 0 && next !== undefined) return [joinsWithNext(view, joining.join(', '), next)];
+  const { etcd } = view.desired.config.spec;
+  const isDone = standingControlPlanes(view).every(({ host }) => isControlPlaneAt(view, host, change));
+  if (joining.length > 0 || isDone || etcd.topology !== 'stacked' || votersLeft(view) !== 2) return [];
+  const message = `etcd has only 2 members left, and cannot spare one while its control plane gets ${change.to}`;
+  const action =
+    'Write a new machine with the role control-plane into cluster.yaml, and run the same command again: it joins first, and then the upgrade goes on.';
+  return [{ ...refusal('safety.quorum', message, OPERATOR), action }];
+};
+
+/**
+ * Refuses to combine a restore of a stacked etcd with an upgrade that no control plane has begun. A restore stops all API servers. The upgrade would start each
+ * one only while the others work, and a missing control plane needs an API server to join.
+ */
+export const upgradeAfterRestore: PlanRefusal = (view) => {
+  const change = versionChangeOf(view);
+  const { config, controlPlanes, leaving } = view.desired;
+  if (change === null || config.spec.etcd.topology !== 'stacked' || compareVersions(change.from, change.to) > 0)
+    return [];
+  const standing = standingControlPlanes(view).map(({ host }) => host);
+  const isOnlyOne = controlPlanes.size === 1 && !leaving.some(({ role }) => role === 'control-plane');
+  const isOld = standing.every((host) => versionsOfManifests(view, host).every((one) => one === change.from));
+  if (isOnlyOne || !isOld || standing.length === 0) return [];
+  const message = `the control planes run Kubernetes ${change.from}, and cannot get ${change.to} before all of them are back after the restore`;
+  const action = `Write ${change.from} into spec.kubernetesVersion, with its software, and run the same command again. Afterwards keelson apply can upgrade.`;
+  return [{ ...refusal('change.kubernetes-version', message, OPERATOR), action }];
+};
+
+/** Returns the refusal for a replacement control plane in a multi-minor upgrade. A control plane can join only if it is at most one minor version ahead. */
+function joinsWithNext(view: View, names: string, minor: number): Finding {
+  const version = versionOnTheWay(view, minor) ?? `a version of v1.${minor}`;
+  const folder = bundleOnTheWay(view, version)?.directory;
+  const bundle = folder === undefined ? '' : `, and ${folder} into spec.software.bundle`;
+  const message = `${names} would take the place of a lost control plane, and can join only with v1.${minor}, the next minor version`;
+  const action = `Write ${version} into spec.kubernetesVersion${bundle}. Apply that, and go on from there with the present values.`;
+  return { ...refusal('change.kubernetes-version', message, OPERATOR), action };
+}

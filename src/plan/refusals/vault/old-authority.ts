@@ -1,0 +1,76 @@
+import { certificateFiles, etcdCa } from '../../../desired/certificates.ts';
+import { inventoryIn } from '../../../facts/inventory.ts';
+import type { FilesFact, View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { certificatesIn } from '../../../model/trusted.ts';
+import { chainsTo, tryParseCertificate } from '../../../model/x509.ts';
+
+/** Matches the common name of a CA that a rotation created. The group captures the creation time. */
+const ROTATED = /^etcd-ca-(\d{8}t\d{6})z$/;
+
+/**
+ * Refuses a copy of the vault that is older than a rotation of etcd's CA, or older than the rotation's current pass. The CA files on the machines reveal this.
+ * With such a copy, keelson would issue certificates that no member trusts any more.
+ */
+export function oldAuthority(view: View): Finding[] {
+  const { caCertificate, rotation } = view.desired;
+  if (caCertificate === null) return [];
+  const trusted = certificatesIn(caCertificate);
+  const known = [...trusted, ...certificatesIn(rotation?.other ?? '')];
+  // Only a CA that was created after the last apply counts as newer. A recovered vault knows only the CA that signed when it was recovered, but is not outdated.
+  const applied = stampOf(inventoryIn(view)?.appliedAt ?? '');
+  const newest = [applied, ...known.map(madeAt)].toSorted().at(-1) ?? '';
+  for (const host of appliedMachines(view)) {
+    const files = view.facts.hosts.get(host)?.files;
+    const present = files?.is === 'known' ? certificatesIn(files.value.text.get(etcdCa.certPath) ?? '') : [];
+    const isNewer = present.some((one) => !known.includes(one) && madeAt(one) > newest);
+    const isOfOthers =
+      files?.is === 'known' && present.some((one) => !known.includes(one) && isInUse(files.value, one));
+    const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
+    // A CA that is replaced outright takes the place of every older one.
+    if (!isNewer && (!isAhead || rotation?.outright === true)) continue;
+    const message = `${host} trusts other CAs of etcd than this copy of the vault says: etcd’s CA was rotated after the copy was made`;
+    return [refusal('safety.vault-old', message, host)];
+  }
+  return [];
+}
+
+/** Returns the machines that were part of the cluster at the last apply. Joining machines are left out, because they may still have old CA files. */
+function appliedMachines(view: View): readonly HostId[] {
+  const applied = inventoryIn(view)?.hosts;
+  const isApplied = (id: HostId) =>
+    applied === undefined || applied.some(({ name, replaced }) => name === id && replaced !== true);
+  return view.desired.machines.map(({ id }) => id).filter(isApplied);
+}
+
+/** Whether `ca` has issued the member's server certificate. */
+function isInUse({ text }: FilesFact, ca: string): boolean {
+  return certificateFiles.some(
+    ({ name, certPath }) => name === 'etcd-server' && chainsTo(text.get(certPath) ?? '', ca),
+  );
+}
+
+/** Returns the time at which a rotation created the CA, for example `20261121t101500`. Empty for other CAs. */
+export function madeAt(certificate: string): string {
+  const [, time = ''] = ROTATED.exec(tryParseCertificate(certificate)?.subject.commonName ?? '') ?? [];
+  return time;
+}
+
+function stampOf(time: string): string {
+  return time.slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase();
+}
+
+/**
+ * Whether a machine's CA file comes from a later rotation pass than the vault records. In the pass `issue`, the sign is that the file holds only one CA. In the
+ * other passes, the sign is that the file begins with the CA that does not sign yet.
+ */
+export function isOfLaterPass(
+  present: readonly string[],
+  [signs]: readonly string[],
+  { pass, other }: { pass: string; other: string },
+): boolean {
+  const [first] = present;
+  if (first === undefined || ![signs, other].includes(first)) return false;
+  return pass === 'issue' ? present.length === 1 : first === other;
+}

@@ -1,0 +1,37 @@
+import { ownHalves } from '../../../desired/key-rotation.ts';
+import { inventoryIn } from '../../../facts/inventory.ts';
+import type { View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { publicKeySha256 } from '../../../model/x509.ts';
+import { rankOf } from '../../../ports/rotation.ts';
+import { clusterKeyNames } from '../../../ports/vault.ts';
+import { markOn, type RotationMark } from '../../../state/key-files.ts';
+
+/**
+ * Refuses a copy of the vault that is older than a rotation of Kubernetes' keys, or than its present pass. With such a copy, keelson would give control planes
+ * keys that the others no longer trust.
+ */
+export function oldKeys(view: View): Finding[] {
+  const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
+  for (const { name: host } of applied) {
+    const mark = markOn(view, host);
+    if (mark === null || !isLater(view, mark)) continue;
+    const message = `${host} has other keys of Kubernetes than this copy of the vault says: a rotation has gone on after the copy was made`;
+    return [refusal('safety.vault-old', message, host)];
+  }
+  return [];
+}
+
+function isLater(view: View, mark: RotationMark): boolean {
+  const { desired } = view;
+  const { keyRotation } = desired;
+  if (keyRotation?.begunAt === mark.begunAt) return rankOf(mark) > rankOf(keyRotation);
+  if (keyRotation !== undefined && mark.begunAt > keyRotation.begunAt) return true;
+  // A vault that was recovered during a rotation knows only the keys that sign, and is not old.
+  const isAfterApply = mark.begunAt > (inventoryIn(view)?.appliedAt ?? '');
+  return clusterKeyNames.some((name) => {
+    const known: readonly (string | null)[] = ownHalves(desired, name).map(publicKeySha256);
+    const trusted = Array.isArray(mark.keys[name]) ? mark.keys[name] : [];
+    return known.length > 0 && trusted.slice(0, isAfterApply ? 2 : 1).some((digest) => !known.includes(digest));
+  });
+}

@@ -1,0 +1,104 @@
+import { inventoryIn } from '../../../facts/inventory.ts';
+import type { View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { list } from '../../../model/text.ts';
+import { BEFORE_RESTORE } from '../../../ports/commands/etcd/restore.ts';
+import { isStolen } from '../../../ports/history.ts';
+import { isBootstrapped } from '../../../ports/vault.ts';
+import { historyOf, historyOn } from '../../../state/history.ts';
+import { hasOurRecord } from '../../../state/known-machine.ts';
+import { restoredOn } from '../../../state/restored-on.ts';
+import { clustersAside, hasUnused, isBetween } from '../../../state/set-aside-data.ts';
+import { oldEncryption } from '../changes/encryption.ts';
+import type { PlanRefusal } from '../types.ts';
+import { oldAuthority } from './old-authority.ts';
+import { oldKeys } from './old-keys.ts';
+
+/**
+ * Refuses a vault that is older than the last restore, or older than a rotation. After a restore, the machines have a newer etcd cluster id than
+ * such a vault. keelson would then compare their data with a cluster that no longer exists.
+ */
+export const oldVault: PlanRefusal = (view) => {
+  const { cluster, machines, leaving } = view.desired;
+  const { etcdClusterId: present, phase } = cluster;
+  if (!isBootstrapped(phase) || present === null) return [];
+  const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view), ...oldHistory(view)].slice(0, 1);
+  if (rotated.length > 0) return rotated;
+  const isEnded = (host: HostId): boolean => clustersAside(view, host).includes(present);
+  const listed = machines.map(({ id }) => id);
+  const all = [
+    ...listed,
+    ...leaving.map(({ host }) => host).filter((host) => isEnded(host) || hasOurRecord(view, host)),
+  ];
+  // The old data and the restored data may be on different machines, and cluster.yaml may list neither. Without a sign of a restore, leaving machines are left
+  // out: they may have missed an earlier one.
+  const hosts = all.some(isEnded) ? all : listed;
+  const recorded = hosts.flatMap((host) => {
+    const fact = view.facts.hosts.get(host)?.record;
+    const record = fact?.is === 'known' && fact.value.is === 'record' ? fact.value.record : undefined;
+    return record?.etcdClusterId === undefined ? [] : [{ host, id: record.etcdClusterId }];
+  });
+  // The ids of the clusters that restores have replaced. A restore moves the old data to a directory that is named after the old cluster's id.
+  const ended = new Set(hosts.flatMap((host) => clustersAside(view, host)));
+  const later = recorded.filter(({ id }) => id !== present && !ended.has(id));
+  // After a restore the machines get the new id one by one. A machine that was unreachable during the restore has the old id until it joins again.
+  const isOld = ended.has(present) || (restoredOn(view) === undefined && !recorded.some(({ id }) => id === present));
+  const [first] = isOld ? later : servedInstead(view, present, ended);
+  if (first === undefined) return restoredElsewhere(view, present);
+  const message = `${first.host} belongs to etcd cluster ${first.id}, but the vault knows only ${present}: a backup was restored after this copy of the vault was made`;
+  return [refusal('safety.vault-old', message, first.host)];
+};
+
+/**
+ * Refuses when a restore has stopped all known members, and none of them has the restored data. A restore brings the data before it stops anything, so that
+ * data is on a machine that has joined after this copy of the vault was made.
+ */
+function restoredElsewhere(view: View, present: string): Finding[] {
+  const { members, leaving, config } = view.desired;
+  const known = [...members, ...leaving.filter(({ member }) => member !== null)].map(({ host }) => host);
+  const [first] = known;
+  if (first === undefined || restoredOn(view) !== undefined) return [];
+  if (!known.every((host) => isBetween(view, host) && !hasUnused(view, host))) return [];
+  const { dataDir } = config.spec.etcd;
+  const message = `a restore has stopped etcd on ${list(known)}, and the restored data is on no machine that cluster.yaml or this copy of the vault knows`;
+  const action = `Take the newest cluster.yaml and vault directory. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
+  return [{ ...refusal('safety.vault-old', message), action }];
+}
+
+/**
+ * Returns the members that have a quorum, but serve a different etcd cluster than the vault records. Members that an unfinished restore has started are left
+ * out. Their data has the restore’s marker, which shows that the vault is not outdated.
+ */
+function servedInstead(
+  { facts, desired }: View,
+  present: string,
+  ended: ReadonlySet<string>,
+): readonly { host: HostId; id: string }[] {
+  const endpoints = facts.etcd.is === 'known' ? [...facts.etcd.value.endpoints] : [];
+  const served = endpoints.flatMap(([host, { status, linearizableRead }]) =>
+    status.is === 'ok' && linearizableRead.is === 'ok' && desired.members.some((member) => member.host === host)
+      ? [{ host, id: status.value.clusterId }]
+      : [],
+  );
+  if (served.some(({ id }) => id === present)) return [];
+  return served.filter(({ host, id }) => {
+    const data = facts.hosts.get(host)?.etcdData;
+    return !ended.has(id) && data?.is === 'known' && data.value.insteadOf !== present;
+  });
+}
+
+/** Refuses a copy of the vault that lacks a theft which the machines know. With such a copy, nobody would be told to replace the keys. */
+function oldHistory(view: View): Finding[] {
+  const stolenOn = (host: HostId) => historyOn(view, host)?.thefts.flatMap(({ keys }) => keys) ?? [];
+  const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];
+  const host = applied.find(({ name }) => stolenOn(name).some((id) => !isStolen(historyOf(view), id)))?.name;
+  if (host === undefined) return [];
+  return [
+    refusal(
+      'safety.vault-old',
+      `${host} knows of stolen keys, and this copy of the vault is from before the theft was recorded`,
+      host,
+    ),
+  ];
+}

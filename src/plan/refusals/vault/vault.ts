@@ -1,0 +1,21 @@
+import type { ErrorCode } from '../../../model/codes.ts';
+import type { Finding } from '../../../model/finding.ts';
+import { refusal } from '../../../model/finding.ts';
+import type { PlanRefusal } from '../types.ts';
+
+/**
+ * Refuses every plan while the vault cannot be read. Without the vault, keelson does not know to which cluster the machines belong, or whether it may bootstrap
+ * a new cluster.
+ */
+export const vault: PlanRefusal = ({ facts }, intent) => {
+  if (facts.vault.is === 'unknown') return [unread(facts.vault)];
+  // A reset needs no key: the unencrypted inventory shows to which cluster the machines belong.
+  if (facts.vault.value.is === 'sealed' && intent.kind !== 'reset')
+    return [refusal(facts.vault.value.code, facts.vault.value.because)];
+  return [];
+};
+
+function unread({ code = 'vault.unreadable', because }: { code?: ErrorCode; because: string }): Finding {
+  // If only the identity (the key that decrypts the vault) is unreadable, the vault itself may be fine. So the message does not blame the vault.
+  return refusal(code, code === 'vault.identity-unreadable' ? because : `the vault could not be read: ${because}`);
+}

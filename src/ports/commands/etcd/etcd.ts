@@ -1,0 +1,96 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
+import { NOT_INSTALLED } from '../machine.ts';
+
+/** The exit code of {@link etcdManifest} when it created nothing, because the same kubeadm would create the same manifest again. */
+export const SAME_KUBEADM = 77;
+
+/**
+ * The exit codes with which a kubeadm dry run has a valid result. kubeadm fails with 1, or with 3 for an invalid configuration. 2 is left out, because kubeadm
+ * exits with 2 when it cannot get memory or a thread.
+ */
+export const KUBEADM_ANSWERS = [0, 1, 3, SAME_KUBEADM, NOT_INSTALLED];
+
+/**
+ * Prints the static pod manifest that the machine's own kubeadm generates from a configuration on stdin. kubeadm writes only into a temporary directory under
+ * /run. The command removes that directory, because a read command must leave no files.
+ *
+ * The command prints a stamp of kubeadm's binary to stderr. If the stamp equals `known`, the command prints no manifest, and exits with {@link SAME_KUBEADM}.
+ * This saves time: starting kubeadm costs 30 ms of CPU time, and a run needs the manifest often.
+ *
+ * Patches may follow the configuration (`withPatches`). The command writes them to a temporary directory, and points the configuration at that directory.
+ *
+ * Source: `kubeadm init phase etcd local --dry-run` with KUBEADM_INIT_DRYRUN_DIR (cmd/kubeadm/app/constants).
+ */
+export function etcdManifest(kubeadmConfig: string, known = ''): ReadCommand {
+  const text = shellFile(import.meta.url, './etcd-manifest.sh');
+  return readCommand('etcd-manifest', script(text, [known, isPatched(kubeadmConfig)]), {
+    stdin: kubeadmConfig,
+    timeoutMs: 30_000,
+    answers: KUBEADM_ANSWERS,
+  });
+}
+
+/** Returns the script's argument that says whether patches follow. Without patches the script starts fewer programs. */
+export function isPatched(config: string): string {
+  return config.includes('\n#patch ') ? 'patched' : '';
+}
+
+/**
+ * Prints `PID|ARGUMENTS|CGROUPS|INIT_CGROUPS|MOVED` for each etcd process that sees the same directory at `dataDir` as the machine does (`has_folder`). This
+ * includes processes in containers.
+ * - ARGUMENTS: the null-separated arguments of the process, in base64
+ * - CGROUPS: the cgroups of the process, in base64
+ * - INIT_CGROUPS: the cgroups of PID 1, in base64
+ * - MOVED: `moved` when the machine no longer has the address at which the process listens for peers
+ */
+export function etcdProcess(dataDir: string): ReadCommand {
+  const text = shellFile(import.meta.url, './etcd-process.sh');
+  return readCommand('etcd-process', script(text, [dataDir]));
+}
+
+/** The messages that etcd logs before it exits because its data is unreadable or differs from that of the other members, as extended regular expressions. */
+const DAMAGE = [
+  'walpb: crc mismatch',
+  'wal: (file not found|slice bounds|max entry size|snapshot)',
+  'cannot use none as id',
+  'invalid database',
+  'failed to unmarshal',
+  'Page expected to be',
+  'page [0-9]+ already freed',
+  'failed to (recover v3 backend from snapshot|find database snapshot)',
+  'fatal error: fault',
+  'raft log corrupted, truncated, or lost',
+  'found data inconsistency with peers',
+];
+
+/**
+ * Prints the line that reports damaged data in the newest log of etcd's static pod. Prints nothing if the data was replaced after that log was written. The
+ * command does not check whether etcd has exited.
+ */
+export function etcdDamage(dataDir: string): ReadCommand {
+  const text = shellFile(import.meta.url, './etcd-damage.sh');
+  return readCommand('etcd-damage', script(text, [DAMAGE.join('|'), dataDir]));
+}
+
+/** Prints the last log lines of the member in the bootstrap container, if that member has exited. Prints nothing while the member runs. */
+export function foundingWords(): ReadCommand {
+  const text = shellFile(import.meta.url, './founding-words.sh');
+  return readCommand('founding-words', script(text, []));
+}
+
+/**
+ * Bootstraps a member with an empty data directory in a separate container, without the kubelet. So no machine ever has a manifest with `initial-cluster-state:
+ * new`, and nothing restarts such a member after it was stopped. The member keeps running after the command has exited. If an earlier attempt has left a
+ * container, the command first stops it, and keeps its data.
+ */
+export function foundMember(
+  place: { socket: string; image: string; dataDir: string; pkiDir: string },
+  argv: readonly string[],
+): WriteCommand {
+  const text = shellFile(import.meta.url, './found-member.sh');
+  return writeCommand('found-member', script(text, [place.socket, place.image, place.dataDir, place.pkiDir, ...argv]), {
+    mayBeLong: true,
+    timeoutMs: 300_000,
+  });
+}

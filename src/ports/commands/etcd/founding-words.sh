@@ -1,0 +1,4 @@
+#!/bin/sh
+. ../lib/founding.sh
+founders
+[ -n "$pids" ] || tail -n 20 "$founding_log" || exit 74

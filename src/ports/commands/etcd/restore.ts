@@ -1,0 +1,63 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { script, type WriteCommand, writeCommand } from '../../command.ts';
+
+/** The prefix of the directories in etcd's data directory that contain the data from before a restore. */
+export const BEFORE_RESTORE = '.etcd-before-';
+
+/** Replaces the cluster id in the name of a set-aside data directory, if the member was removed from etcd by a restore or manually with etcdctl. */
+export const LET_GO = 'removed';
+
+/** The prefix of a directory with restored data that no etcd has used yet. The name ends with the restore's unique token. */
+export const RESTORED = '.etcd-restored-';
+
+/**
+ * The name prefix of a marker file in restored data. The name ends with the id of the cluster that the restore replaces, and the file contains the restore's
+ * token. The file is deleted once the vault has recorded the new cluster's id.
+ */
+export const INSTEAD_OF = '.restored-instead-of-';
+
+/**
+ * Moves a member's data into a directory beside it, which is named after the member's cluster. If `restored` is the token of a restore, that restore's data then
+ * takes its place. Nothing is deleted. Data from an interrupted restore is kept under a separate name, because it may have served clients.
+ */
+export function putAside(dataDir: string, clusterId: string, restored = ''): WriteCommand {
+  const text = shellFile(import.meta.url, './put-aside.sh');
+  return writeCommand('put-aside', script(text, [dataDir, clusterId, restored]), {
+    mayBeLong: true,
+    timeoutMs: 120_000,
+  });
+}
+
+/** Puts back a member's data that an interrupted restore has set aside. Restored data that no etcd has used is deleted. */
+export function putBack(dataDir: string, clusterId: string): WriteCommand {
+  const text = shellFile(import.meta.url, './put-back.sh');
+  return writeCommand('put-back', script(text, [dataDir, clusterId]), { timeoutMs: 60_000 });
+}
+
+/**
+ * Creates a member's data for a new cluster from a snapshot, with the `etcdutl` of etcd's image. The data gets its final name only when it is complete.
+ * - `bump` is added to the revision.
+ * - `insteadOf` is the id of the cluster that the data replaces, or empty.
+ * - `restore` is the token of a restore, or empty. If it is set, the member keeps running, and the new data is stored beside the member's data.
+ *   {@link putAside} then swaps the two.
+ */
+export function restoreMember(
+  place: { socket: string; image: string; dataDir: string; snapshot: string },
+  member: {
+    name: string;
+    peerUrl: string;
+    initialCluster: string;
+    token: string;
+    bump: number;
+    insteadOf: string;
+    restore: string;
+  },
+): WriteCommand {
+  const text = shellFile(import.meta.url, './restore-member.sh');
+  const { socket, image, dataDir, snapshot } = place;
+  const { name, peerUrl, initialCluster, token, bump, insteadOf, restore } = member;
+  const own = [name, peerUrl, token, String(bump), insteadOf, initialCluster, restore];
+  const args = [socket, image, dataDir, snapshot, ...own];
+  // The timeout allows for the largest database (8 GB) on a slow disk that writes 10 MB per second.
+  return writeCommand('restore-member', script(text, args), { mayBeLong: true, timeoutMs: 1_800_000 });
+}

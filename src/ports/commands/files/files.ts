@@ -1,0 +1,76 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
+
+/**
+ * Prints `TYPE|MODE|OWNER|GROUP|SIZE|INODE|MTIME|PATH` for each path that exists, then `sha256sum` lines for the regular files. It follows no symbolic links.
+ */
+export function inspectFiles(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './inspect-files.sh');
+  return readCommand('inspect-files', script(text, paths), { timeoutMs: 30_000 });
+}
+
+/**
+ * Prints `stamp|PATH|SHA256|SIZE|INODE|MTIME|CTIME` for each large file, as keelson recorded it when it placed the file. Then prints
+ * `now|PATH|SIZE|INODE|MTIME|CTIME` for each of these files, and each of `paths`, that exists now.
+ *
+ * If both lines of a file have the same numbers, the file is unchanged and need not be read, because no program can set a ctime.
+ */
+export function inspectArtefacts(stamps: string, paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './inspect-artefacts.sh');
+  return readCommand('inspect-artefacts', script(text, [stamps, ...paths]));
+}
+
+/** Prints `PATH|BASE64` for each regular file that exists, cut at 256 KiB. For files with secrets, use {@link readSecretFiles}. */
+export function readFiles(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './read-files.sh');
+  return readCommand('read-files', script(text, paths), { outputLimit: 8 * 1024 * 1024 });
+}
+
+/** Prints the same as {@link readFiles}, but the output never appears in an error. The caller must put the content into a `Secret` at once. */
+export function readSecretFiles(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './read-files.sh');
+  return readCommand('read-files', script(text, paths), { secret: true });
+}
+
+/**
+ * Prints `file|PATH`, then `text|LINE` for each line, for each regular file that is not empty. A single process reads all files. Only for text, because the
+ * output does not show whether the last line ends with a newline.
+ */
+export function readTexts(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './read-texts.sh');
+  return readCommand('read-texts', script(text, paths), { outputLimit: 4 * 1024 * 1024 });
+}
+
+/** Prints `TYPE|MODE|OWNER|PATH` for everything in the directories, two levels deep, up to 2000 entries. Prints nothing for a missing folder. */
+export function listDirectories(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './list-directories.sh');
+  return readCommand('list-directories', script(text, paths));
+}
+
+/** Prints `PATH|BASE64` with the public key (SubjectPublicKeyInfo) of each private key that can be read. The private key never leaves the machine. */
+export function publicKeys(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './public-keys.sh');
+  return readCommand('public-keys', script(text, paths));
+}
+
+/** Makes a directory that belongs to root, and its parents with mode 0755. Sets the mode of a directory that exists. */
+export function makeDirectory(path: string, mode: string): WriteCommand {
+  return writeCommand('make-directory', ['install', '-d', '-o', 'root', '-g', 'root', '-m', mode, '--', path]);
+}
+
+/** Makes root the owner of the files. A symbolic link is not followed. */
+export function ownByRoot(paths: readonly string[]): WriteCommand {
+  return writeCommand('own-by-root', ['chown', '-h', 'root:root', '--', ...paths]);
+}
+
+/** Makes a file accessible only to its owner. The modification time is kept, because keelson uses it to see which services have not read the file yet. */
+export function closeFile(path: string): WriteCommand {
+  return writeCommand('close-file', ['chmod', '600', '--', path]);
+}
+
+/** Removes files and directories with their content. Callers may pass only paths that keelson created. */
+export function removePaths(paths: readonly string[]): WriteCommand {
+  return writeCommand('remove-paths', script(shellFile(import.meta.url, './remove-paths.sh'), paths), {
+    timeoutMs: 60_000,
+  });
+}

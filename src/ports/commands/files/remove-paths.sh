@@ -1,0 +1,4 @@
+#!/bin/sh
+# Arguments: paths.
+. ../lib/remove-tree.sh
+remove "$@"

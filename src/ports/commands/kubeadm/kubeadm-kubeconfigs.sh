@@ -1,0 +1,13 @@
+#!/bin/sh
+# Makes kubeadm create the kubeconfigs that are missing.
+# Arguments: the CAs that they are to trust, in base64, or nothing for kubeadm's choice; then the names of kubeconfigs.
+. ../lib/kubeadm-config.sh
+trusted=$1
+shift
+for name do
+  # An empty file counts as missing, because a container's mount creates an empty file where none exists.
+  [ -s "/etc/kubernetes/$name.conf" ] || rm -f -- "/etc/kubernetes/$name.conf"
+  kubeadm init phase kubeconfig "$name" --config "$config" 2>&1 || exit $?
+  [ -z "$trusted" ] || sed -i "s|^\( *certificate-authority-data: \).*|\1$trusted|" "/etc/kubernetes/$name.conf" || exit 1
+  sync -- "/etc/kubernetes/$name.conf" /etc/kubernetes || exit 1
+done

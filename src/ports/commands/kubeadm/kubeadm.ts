@@ -1,0 +1,145 @@
+import type { Secret } from '../../../model/secret.ts';
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
+
+/** Longer than all of kubeadm's own `timeouts` together, so that kubeadm itself can report the cause. */
+const TIMEOUT_MS = 15 * 60_000;
+
+const verbs = {
+  /** Creates the first control plane. */
+  init: ['init', '--skip-token-print', '--skip-certificate-key-print'],
+  join: ['join'],
+} as const;
+export type KubeadmVerb = keyof typeof verbs;
+
+/** Runs kubeadm with a configuration of v1beta4. The configuration is passed on stdin, never as an argument. */
+export function kubeadm(verb: KubeadmVerb, config: Secret | string): WriteCommand {
+  const text =
+    verb === 'init'
+      ? shellFile(import.meta.url, './kubeadm-init.sh')
+      : shellFile(import.meta.url, './kubeadm-join-worker.sh');
+  return writeCommand('kubeadm', script(text, verbs[verb]), { stdin: config, mayBeLong: true, timeoutMs: TIMEOUT_MS });
+}
+
+/** kubeadm's phases of a join. The `EARLY` phases run before the machine joins etcd, and the `LATE` phases afterwards. */
+const EARLY = [
+  'preflight',
+  'control-plane-prepare/download-certs',
+  'control-plane-prepare/certs',
+  'control-plane-prepare/kubeconfig',
+  'check-etcd',
+  'kubelet-start',
+];
+const LATE = [
+  'control-plane-prepare/control-plane',
+  'kubelet-wait-bootstrap',
+  'control-plane-join',
+  'wait-control-plane',
+];
+
+/**
+ * Runs the first part of an additional control plane's join: kubeadm's phases up to the start of the kubelet. keelson then adds the machine to etcd, and
+ * {@link kubeadmEndJoin} runs the other phases.
+ *
+ * The join is split, because kubeadm alone would start the API server and controller manager before the etcd member exists. Both would fail, and the kubelet
+ * would wait at least 10 s before it restarts each of them.
+ */
+export function kubeadmBeginJoin(config: Secret | string): WriteCommand {
+  const text = shellFile(import.meta.url, './kubeadm-join.sh');
+  return joinCommand(config, text, ['join', '--skip-phases', [...LATE, 'etcd-join'].join(',')]);
+}
+
+/**
+ * Runs the second part of the join. The kubelet requests its certificate from the machine's API server. While that server starts, the kubelet waits 2, 4, 8 and
+ * 16 s between its attempts. So the command restarts the kubelet when the server is ready. This resets all back-offs, and the kubelet requests the certificate
+ * at once. Containers keep running in the meantime.
+ */
+export function kubeadmEndJoin(config: Secret | string, apiServer: { address: string; port: number }): WriteCommand {
+  const text = shellFile(import.meta.url, './kubeadm-end-join.sh');
+  const at = `${apiServer.address.includes(':') ? `[${apiServer.address}]` : apiServer.address}:${apiServer.port}`;
+  return joinCommand(config, text, ['join', '--skip-phases', [...EARLY, 'etcd-join'].join(','), at]);
+}
+
+function joinCommand(config: Secret | string, text: string, args: readonly string[]): WriteCommand {
+  return writeCommand('kubeadm', script(text, args), { stdin: config, mayBeLong: true, timeoutMs: TIMEOUT_MS });
+}
+
+/** Creates missing kubeconfigs. An empty file counts as missing, because a container's mount creates an empty file where none exists. `trusted` replaces the one CA that kubeadm writes into them. */
+export function kubeadmKubeconfigs(names: readonly string[], config: string, trusted = ''): WriteCommand {
+  const text = shellFile(import.meta.url, './kubeadm-kubeconfigs.sh');
+  return writeCommand('kubeadm-kubeconfigs', script(text, [btoa(trusted), ...names]), {
+    stdin: config,
+    mayBeLong: true,
+    timeoutMs: 60_000,
+  });
+}
+
+/**
+ * The directory where kubeadm issues an API server's new certificates before they replace the old ones. In its usual folder kubeadm would keep existing
+ * certificates.
+ */
+export const ISSUED = '/run/keelson/issued';
+
+/**
+ * Makes kubeadm issue new certificates for an API server. `names` are kubeadm's own names for the certificates, and the configuration's `certificatesDir` is
+ * {@link ISSUED}. Key and certificate replace the old files one after the other. An API server that has read one new and one old file keeps its previous pair,
+ * and reads the files again later. `chain` is added to the certificate that the server shows.
+ */
+export function kubeadmCertificates(names: readonly string[], config: string, chain = ''): WriteCommand {
+  const text = shellFile(import.meta.url, './kubeadm-certificates.sh');
+  return writeCommand('kubeadm-certificates', script(text, [btoa(chain), ...names]), {
+    stdin: config,
+    mayBeLong: true,
+    timeoutMs: 60_000,
+  });
+}
+
+/**
+ * Prints the files that kubeadm has placed on the machine, and the processes that run there:
+ * - `kubeconfig=NAME` for each kubeconfig in /etc/kubernetes
+ * - `manifest=NAME` for each static pod
+ * - `superAdmin=NAME` for each static pod that reads super-admin.conf
+ * - `kubelet=yes` if the kubelet has its configuration
+ * - `kubeletCertificate=yes` if the kubelet's certificate file exists
+ * - `kubeletCertificateText=BASE64|BASE64` with the lines of the first certificate in that file
+ * - `sysctl=NAME=VALUE` for each setting in `sysctls` that the kernel has
+ * - `kubeadm=PID` for each running kubeadm
+ * - `podSubnet=10.244.1.1/24` for flannel's subnet of the pod network, and for the subnet of flannel's bridge
+ * - `cni=NAME` for each configuration file of a pod network
+ * - `proxied=yes` if systemd would give the kubelet a proxy
+ * - `noProxy=NAME|LIST` with the NO_PROXY of each Kubernetes component or containerd that runs with a proxy
+ * - `address=IP` for each address of the machine
+ * - `process=FILE|NAME` and `arguments=FILE|SHA256` for each process of a control plane component
+ * - `server=NOW|UPTIME|START` for the API server's process, where START is in clock ticks since boot
+ */
+export function nodeState(sysctls: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './node-state.sh');
+  return readCommand('node-state', script(text, sysctls));
+}
+
+/**
+ * Prints `PATH|BASE64` with the first certificate of each file, in PEM. A file may be a certificate, a certificate with its key, or a kubeconfig. Only the
+ * certificate's own PEM block leaves the machine. A block is skipped if another block begins inside it.
+ */
+export function certificatesIn(paths: readonly string[]): ReadCommand {
+  const text = shellFile(import.meta.url, './certificates-in.sh');
+  return readCommand('certificates-in', script(text, paths));
+}
+
+/** Makes the kubelet read its client certificate and key from this file at its next start. The kubelet requires a symbolic link. */
+export function useKubeletCertificate(path: string): WriteCommand {
+  const text = [
+    'd=${1%/*}; n=$d/.keelson-current',
+    'ln -sfn -- "$1" "$n" && mv -fT -- "$n" "$d/kubelet-client-current.pem" && sync -- "$d"',
+  ].join('\n');
+  return writeCommand('use-kubelet-certificate', script(text, [path]));
+}
+
+/** Loads the kernel modules that are not built in, and sets the given sysctls. It ignores sysctls that the kernel does not have. */
+export function applySysctls(
+  modules: readonly string[],
+  sysctls: readonly (readonly [name: string, value: string])[],
+): WriteCommand {
+  const text = shellFile(import.meta.url, './apply-sysctls.sh');
+  return writeCommand('apply-sysctls', script(text, [modules.join(' '), ...sysctls.flat()]));
+}

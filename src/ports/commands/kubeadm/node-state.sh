@@ -1,0 +1,142 @@
+#!/bin/sh
+# Prints the files that kubeadm has placed on the machine, and the processes that run there (see nodeState in kubeadm.ts for the output).
+# Arguments: names of kernel settings.
+. ../lib/but-absent.sh
+# The folders are listed first, because all files in an unreadable folder seem to be missing.
+but_absent ls -s /etc/kubernetes /etc/kubernetes/manifests /var/lib/kubelet /var/lib/kubelet/pki >/dev/null || exit
+for name in admin super-admin kubelet bootstrap-kubelet controller-manager scheduler; do
+  [ -s "/etc/kubernetes/$name.conf" ] || continue
+  echo "kubeconfig=$name"
+  # The CAs stand near the beginning of a kubeconfig.
+  while read -r field value; do
+    [ "$field" = certificate-authority-data: ] || continue
+    echo "authority=$name|$value"
+    break
+  done <"/etc/kubernetes/$name.conf"
+done
+for file in /etc/kubernetes/manifests/*.yaml; do
+  [ -f "$file" ] && file=${file##*/} && echo "manifest=${file%.yaml}"
+done
+[ -f /var/lib/kubelet/config.yaml ] && echo kubelet=yes
+
+# Prints the lines of the first certificate in the file. The file also contains the private key, so only lines between BEGIN and END CERTIFICATE are printed.
+certificate_text() {
+  text=
+  while IFS= read -r line; do
+    case $line in
+      '-----BEGIN CERTIFICATE-----') text=: ;;
+      '-----END CERTIFICATE-----') [ -z "$text" ] || break ;;
+      *[!A-Za-z0-9+/=]*) text= ;;
+      *) [ -z "$text" ] || text="$text|$line" ;;
+    esac
+    line=
+  done <"$1"
+  [ "$line" != '-----END CERTIFICATE-----' ] || echo "kubeletCertificateText=${text#:|}"
+}
+certificate=/var/lib/kubelet/pki/kubelet-client-current.pem
+if [ -s "$certificate" ]; then
+  echo kubeletCertificate=yes
+  certificate_text "$certificate"
+fi
+
+# Replaces the arguments with the /proc/sys paths of the sysctls that the kernel has, and collects their names in `$names`.
+names=
+count=$#
+for name do
+  path=/proc/sys
+  rest=$name.
+  while [ -n "$rest" ]; do
+    path=$path/${rest%%.*}
+    rest=${rest#*.}
+  done
+  [ -e "$path" ] || continue
+  names="$names $name"
+  set -- "$@" "$path"
+done
+shift "$count"
+# The values are read with `cat`. The shell's `read` reads single bytes, and the kernel would then return only the first digit of a number.
+values=
+[ $# -eq 0 ] || values=$(cat -- "$@") || exit 74
+# shellcheck disable=SC2086
+set -- $names
+while [ $# -gt 0 ] && IFS= read -r value; do
+  echo "sysctl=$1=$value"
+  shift
+done <<END || exit
+$values
+END
+
+users=
+set -- /etc/kubernetes/manifests/*.yaml
+if [ -f /etc/kubernetes/super-admin.conf ] && [ -e "$1" ]; then
+  users=$(grep -l -d skip super-admin.conf -- "$@") || [ $? -eq 1 ] || exit 74
+fi
+for file in $users; do
+  file=${file##*/}
+  echo "superAdmin=${file%.yaml}"
+done
+
+# The kernel truncates process names to 15 characters, hence `kube-controller`. Processes in another network namespace are skipped, because they belong to a
+# cluster in a container.
+components=
+environments=
+for process in /proc/[0-9]*; do
+  read -r name <"$process/comm" || continue
+  case $name in
+    kubeadm | kube-apiserver | kube-controller | kube-scheduler | kubelet | containerd | kube-proxy) ;;
+    *) continue ;;
+  esac
+  [ "$process/ns/net" -ef /proc/self/ns/net ] || continue
+  environments="$environments $process/environ"
+  case $name in kubelet | containerd | kube-proxy) continue ;; esac
+  if [ "$name" = kubeadm ]; then
+    echo "kubeadm=${process#/proc/}"
+  else
+    echo "process=$process/cmdline|$name"
+    components="$components $process/cmdline"
+    if [ "$name" = kube-apiserver ]; then
+      # In /proc/PID/stat, the process name is in brackets and may contain spaces. The start time is the 20th field after the name.
+      read -r status <"$process/stat" && read -r uptime _ </proc/uptime || continue
+      # shellcheck disable=SC2086
+      set -- ${status##*) }
+      shift 19
+      echo "server=$(date +%s.%N)|$uptime|$1"
+    fi
+  fi
+done 2>/dev/null
+
+# The proxy's own URL is never printed, because it may contain a password. Go prefers the names in upper case.
+# shellcheck disable=SC2086
+grep -lsazE '^(HTTPS_PROXY|https_proxy)=.' $environments /dev/null | while read -r file; do
+  read -r name <"${file%/*}/comm" || continue
+  echo "noProxy=$name|$(grep -azE '^(NO_PROXY|no_proxy)=.' "$file" | tr '\n\0' ' \n' | LC_ALL=C sort | sed 's/^[^=]*=//;q')"
+done 2>/dev/null
+
+ip -o addr show scope global 2>/dev/null | sed -nE 's,.* inet6? ([0-9a-f.:]+).*,address=\1,p'
+
+# Prints the subnet from flannel's file and the subnet of the bridge cni0. They differ only if one of them is outdated.
+subnet_file=/run/flannel/subnet.env
+if [ -f "$subnet_file" ]; then
+  while IFS='=' read -r key value; do
+    [ "$key" != FLANNEL_SUBNET ] || echo "podSubnet=$value"
+  done <"$subnet_file"
+  address=$(ip -o -4 addr show dev cni0 2>/dev/null)
+  # shellcheck disable=SC2086
+  set -- $address
+  [ -z "$4" ] || echo "podSubnet=$4"
+fi
+. ../lib/cni-files.sh
+{
+  systemctl show-environment
+  systemctl show -p Environment --value kubelet.service
+} 2>/dev/null | grep -qiE '(^|[^_a-z])https?_proxy=.' && echo proxied=yes
+
+[ -n "$components" ] || exit 0
+# shellcheck disable=SC2086
+sums=$(LC_ALL=C sha256sum $components 2>&1)
+only_absent $? "$sums" || exit
+while read -r sum file; do
+  [ "$sum" = sha256sum: ] || echo "arguments=$file|$sum"
+done <<END
+$sums
+END

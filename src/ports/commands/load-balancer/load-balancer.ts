@@ -1,0 +1,62 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
+
+/**
+ * Prints `address=INTERFACE|ADDRESS/PREFIX` for each address of the machine, and `program=NAME` for haproxy, keepalived and curl if they are installed.
+ * `unused` is an address that no machine should have yet. If another machine on the network answers for that address, the command prints `taken=MAC`. This
+ * takes 0.3 s.
+ */
+export function loadBalancerState(unused: string | null): ReadCommand {
+  const text = shellFile(import.meta.url, './load-balancer-state.sh');
+  return readCommand('load-balancer-state', script(text, [unused ?? '']));
+}
+
+/**
+ * Prints `router=ID|ADDRESS` for each IPv4 virtual router whose VRRP advertisement arrives within `seconds`, by multicast or unicast. Prints nothing for IPv6,
+ * or if perl is missing. perl is the only program on every Debian that can listen to VRRP.
+ */
+export function heardRouters(address: string, seconds: number): ReadCommand {
+  return readCommand('heard-routers', listener(address, seconds));
+}
+
+/** Does the same as {@link heardRouters} during a run, but in a separate unit, so that other steps need not wait for the machine's shell. */
+export function listenForRouters(address: string, seconds: number): WriteCommand {
+  return writeCommand('listen-for-routers', listener(address, seconds), { mayBeLong: true });
+}
+
+function listener(address: string, seconds: number): readonly [string, ...string[]] {
+  const text = shellFile(import.meta.url, './heard-routers.sh');
+  return script(text, [address, String(seconds)]);
+}
+
+/**
+ * Probes an API endpoint, and prints one line:
+ * - `refused`, `timed-out` or `unreachable|WHY`: no connection is possible.
+ * - `silent`: no server with a certificate of the CA in `caFile` answers HTTP.
+ * - `not-ready`: the API server reports that it is not ready.
+ * - `answers`: the API server is ready.
+ * - `answers|denied`: the API server refuses anonymous requests.
+ */
+export function probeEndpoint(host: string, port: number, caFile: string): ReadCommand {
+  const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+  const text = shellFile(import.meta.url, './probe-endpoint.sh');
+  return readCommand('probe-endpoint', script(text, [host, String(port), at, caFile]));
+}
+
+/**
+ * Disables servers in the running haproxy, which closes the connections to them. Call it before a reload: afterwards the socket belongs to the new haproxy
+ * process, and the old process keeps its connections. Does nothing without perl.
+ */
+export function disableServers(socket: string, backend: string, servers: readonly string[]): WriteCommand {
+  const text = shellFile(import.meta.url, './disable-servers.sh');
+  return writeCommand('disable-servers', script(text, [socket, backend, ...servers]));
+}
+
+/**
+ * Makes the machine's haproxy or keepalived validate a new configuration before it replaces the present one. keepalived also checks the script that the
+ * configuration names.
+ */
+export function checkLoadBalancer(program: 'haproxy' | 'keepalived', candidate: string): WriteCommand {
+  const text = shellFile(import.meta.url, './check-load-balancer.sh');
+  return writeCommand('check-load-balancer', script(text, [program]), { stdin: candidate });
+}

@@ -1,0 +1,10 @@
+#!/bin/sh
+# Releases the lock if the given run holds it.
+# Arguments: the folder of the lock, and the run.
+. ../lib/lock.sh
+folder=$1
+lock_files
+list_files
+read_holder
+[ "$holder" = "$2" ] || exit 0
+rm -f "$folder/lock" && sync "$folder" || exit 74

@@ -1,0 +1,20 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script } from '../../command.ts';
+
+/** The containers of kubeadm's static pods, in the order of their dependencies: each needs the earlier ones. */
+export const STATIC_PODS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+
+/**
+ * Prints the logs of the last `minutes` that may explain why a control plane does not start:
+ * - `runs|NAME` for each running component
+ * - `log|NAME|INSTANCE|LINE` for the first and the last lines of the component's two newest containers, the newest first
+ * - `kubelet-is|STATE`
+ * - `pods|LINE` for the kubelet's messages about containers and images
+ * - `kubelet|LINE` for the kubelet's other error messages
+ *
+ * The command does not query the container runtime, because the runtime may be the broken part.
+ */
+export function nodeWords(minutes: number): ReadCommand {
+  const text = shellFile(import.meta.url, './node-words.sh');
+  return readCommand('node-words', script(text, [String(minutes), ...STATIC_PODS]), { timeoutMs: 30_000 });
+}

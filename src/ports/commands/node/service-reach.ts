@@ -1,0 +1,43 @@
+import { answerProblem, dnsQuestion } from '../../../model/dns.ts';
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script } from '../../command.ts';
+
+/**
+ * Tests whether a machine reaches the cluster's Services through its own kube-proxy and the pod network. Prints `api=ok` when the API's Service accepts a
+ * connection, and `dns=HEX` with the first bytes of the answer to a DNS query over TCP (the length, then the header). Prints nothing for a Service that does
+ * not answer in time.
+ */
+export function serviceReach(api: string, dns: string, name: string): ReadCommand {
+  const text = shellFile(import.meta.url, './service-reach.sh');
+  return readCommand('service-reach', script(text, [api, dns, question(name)]), { timeoutMs: 15_000 });
+}
+
+/**
+ * Asks DNS servers for a name, all at once. Prints `answer=ADDRESS|HEX` for each, where HEX is as for {@link serviceReach}, or empty. Prints `resolver=missing`
+ * if `resolvConf` names a file that does not exist. `pod` is the uid of a pod, from whose network namespace the queries are sent. Without it, the machine asks.
+ */
+export function podReach(resolvConf: string, name: string, servers: readonly string[], pod = ''): ReadCommand {
+  const text = shellFile(import.meta.url, './pod-reach.sh');
+  return readCommand('pod-reach', script(text, [resolvConf, pod, question(name), ...servers]), { timeoutMs: 15_000 });
+}
+
+/** Returns the query for a name, with each byte escaped. */
+function question(name: string): string {
+  return Array.from(dnsQuestion(name), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
+}
+
+/** Returns why the machine does not reach the Services; null when it does. */
+export function reachProblem(stdout: string): string | null {
+  const problems: string[] = [];
+  if (!/^api=ok$/m.test(stdout)) problems.push('the Service kubernetes.default accepts no connection');
+  const dns = dnsProblem(/^dns=(.*)$/m.exec(stdout)?.[1] ?? '');
+  if (dns !== null) problems.push(`the cluster’s DNS ${dns}`);
+  return problems.length === 0 ? null : problems.join('; ');
+}
+
+/** Returns what is wrong with a DNS server, from the first bytes of its answer; null if it has resolved the name. */
+export function dnsProblem(header: string): string | null {
+  if (!/^[0-9a-f]{28}$/.test(header)) return 'does not answer';
+  const problem = answerProblem(Uint8Array.from(header.match(/../g) ?? [], (hex) => Number.parseInt(hex, 16)));
+  return problem === null ? null : `does not know kubernetes.default.svc (${problem})`;
+}

@@ -1,4 +1,0 @@
-#!/bin/sh
-# Arguments: paths.
-. ./lib/remove-tree.sh
-remove "$@"

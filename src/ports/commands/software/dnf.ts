@@ -1,0 +1,17 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { script, type WriteCommand, writeCommand } from '../../command.ts';
+
+/** dnf's name for keelson's own package repository. */
+export const DNF_REPOSITORY = 'keelson-kubernetes';
+
+/**
+ * Installs packages with dnf: any version of `containerd`, or an exact one (`kubelet-1.36.3-*`). keelson's repository hides its packages from every other use
+ * of dnf, so that system updates do not change them.
+ *
+ * A package that is already installed is reinstalled, because its program did not work: a power failure may have left its files empty. dnf skips a repository
+ * that fails, and exits at once when another process holds dnf's lock.
+ */
+export function dnf(packages: readonly string[]): WriteCommand {
+  const text = shellFile(import.meta.url, './dnf.sh');
+  return writeCommand('dnf', script(text, packages), { mayBeLong: true, timeoutMs: 900_000 });
+}

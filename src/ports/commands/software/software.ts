@@ -1,0 +1,63 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
+
+/**
+ * Imports a docker archive into the kubelet's namespace of containerd. `--local` (since containerd 1.7) avoids the newer transfer service, which needs 2.5
+ * times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an image of empty files, which containerd calls complete.
+ */
+export function importImage(socket: string, archive: string): WriteCommand {
+  return writeCommand(
+    'import-image',
+    [
+      'ctr',
+      '--address',
+      socket,
+      '-n',
+      'k8s.io',
+      'images',
+      'import',
+      '--local',
+      '--sync-fs',
+      '--digests=false',
+      archive,
+    ],
+    {
+      mayBeLong: true,
+      timeoutMs: 300_000,
+    },
+  );
+}
+
+/**
+ * Runs apt and dpkg. `update` refreshes the package lists. `install` installs exact versions (`kubelet=1.36.3-1.1`) and holds them. `add` installs any version,
+ * which system updates may then replace. `install` and `add` also replace the files of installed packages, because a power failure may have left them empty.
+ * `hold` holds installed packages, and `unhold` releases them. An interrupted installation is completed first.
+ *
+ * The command fails at once when another process holds a lock; {@link packageLock} finds that process. By default apt reports success even when a refresh has
+ * reached no repository, so the command sets Error-Mode=any (apt 2.1.16 and later). apt does not report which file lists a failing repository, so after
+ * a failure the command prints `source|SITE|FILE:ENTRY` for each repository.
+ */
+export function apt(
+  action: 'update' | 'install' | 'add' | 'hold' | 'unhold',
+  packages: readonly string[] = [],
+): WriteCommand {
+  const text = shellFile(import.meta.url, './apt.sh');
+  return writeCommand('apt', script(text, [action, ...packages]), { mayBeLong: true, timeoutMs: 900_000 });
+}
+
+/** The lock files of apt and dpkg. Refresh, download and installation use different lock files. */
+const PACKAGE_LOCKS = [
+  '/var/lib/dpkg/lock-frontend',
+  '/var/lib/dpkg/lock',
+  '/var/lib/apt/lists/lock',
+  '/var/cache/apt/archives/lock',
+];
+
+/**
+ * Prints `PID|NAME|FILE` for the process that blocks apt and dpkg, or nothing. The script also checks the process's open files, because an inode number in
+ * /proc/locks may belong to a file on another file system.
+ */
+export function packageLock(files: readonly string[] = PACKAGE_LOCKS): ReadCommand {
+  const text = shellFile(import.meta.url, './package-lock.sh');
+  return readCommand('package-lock', script(text, files));
+}

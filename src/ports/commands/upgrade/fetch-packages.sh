@@ -1,0 +1,66 @@
+#!/bin/sh
+# Arguments: apt or dnf, FOLDER, VERSION, PACKAGE...
+# Downloads the packages to FOLDER/packages, and extracts their programs to FOLDER. Nothing is installed.
+. ../lib/proxy.sh
+. ../lib/apt-end.sh
+. ../lib/run-dnf.sh
+use_proxy
+umask 022
+export LC_ALL=C DEBIAN_FRONTEND=noninteractive
+manager=$1
+folder=$2
+version=$3
+shift 3
+programs=$*
+archives=$folder/packages
+rm -rf -- "$archives"
+mkdir -p -- "$archives/partial" || exit 74
+
+# keelson does not need kubectl. But if the machine has kubectl installed, its new version is downloaded too.
+case $manager in
+  apt)
+    ! dpkg-query -W -f '${db:Status-Status}' kubectl 2>/dev/null | grep -qx installed || set -- "$@" kubectl
+    for package do
+      shift
+      set -- "$@" "$package=$version-*"
+    done
+    apt-get -q=1 -y --download-only --reinstall --no-install-recommends --allow-change-held-packages --allow-downgrades \
+      -o DPkg::Lock::Timeout=0 -o Dir::Cache::archives="$archives" install "$@" || end $?
+    ;;
+  dnf)
+    ! rpm -q kubectl >/dev/null 2>&1 || set -- "$@" kubectl
+    for package do
+      shift
+      set -- "$@" "$package-$version-*"
+    done
+    run_dnf install --downloadonly --downloaddir="$archives" "$@" || exit $?
+    ;;
+esac
+rmdir -- "$archives/partial" 2>/dev/null
+
+# contents FILE PROGRAM extracts a program from the package FILE to stdout.
+contents() {
+  case $1 in
+    *.deb) dpkg-deb --fsys-tarfile "$1" | tar -xO --wildcards "*/bin/$2" ;;
+    *)
+      if command -v cpio >/dev/null; then
+        rpm2cpio "$1" | cpio -i --quiet --to-stdout "*/bin/$2"
+      else
+        rpm2archive "$1" && tar -xzOf "$1.tgz" --wildcards "*/bin/$2" && rm -f -- "$1.tgz"
+      fi
+      ;;
+  esac
+}
+
+for program in $programs; do
+  next=$folder/$program
+  for file in "$archives/$program"[-_]"$version"-*; do
+    # dnf does not download a package that is already installed. In that case the installed program is copied.
+    if [ -e "$file" ]; then contents "$file" "$program"; else cat -- "$(command -v "$program")"; fi >"$next.new"
+    break
+  done
+  [ -s "$next.new" ] && chmod 755 "$next.new" && sync -- "$next.new" && mv -fT -- "$next.new" "$next" || {
+    echo "the package of $program $version has no program of this name" >&2
+    exit 66
+  }
+done

@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest';
+import type { Ports } from '../../../src/engine/types.ts';
+import type { HostId } from '../../../src/model/ids.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { apply, describeApplied } from '../sim/apply.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { policy, type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+
+const { signal } = new AbortController();
+
+async function steps(sim: SimCluster, shape: Shape): Promise<string[]> {
+  const { ports } = sim.process();
+  const { result } = await sim.clock.drive(makePlan(subjectOf(shape), ports, { kind: 'apply' }, signal, policy));
+  if (!result.ok) return result.refusals.map(({ code }) => code);
+  return result.plan.steps.map(({ kind, on }) => `${kind} ${on}`);
+}
+
+const members = (sim: SimCluster): HostId[] => [...sim.machines.keys()].filter((id) => !id.startsWith('worker'));
+const spoil = (sim: SimCluster, host: HostId | undefined): void =>
+  sim.etcd.corruption.spoil(host === undefined ? '' : (sim.etcd.data(host)?.memberId ?? ''));
+
+describe.each(['3', 'stacked-3+1'])('an etcd whose members hold different data (%s)', (text) => {
+  const shape = shapeOf(text, 'preinstalled');
+
+  it.each(['the leader', 'another member'])('takes writes again when %s has begun anew', async (which) => {
+    const sim = await runningCluster(shape, 1);
+    const leads = (id: HostId): boolean => sim.etcd.raft.leaderFor(id) === id;
+    const wrong = members(sim).find((id) => leads(id) === (which === 'the leader'));
+    spoil(sim, wrong);
+    expect((await steps(sim, shape)).slice(0, 2)).toEqual([
+      'etcd-corrupt the operator',
+      `etcd-member-replace ${wrong}`,
+    ]);
+    expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
+    expect(sim.etcd.corruption.alarm).toBe(false);
+    expect(sim.etcd.serving()).toHaveLength(3);
+    expect(await steps(sim, shape)).toEqual([]);
+  });
+
+  it('is left alone while no data is that of most members', async () => {
+    const sim = await runningCluster(shape, 1);
+    for (const one of members(sim).slice(1)) spoil(sim, one);
+    expect(await steps(sim, shape)).toEqual(['etcd.corrupt']);
+  });
+
+  it('replaces a member that cannot read its data, and keeps one that can after all', async () => {
+    const sim = await runningCluster(shape, 1);
+    const [, wrong] = members(sim);
+    if (wrong === undefined) throw new Error('no such member');
+    const before = sim.etcd.data(wrong)?.memberId ?? '';
+    sim.etcd.corruption.damage(before);
+    const crash = async () => {
+      sim.powerOff(wrong);
+      sim.powerOn(wrong);
+      await sim.clock.advance(60_000);
+    };
+    await crash();
+    expect(await steps(sim, shape)).toContain(`etcd-member-replace ${wrong}`);
+    const process = sim.process();
+    const { ports } = process;
+    // The fault ends when keelson has compared the others, and before it tries the member again.
+    const hashKv: Ports['etcd']['hashKv'] = (...call) => {
+      sim.etcd.corruption.heal();
+      return ports.etcd.hashKv(...call);
+    };
+    const healing = { ...process, ports: { ...ports, etcd: { ...ports.etcd, hashKv } } };
+    expect(describeApplied(await sim.clock.drive(apply(healing, shape)))).toBe('done');
+    expect(sim.etcd.data(wrong)?.memberId).toBe(before);
+    sim.etcd.corruption.damage(before);
+    await crash();
+    expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
+    expect(sim.etcd.data(wrong)?.memberId).not.toBe(before);
+    expect(sim.etcd.serving()).toHaveLength(3);
+    expect(await steps(sim, shape)).toEqual([]);
+  });
+});

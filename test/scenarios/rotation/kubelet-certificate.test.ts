@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { KUBELET_CERTIFICATE } from '../../../src/desired/node-certificates.ts';
+import type { HostId } from '../../../src/model/ids.ts';
+import { createIssuer } from '../../../src/pki/issuer.ts';
+import { manualClock } from '../../../src/testing/manual-clock.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { apply, describeApplied } from '../sim/apply.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { shapeOf } from '../sim/world.ts';
+
+const issuer = createIssuer({ clock: { ...manualClock(), now: () => new Date('2020-01-01') } });
+const ca = await issuer.createCa({ commonName: 'kubernetes', algorithm: 'ecdsa-p256', validitySeconds: 86_400 });
+const { certificate: ended } = await issuer.issue(
+  { commonName: 'system:node', ekus: ['clientAuth'], dns: [], ips: [], algorithm: 'ecdsa-p256', validitySeconds: 60 },
+  ca,
+);
+
+/** Switches machines off, and on again when the certificates of their kubelets have ended. */
+async function sleepTooLong(sim: SimCluster, hosts: readonly HostId[]): Promise<void> {
+  for (const id of hosts) {
+    const machine = sim.machines.get(id);
+    // The kubelets of an external etcd belong to no cluster, and have no certificate.
+    if (machine?.files.has(KUBELET_CERTIFICATE)) machine.putFile(KUBELET_CERTIFICATE, ended, '600', 0);
+    sim.powerOff(id);
+    sim.powerOn(id);
+  }
+  await sim.clock.advance(120_000);
+}
+
+it.each([
+  ['a worker', 'stacked-1+1', (id: string) => id.startsWith('worker')],
+  ['all machines', 'stacked-3+1', () => true],
+  ['all machines, beside an external etcd', 'external-3+1+1', () => true],
+])('%s with kubelets whose certificates have ended come back (%s)', async (_what, text, concerns) => {
+  const shape = shapeOf(text, 'preinstalled');
+  const sim = await runningCluster(shape, 1);
+  const hosts = [...sim.machines.keys()].filter(concerns);
+  await sleepTooLong(sim, hosts);
+  const ill = () => [...sim.machines.values()].filter(({ units }) => units.get('kubelet.service')?.state !== 'active');
+  expect(ill().length).toBeGreaterThan(0);
+  expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
+  expect(ill()).toEqual([]);
+  expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('nothing-to-do');
+});

@@ -1,0 +1,152 @@
+import { expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import { apply } from '../../../src/operations/apply.ts';
+import { reboot } from '../../../src/operations/reboot.ts';
+import { testAfterRun, testPods } from '../../../src/operations/status/pod-test.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { targetIn } from '../sim/target.ts';
+import { shapeOf, subjectOf } from '../sim/world.ts';
+
+const shape = shapeOf('stacked-1+3', 'preinstalled');
+
+/** Makes a cluster with CoreDNS pods on cp-0 and worker-0, and adds `settings` to the kubelets' files. */
+async function clusterWith(settings: (host: string) => string = () => 'clusterDNS: [10.96.0.10]') {
+  const sim = await runningCluster(shape, 1);
+  for (const [n, nodeName] of ['cp-0', 'worker-0'].entries()) {
+    const metadata = { namespace: 'kube-system', name: `coredns-${n}`, labels: { 'k8s-app': 'kube-dns' } };
+    const status = { phase: 'Running', podIP: `10.244.${n}.2`, conditions: [{ type: 'Ready', status: 'True' }] };
+    sim.kube.stores()[0]?.put({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName }, status }, 'kubelet');
+  }
+  for (const machine of sim.machines.values()) {
+    const content = `${machine.files.get(paths.nodeKubeletConfig)?.content}${settings(machine.id)}\n`;
+    machine.alter(paths.nodeKubeletConfig, { content });
+  }
+  return sim;
+}
+
+async function statusOf(sim: SimCluster) {
+  const ports = sim.process().ports;
+  const report = await sim.clock.drive(readStatus({ subject: subjectOf(shape), ports }, new AbortController().signal));
+  const found = report.findings.filter(({ code }) => code === 'node.network');
+  return {
+    healthy: report.healthy,
+    found: found.map(({ host, message }) => [host, message]),
+    action: found[0]?.action,
+  };
+}
+
+it('a cluster whose pods reach each other is healthy', async () => {
+  expect(await statusOf(await clusterWith())).toEqual({ healthy: true, found: [] });
+});
+
+it.each([
+  ['worker-1', 'worker-1 does not reach the pods on cp-0 and worker-0'],
+  ['worker-0', 'no other node reaches the CoreDNS pod on worker-0'],
+])('status names %s alone when its pod network is broken', async (host, message) => {
+  const sim = await clusterWith();
+  sim.kube.withoutPodRoutes.add(host);
+  expect(await statusOf(sim)).toEqual({
+    healthy: false,
+    found: [[host, message]],
+    action: expect.stringContaining(`delete pod --field-selector spec.nodeName=${host}`),
+  });
+});
+
+it('silence is only a warning while a NetworkPolicy may cause it', async () => {
+  const sim = await clusterWith();
+  sim.kube.withoutPodRoutes.add('worker-1');
+  const metadata = { namespace: 'kube-system', name: 'dns-for-pods' };
+  sim.kube.stores()[0]?.put({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata }, 'kubectl');
+  expect(await statusOf(sim)).toMatchObject({ healthy: true, found: [['worker-1', expect.any(String)]] });
+});
+
+it('status asks the DNS address that pods get', async () => {
+  expect(await statusOf(await clusterWith(() => 'clusterDNS: [10.96.0.3]'))).toEqual({
+    healthy: false,
+    found: [[undefined, expect.stringMatching(/^pods on cp-0, .* their DNS address 10\.96\.0\.3 does not answer$/)]],
+    action: expect.stringContaining('spec.kubelet.clusterDNS to [10.96.0.10]'),
+  });
+});
+
+it('status names a resolver file that is gone', async () => {
+  const file = '/run/systemd/resolve/resolv.conf';
+  const sim = await clusterWith((host) => (host === 'worker-2' ? `resolvConf: ${file}` : ''));
+  expect(await statusOf(sim)).toMatchObject({
+    healthy: false,
+    found: [['worker-2', `no new pod starts on worker-2: the kubelet’s resolvConf ${file} is missing`]],
+  });
+});
+
+it('status names a kubelet that the API server does not reach', async () => {
+  const sim = await clusterWith((host) => (host === 'worker-2' ? 'serverTLSBootstrap: true' : ''));
+  expect(await statusOf(sim)).toMatchObject({
+    healthy: false,
+    found: [['worker-2', expect.stringMatching(/^kubectl logs and exec fail on worker-2, .*tls: internal error$/)]],
+  });
+});
+
+const testPodsIn = (sim: SimCluster) =>
+  sim.kube
+    .stores()[0]
+    ?.all('Pod')
+    .filter(({ metadata }) => metadata.name.startsWith('keelson-test-'));
+
+function podTestOf(sim: SimCluster, hosts: string[] = [], signal = new AbortController().signal) {
+  return sim.clock.drive(testPods({ subject: subjectOf(shape), ports: sim.process().ports }, { hosts, signal }));
+}
+
+it('the pod test names a broken node and one that is down, and leaves no pod', async () => {
+  const sim = await clusterWith();
+  expect(await podTestOf(sim)).toMatchObject({ passed: true, findings: [] });
+  sim.kube.withoutPodRoutes.add('worker-1');
+  sim.powerOff(hostId('worker-2'));
+  expect(await podTestOf(sim)).toMatchObject({
+    passed: false,
+    nodes: [
+      { host: 'cp-0', starts: true, dns: true, otherNodes: true },
+      { host: 'worker-0', starts: true, dns: true, otherNodes: true },
+      { host: 'worker-1', starts: true, otherNodes: false },
+      { host: 'worker-2', starts: null, dns: null, otherNodes: null },
+    ],
+    findings: [
+      { code: 'node.network', host: 'worker-1' },
+      { code: 'node.untested', host: 'worker-2' },
+    ],
+  });
+  expect(testPodsIn(sim)).toEqual([]);
+  await expect(podTestOf(sim, ['worker-9'])).rejects.toMatchObject({ code: 'host.unknown' });
+});
+
+it('an interrupted pod test deletes its pods', async () => {
+  const sim = await clusterWith();
+  sim.kube.withoutPodRoutes.add('worker-1');
+  const interruption = new AbortController();
+  const before = sim.clock.sleep(10_000).then(() => {
+    const { length } = testPodsIn(sim) ?? [];
+    interruption.abort();
+    return length;
+  });
+  await expect(podTestOf(sim, [], interruption.signal)).rejects.toThrow();
+  expect([await before, testPodsIn(sim)]).toEqual([4, []]);
+});
+
+it('a reboot tests the pods of the rebooted node, and of no other', async () => {
+  const sim = await runningCluster(shape, 1);
+  const metadata = { namespace: 'kube-system', name: 'coredns-0', labels: { 'k8s-app': 'kube-dns' } };
+  const status = { phase: 'Running', podIP: '10.244.0.2', conditions: [{ type: 'Ready', status: 'True' }] };
+  sim.kube.stores()[0]?.put({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: 'cp-0' }, status }, 'kubelet');
+  sim.kube.withoutPodRoutes.add('worker-1');
+  const notes: string[] = [];
+  const request = { confirm: async () => true, note: (text: string) => notes.push(text) };
+  const target = () => targetIn(sim.process(), subjectOf(shape), { testAfterRun });
+  await sim.clock.drive(reboot(target(), { ...request, hosts: ['worker-0'] }));
+  await sim.clock.drive(apply(target(), request));
+  expect(notes).toEqual(['Starting a test pod on worker-0.', 'The pod test has passed.']);
+  await expect(sim.clock.drive(reboot(target(), { ...request, hosts: ['worker-1'] }))).rejects.toMatchObject({
+    code: 'node.network',
+    message: 'all steps are done, but worker-1 does not reach the pods on cp-0',
+  });
+});

@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import type { Subject } from '../../../src/operations/run/run.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { applied, asked, binding, byHand, clusterRole, having } from '../sim/having.ts';
+import { shapeOf } from '../sim/world.ts';
+
+const small = shapeOf('stacked-1+1', 'preinstalled');
+
+async function said(sim: SimCluster, subject: Subject, code: string): Promise<readonly string[]> {
+  const { findings } = await asked(sim, subject, readStatus);
+  return findings.filter((one) => one.code === code).map(({ severity, message }) => `${severity}: ${message}`);
+}
+
+it('status warns of administrators that cluster.yaml does not name, until its advice is followed', async () => {
+  const sim = await runningCluster(small, 1);
+  const subject = having(small, { access: { admins: ['oncall'], editors: ['ci'] } });
+  expect(await applied(sim, small, subject)).toBe('done');
+  byHand(sim, binding('operator', 'cluster-admin', 'default/operator'));
+  expect(await said(sim, subject, 'status.other-administrators')).toEqual([]);
+
+  byHand(sim, binding('keelson:admins', 'cluster-admin', 'oncall', 'intruder'));
+  byHand(sim, clusterRole('all', '*', '*', '*'), binding('support', 'all', 'guest'));
+  expect(await said(sim, subject, 'status.other-administrators')).toEqual([
+    'warning: cluster.yaml does not name these administrators: User intruder (keelson:admins) and User guest (support)',
+  ]);
+
+  const named = having(small, { access: { admins: ['oncall', 'guest'] } });
+  expect(await applied(sim, small, named)).toBe('done');
+  expect(await said(sim, named, 'status.other-administrators')).toEqual([]);
+});
+
+it('status warns of NetworkPolicies that flannel ignores, until a controller enforces them', async () => {
+  const sim = await runningCluster(small, 1);
+  const warnings = () => said(sim, having(small, {}), 'status.policies-ignored');
+  expect(await warnings()).toEqual([]);
+  const metadata = { name: 'deny-all', namespace: 'default' };
+  byHand(sim, { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata });
+  expect(await warnings()).toEqual(['warning: flannel enforces no NetworkPolicy, so default/deny-all has no effect']);
+
+  const containers = [{ name: 'policies', image: 'registry.k8s.io/networking/kube-network-policies:v0.8.0' }];
+  byHand(sim, { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec: { template: { spec: { containers } } } });
+  expect(await warnings()).toEqual([]);
+});
