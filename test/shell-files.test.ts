@@ -44,12 +44,12 @@ describe('shell files', () => {
   });
 
   it.each([
-    [BEFORE_RESTORE, ['clear-data', 'put-aside', 'lib/newest-aside']],
-    [RESTORED, ['put-aside', 'put-back', 'restore-member']],
-    [INSTEAD_OF, ['put-aside', 'restore-member', 'wake-survivor']],
+    [BEFORE_RESTORE, ['reset/clear-data', 'etcd/put-aside', 'lib/newest-aside']],
+    [RESTORED, ['etcd/put-aside', 'etcd/put-back', 'etcd/restore-member']],
+    [INSTEAD_OF, ['etcd/put-aside', 'etcd/restore-member', 'etcd/wake-survivor']],
     [PROXY_VARIABLES, ['lib/proxy']],
-    [ISSUED, ['kubeadm-certificates']],
-    [`${DNF_REPOSITORY}.excludepkgs`, ['dnf']],
+    [ISSUED, ['kubeadm/kubeadm-certificates']],
+    [`${DNF_REPOSITORY}.excludepkgs`, ['software/dnf']],
   ])('have the name %s as modules have it', (name, files) => {
     for (const file of files) expect(sent(`src/ports/commands/${file}.sh`)).toContain(name);
   });

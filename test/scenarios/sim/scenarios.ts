@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { it } from 'vitest';
 import { runScenario } from './interpreter.ts';
 
-const folder = join(import.meta.dirname, '..');
+const folder = join(import.meta.dirname, '../scripts');
 
 /** Names of scenarios of whole Kubernetes clusters, each of which costs as much as several of etcd alone. */
 const ofClusters = /^(?:cluster|leave)-/;
