@@ -137,6 +137,15 @@ it.each([
   expect(read(unitsProbe, said(output)).get('kubelet.service')?.crashLoops).toBe(expected);
 });
 
+it.each([
+  ['has started a new worker', 'worker=42|10000\nworker=42|20000', 'success', 1700],
+  ['has only its old worker', 'worker=42|10000', 'success', 1600],
+  ['was not signalled, because ExecReload has failed', 'worker=42|10000', 'exit-code', 0],
+])('the last load of a reloaded haproxy that %s', (_what, workers, result, expected) => {
+  const output = `clock=2000.0\nuptime=500.0\n${workers}\n\nId=haproxy.service\nActiveState=active\nMainPID=42\nReloadResult=${result}\nStateChangeTimestampMonotonic=200000000\n`;
+  expect(read(unitsProbe, said(output)).get('haproxy.service')?.settledAt).toBe(expected);
+});
+
 it('reads units with the moment at which they started', () => {
   const output =
     'clock=2000.0\nuptime=500.0\ndropIn=kubelet.service|1|/usr/lib/systemd/system/kubelet.service.d/zz.conf\ndropIn=kubelet.service|1|/run/systemd/system/kubelet.service.d/b|c.conf\ndropIn=kubelet.service|1|/etc/systemd/system/kubelet.service.d/a.conf\ndropIn=kubelet.service|0|/etc/systemd/system/kubelet.service.d/zz.conf\nargv=42|L2sALS1jb25maWc9L2MA\n\nId=kubelet.service\nLoadState=loaded\nActiveState=active\nSubState=running\nUnitFileState=enabled\nNeedDaemonReload=yes\nMainPID=42\nExecMainStartTimestampMonotonic=100500000\nStateChangeTimestampMonotonic=200500000\nExecStart={ path=/k ; argv[]=/k --config=/c ; }\n\nId=containerd.service\nLoadState=not-found\nActiveState=inactive\nSubState=dead\nUnitFileState=\nMainPID=0\nExecMainStartTimestampMonotonic=0\n';
@@ -154,6 +163,7 @@ it('reads units with the moment at which they started', () => {
     argv: ['/k', '--config=/c'],
     startedAt: 1600.5,
     // The kubelet's unit was reloaded after its start.
+    generation: 200.5,
     settledAt: 1700.5,
   });
   expect(units.get('containerd.service')).toMatchObject({

@@ -94,6 +94,8 @@ describe.each(sources)('the whole cluster, software from %s', (source) => {
           file.type === 'file' &&
           !fresh.machines.get(step.on)?.files.has(path) &&
           !/^\/(?:var\/lib\/etcd|var\/lib\/containerd|etc\/keelson)\//.test(path) &&
+          // The kubelet writes its checkpoints itself. They go with its folder, unless the kubelet is preinstalled.
+          !path.endsWith('_manager_state') &&
           !(source === 'packages' && path.startsWith('/usr/')),
       );
       expect(placed.length).toBeGreaterThan(8);
