@@ -96,6 +96,10 @@ describe.each([
   },
   { what: 'a cluster with a virtual IP', given: { ...available, source: 'packages' } },
   { what: 'a cluster with IPv6 addresses', given: ipv6 },
+  {
+    what: 'etcd with an IPv6 address',
+    given: { ...answers, hosts: [{ name: 'a', address: 'fd00::1', role: 'etcd' }] },
+  },
 ] satisfies { what: string; given: ClusterAnswers }[])('the template for $what', ({ given }) => {
   const text = clusterTemplate(given);
   const lines = text.split('\n');

@@ -80,7 +80,7 @@ function givenSpec(answers: ClusterAnswers): Given {
     ...(isEtcdAlone(answers) ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
-    ...(addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? { network: ipv6Networks } : {}),
+    ...(!isEtcdAlone(answers) && addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? { network: ipv6Networks } : {}),
   };
 }
 

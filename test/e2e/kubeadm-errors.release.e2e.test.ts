@@ -80,7 +80,7 @@ describe('an installation that fails', () => {
       step: 'create the first control plane on cp-0',
     });
     expect(told.message).toContain('Port-10259: Port 10259 is in use');
-    expect(told.action).toContain('End what listens on port 10259 of cp-0');
+    expect(told.action).toContain('Stop the program that uses port 10259 on cp-0');
     expect(told.action).toContain('spec.kubeadm.ignorePreflightErrors');
   });
 
@@ -138,11 +138,11 @@ describe('an installation that fails', () => {
     // A node may be called Ready without a pod network, so either of two steps may fail.
     const found = `${told.code} on ${told.host} at ${told.step}`;
     expect(found).toMatch(
-      /^node\.(?:not-ready on worker-0 at wait until every node is Ready|network on (\S+) at reach Services and DNS from \1)$/,
+      /^node\.(?:not-ready on worker-0 at wait until every node is Ready|network on (\S+) at check that \1 reaches Services and DNS)$/,
     );
     // flannel’s own words.
     expect(told.message).toMatch(
-      /The pod kube-flannel\/flannel-\w+: its container flanneld ends .* subnet "10\.99\.0\.0\/16" specified in the flannel net config doesn't contain "10\.244\.\d\.0\/24"/,
+      /The pod kube-flannel\/flannel-\w+: its container flanneld exits .* subnet "10\.99\.0\.0\/16" specified in the flannel net config doesn't contain "10\.244\.\d\.0\/24"/,
     );
     expect(told.action).toContain('spec.network.podSubnet the same');
     podNetwork('10.244.0.0/16');

@@ -56,7 +56,7 @@ it('changes of permissions have a section of their own, and their HTML report is
       ~ admins in payments: add payments-lead"
   `);
   expect(textOf(planPage(report, undefined))).toMatch(
-    /all safe; rights change .*Changes of permissions .*oncall comes/,
+    /all safe; permissions change .*Changes of permissions .*add oncall/,
   );
 });
 

@@ -7,6 +7,7 @@ const areas: Readonly<Record<string, string>> = {
   config: 'cluster.yaml',
   host: 'Machines and SSH',
   kubelet: 'The kubelet’s service',
+  service: 'Other services',
   lock: 'Lock and fence',
   pki: 'Certificates',
   software: 'Software',

@@ -107,7 +107,7 @@ sysctl=/etc/sysctl.d/99-sysctl.conf|net/ipv4/ip_forward|0
       noProxy: 'localhost',
       bootSysctls: [{ file: '/etc/sysctl.d/99-sysctl.conf', name: 'net.ipv4.ip_forward', value: '0' }],
     });
-    expect(() => parse(fitnessProbe, 'cp-0', 'cpus=\n')).toThrow('processors');
+    expect(() => parse(fitnessProbe, 'cp-0', 'cpus=\n')).toThrow('CPUs');
   });
   it('is asked of nodes alone', () => {
     const asked = (view: ReturnType<typeof viewOf>, host: string) => fitnessProbe.commands(view.desired, hostId(host));

@@ -74,7 +74,7 @@ describe('who hears whom', () => {
 });
 
 describe('a machine that has the virtual IP', () => {
-  const away = expect.stringContaining('the virtual IP is away');
+  const away = expect.stringContaining('the virtual IP is down');
 
   it('lets it go for a moment when its first peer comes, or its last one goes', () => {
     expect(judged({ on: 'lb-1', listed: ['lb-1'], peers: ['10.77.0.40'] }).effect).toEqual(away);

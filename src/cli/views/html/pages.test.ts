@@ -197,7 +197,7 @@ describe('a status', () => {
 
 it('production shows each demand under its heading, with what to do', () => {
   expectInOrder(text('production'), [
-    '1 demand is not met',
+    '1 requirement is not met',
     'Production control plane ✓ several control planes met 3 control planes',
     'room for the loss of a node could not be judged',
     'quotas not met shop has none Next: namespaces: [{ name: shop }]',

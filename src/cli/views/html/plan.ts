@@ -66,7 +66,7 @@ function verdictOf({ result, unfit }: PlanReport): Toned {
   const text = `${count(steps.length, 'step')}${where}: ${risks.join(', ')}`;
   const tone = RISK_TONES[worstOf(steps)];
   if (rightsChanges(result.plan).length === 0) return { text, tone };
-  return { text: `${text}; rights change`, tone: tone === 'good' ? 'warn' : tone };
+  return { text: `${text}; permissions change`, tone: tone === 'good' ? 'warn' : tone };
 }
 
 function fieldsSection({ changes }: PlanReport): Content {
