@@ -12,11 +12,11 @@ export interface MadeBackup {
   member: string;
   revision: string;
   sizeBytes: number;
-  /** The result for each target. `ahead` is set when the target has a backup that is dated in the future, and is the name of that backup. */
+  /** The result for each target. `ahead` is the name of a backup on the target that is dated in the future, if there is one. */
   targets: readonly { target: string; ok: boolean; why?: string; ahead?: string }[];
 }
 
-/** A scheduled backup counts as late at most this long after it was due. */
+/** The maximum grace period after the scheduled time, before a missing backup counts as late. */
 const MOST_MS = 1_800_000;
 /** The clocks of machines may differ by this much. */
 const CLOCKS_MS = 30_000;

@@ -11,7 +11,7 @@ export function parseDuration(text: string): number | null {
   return total > 0 && total < 2 ** 31 ? total : null;
 }
 
-/** Returns the time that a text names: a time ago such as `2h` or `7d`, or a date in ISO 8601, which is in UTC unless it has an offset. Null for any other text. */
+/** Parses a relative time (`2h` or `7d` ago), or an ISO 8601 date, which is UTC unless it has an offset. Returns null for any other text. */
 export function parseMoment(text: string, now: Date): Date | null {
   const [, count, unit] = /^(\d{1,4})([dh])$/.exec(text) ?? [];
   const ago = count === undefined ? parseDuration(text) : Number(count) * FACTORS.h * (unit === 'd' ? 24 : 1);

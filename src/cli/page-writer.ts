@@ -4,8 +4,8 @@ import type { Session } from './session.ts';
 type Pages = typeof import('./views/html/index.ts');
 
 /**
- * Returns the function that writes the page of `--html`; null without this flag, and then none of the pages' code is loaded. Rejects if the file cannot be
- * written, so a command calls this before it asks any machine.
+ * Returns the function that writes the HTML report for `--html`. Without that flag, returns null and loads no HTML code. Rejects if the file cannot be
+ * written, so a command calls this before it contacts any machine.
  */
 export async function pageWriter(
   session: Session,
@@ -16,7 +16,7 @@ export async function pageWriter(
   await checkPageFile(file, typeof out === 'string' ? out : undefined);
   return async (draw) => {
     await writePageFile(file, draw(await import('./views/html/index.ts')));
-    // `status --watch` writes the page after each look, and owns the screen meanwhile.
+    // `status --watch` rewrites the HTML report at each refresh and controls the screen, so no note is printed.
     if (watch !== true) session.tell(`The HTML report is written to ${file}.`);
   };
 }

@@ -2,15 +2,15 @@ import { goDurationSeconds } from './fields/duration.ts';
 import type { ClusterConfig } from './schema.ts';
 
 /**
- * The factors by which the time limits grow that have no field in `spec.timeouts`. They are made for ordinary machines.
+ * Multipliers for the timeouts that have no field in `spec.timeouts`. These timeouts are designed for ordinary machines.
  * Users with slower machines raise `connect` or `nodeReady`, and the other limits follow. No limit ever shrinks.
  */
 export interface Patience {
-  /** For a login shell, and for one request to etcd or to an API server. */
+  /** The multiplier for a login shell, and for one request to etcd or to an API server. */
   answers: number;
-  /** For programs that start, and for what a step waits for. */
+  /** The multiplier for the start of programs, and for the waits of steps. */
   starts: number;
-  /** For commands on machines, some of which wait for programs themselves. */
+  /** The multiplier for commands on machines, some of which themselves wait for programs. */
   commands: number;
 }
 

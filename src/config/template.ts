@@ -76,7 +76,7 @@ function givenSpec(answers: ClusterAnswers): Given {
     ssh: defined({ user, port: sshPort, identityFile, proxyJump }),
     software: defined({ source, bundle: source === 'bundle' ? (answers.bundle ?? './bundle') : undefined }),
     etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
-    // Kubernetes will change the default mode. A cluster should change its mode only when somebody decides so.
+    // The mode is written explicitly, because Kubernetes will change the default, and a cluster's mode should change only on purpose.
     ...(isEtcdAlone(answers) ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),

@@ -20,7 +20,7 @@ export interface Addon {
   manifests: readonly KubeManifest[];
 }
 
-/** The add-ons that keelson has. The first object of each is its ServiceAccount, which has the add-on's name. */
+/** keelson's built-in add-ons. The first object of each is its ServiceAccount, which has the add-on's name. */
 export const namedAddons: Readonly<
   Record<AddonName, { image: string; objects: (config: ClusterConfig) => readonly KubeObject[] }>
 > = {
@@ -35,7 +35,7 @@ export const namedAddons: Readonly<
   'node-problem-detector': { image: NODE_PROBLEM_DETECTOR_IMAGE, objects: nodeProblemDetectorObjects },
 };
 
-/** Whether node-local-dns can take the queries for the DNS Service. */
+/** Whether node-local-dns can intercept the queries to the DNS Service. */
 export function cacheIntercepts({ spec }: ClusterConfig): boolean {
   return spec.kubeProxy.mode !== 'ipvs' && spec.network.withoutKubeProxy !== true;
 }
@@ -45,7 +45,7 @@ export function podsAskCache({ spec: { kubelet } }: ClusterConfig): boolean {
   return Array.isArray(kubelet.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS);
 }
 
-/** Returns the object without the label by which keelson finds a named add-on to delete. A copy of an add-on must not have that label. */
+/** Returns the object without the label that keelson uses to find and delete a built-in add-on. A copy of an add-on must not have that label. */
 export function asCopy(object: KubeObject): KubeObject {
   const { [ADDON]: mark, ...labels } = object.metadata.labels ?? {};
   return mark === undefined ? object : { ...object, metadata: { ...object.metadata, labels } };

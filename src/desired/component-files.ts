@@ -40,7 +40,7 @@ export function componentFile(name: string, text: string, names: readonly string
   };
 }
 
-/** Returns the texts of the API server's files that keelson generates, by their names. They hold no secrets. */
+/** Returns the texts of the API server's files that keelson generates, by their names. They contain no secrets. */
 export function generatedFiles({ spec }: FilesConfig, files: OperatorFiles): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   if (spec.audit !== undefined && spec.audit.policy === undefined) found.set(POLICY_FILE, AUDIT_POLICY);

@@ -3,7 +3,7 @@ import { type EncryptionState, placedPart } from '../ports/encryption.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { paths } from './paths.ts';
 
-/** The etcd key under which etcd's data says with which keys it is encrypted, and has a sealed copy of them. So each backup has the keys to its own objects. */
+/** The etcd key that records which encryption keys the data uses, with an encrypted copy of them. So each backup contains the keys for its data. */
 export const ENCRYPTION_KEY = 'keelson/encryption';
 export const ENCRYPTION_FLAG = 'encryption-provider-config';
 

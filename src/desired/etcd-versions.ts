@@ -18,12 +18,12 @@ export function stopBeforeNext(version: string): string | null {
   return stop === null || compareVersions(version, stop) >= 0 ? null : stop;
 }
 
-/** Returns the version of etcd that kubeadm installs. Other patch versions of Kubernetes may have another patch version of it. */
+/** Returns the version of etcd that kubeadm installs. Other patch versions of Kubernetes may come with another patch version of etcd. */
 export function ownEtcd(kubernetesVersion: string): string {
   return nearestMinor(kubernetesVersion).etcd;
 }
 
-/** Returns the stop that etcd needs in the upgrade from the previous minor version of Kubernetes; null when it needs none. A bundle contains its image. */
+/** Returns the intermediate etcd version needed to upgrade from the previous Kubernetes minor version, or null. A bundle contains its image. */
 export function stopOnTheWayTo(kubernetesVersion: string): string | null {
   const before = minors[minors.indexOf(nearestMinor(kubernetesVersion)) - 1];
   return before === undefined || minorOf(before.etcd) === minorOf(ownEtcd(kubernetesVersion))

@@ -4,7 +4,7 @@ import type { NameValue } from '../render/kubeadm-config.ts';
 import { type ServingConfig, signsKubelets } from './kubelet-serving.ts';
 import { paths } from './paths.ts';
 
-// The settings of `spec.hardening`. docs/guides/cis.md has the checks that they pass. A change here restarts the components of every cluster that has the field.
+// The settings of `spec.hardening`. docs/guides/cis.md lists the CIS checks they pass. A change here restarts the components of every hardened cluster.
 
 /** The TLS 1.2 suites with forward secrecy and authenticated encryption, for ECDSA and RSA keys. HTTP/2 requires one with AES_128_GCM. */
 const CIPHER_SUITES = ['ECDSA', 'RSA'].flatMap((key) =>

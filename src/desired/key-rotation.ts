@@ -26,23 +26,23 @@ export function rotates({ keyRotation }: Rotating, name: ClusterKeyName): boolea
   return keyRotation?.others.has(name) === true;
 }
 
-/** Returns the command that goes on with a rotation. */
+/** Returns the command that continues a rotation. */
 export function commandOf({ others, back, stolen }: KeyRotation): string {
   const flag = back === true ? ' --undo' : stolen === true ? ' --stolen' : '';
   return `keelson rotate ${[...others.keys()].map((name) => keyWords[name]).join(' ')}${flag}`;
 }
 
-/** Returns the public half of the key that signs; empty when the vault has no such key. */
+/** Returns the public part of the signing key; empty when the vault has no such key. */
 export function signerOf({ clusterKeys }: Pick<Desired, 'clusterKeys'>, name: ClusterKeyName): string {
   return publicHalvesIn(clusterKeys.get(name) ?? '')[0] ?? '';
 }
 
-/** Returns the public halves that belong to the cluster: the one that signs, and during a rotation the other one. */
+/** Returns the public parts of the signing key and, during a rotation, of the other trusted key. */
 export function ownHalves(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string[] {
   return [desired.clusterKeys.get(name), desired.keyRotation?.others.get(name)].filter((half) => half !== undefined);
 }
 
-/** Whether ca.crt has two certificates in the present pass. */
+/** Whether ca.crt has two certificates in the current pass of the rotation. */
 export function hasTwoCas(desired: Rotating): boolean {
   return rotates(desired, 'kubernetes-ca') && desired.keyRotation?.pass !== 'drop';
 }
@@ -60,7 +60,7 @@ const TWO_CA_ARGUMENTS = [
   { name: 'root-ca-file', value: paths.trustedCas },
 ];
 
-/** Returns the arguments that the pass will change in a controller manager's manifest from before the pass. */
+/** Returns the controller manager arguments that the current rotation pass will change. `manifest` is the manifest from before the pass. */
 export function changedByPass(desired: Rotating, manifest: string): readonly string[] {
   return TWO_CA_ARGUMENTS.flatMap(({ name, value }) => {
     const [from, to] = hasTwoCas(desired) ? [paths.kubernetesCa, value] : [value, paths.kubernetesCa];
@@ -73,7 +73,7 @@ export function chainOf({ keyRotation }: Rotating): string {
   return keyRotation?.pass === 'issue' && !formerSigns(keyRotation) ? (keyRotation.cross ?? '') : '';
 }
 
-/** Returns when a rotation made this CA, in ISO 8601; empty for any other CA, and during a rotation of it. The CA's name says so. */
+/** Returns when a rotation created this CA (ISO 8601), read from its common name. Empty if no rotation created it, or while it is being rotated. */
 export function replacedAt(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>, name: ClusterKeyName): string {
   const commonName = rotates(desired, name)
     ? ''

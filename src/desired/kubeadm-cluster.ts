@@ -167,7 +167,7 @@ export function kubeadmNodeOf(
   };
 }
 
-/** Returns the machine's settings for `kubeadm init` and `kubeadm join`, which also write the kubelet's flags. state/kubelet-flags.ts has the reason for the name. */
+/** Returns the machine's settings for `kubeadm init` and `kubeadm join`, which also write kubelet flags. For `hostname-override` see state/kubelet-flags.ts. */
 export function registrationOf({ config, criSocket, files }: Desired, node: Node): KubeadmNode {
   const settings = kubeadmNodeOf(config, node, criSocket, files);
   const name = { name: 'hostname-override', value: node.name };

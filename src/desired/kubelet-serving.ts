@@ -14,7 +14,7 @@ export interface ServingConfig {
   };
 }
 
-/** Whether the kubelets get their serving certificates in a way that `spec.kubelet` sets. */
+/** Whether `spec.kubelet` configures how the kubelets get their serving certificates. */
 export function kubeletsHaveOwn({ spec: { kubelet = {} } }: ServingConfig): boolean {
   return kubelet.serverTLSBootstrap === true || kubelet.tlsCertFile !== undefined;
 }

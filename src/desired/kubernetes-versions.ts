@@ -38,7 +38,7 @@ export interface LockedGate {
   since: number;
 }
 
-/** Returns the feature gates that the oldest supported version could still switch or did not have, and that this version has locked. */
+/** Returns the feature gates that are locked in this version, but were unlocked or did not exist in the oldest supported version. */
 export const lockedIn = remembered((version): readonly LockedGate[] =>
   [true, false].flatMap((value) => {
     const locked = ({ lockedOn, lockedOff }: Minor) => namesIn(value ? lockedOn : lockedOff);
@@ -61,7 +61,7 @@ export const FIRST_WITH_LOCAL_SOCKET = 34;
 /** The first minor version whose kubeadm neither reads nor removes the Node's annotation with the runtime's socket. */
 export const FIRST_WITHOUT_SOCKET_ANNOTATION = 37;
 
-/** Whether the programs of this version refuse a feature gate with this value, because the gate is removed or locked. */
+/** Whether the components of this version refuse a feature gate with this value, because the gate is removed or locked. */
 export function isGateRefused(version: string, name: string, value: unknown): boolean {
   return (
     goneIn(version).some((gone) => gone.kind === 'gate' && gone.name === name) ||
@@ -77,7 +77,7 @@ export function oldestEtcd(version: string): string {
 /** The oldest containerd with which the kubelets of all supported versions start. */
 export const OLDEST_CONTAINERD = '1.6.0';
 
-/** Returns the oldest containerd that its project supports with this version. */
+/** Returns the oldest containerd version that the containerd project supports with this Kubernetes version. */
 export function advisedContainerd(version: string): string {
   return (
     minorsUpTo(version).findLast((minor) => minor.advisedContainerd !== undefined)?.advisedContainerd ??

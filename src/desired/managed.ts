@@ -163,7 +163,7 @@ function secretKeysPaths({
   return { text: [], plain: [], keys: [], folders: path === null ? [] : [path, posix.dirname(path)] };
 }
 
-/** The files of `spec.monitoring`. Without it only the sockets are inspected, to find those that are left. */
+/** Returns the paths for `spec.monitoring`. If that field is not set, only the socket units are inspected, to find leftovers. */
 function metricsPaths({ spec }: ServingConfig): ManagedPaths {
   const sockets = metricsUnits.map(({ socketPath }) => socketPath);
   if (spec.monitoring === undefined) return { text: [], plain: [], keys: [], folders: sockets };

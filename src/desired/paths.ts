@@ -40,7 +40,7 @@ export const paths = {
   proxyDropIn: '/etc/systemd/system/containerd.service.d/keelson-proxy.conf',
   /** Starts the containerd of `spec.software.containerdFrom` instead of the package's. */
   runtimeDropIn: '/etc/systemd/system/containerd.service.d/keelson-runtime.conf',
-  /** The directory in which that containerd is tried. It exists until the new containerd has served the kubelet's API. */
+  /** The directory for a trial run of the new containerd. It exists until the new containerd has served the kubelet's API. */
   runtimeTrial: '/var/lib/keelson/next-containerd',
   /** containerd's images, containers and volumes, including those of other programs. */
   containerdState: '/var/lib/containerd',
@@ -49,14 +49,14 @@ export const paths = {
   pkiDirectory: '/etc/kubernetes/pki',
   /** The Kubernetes CA's certificate on each node. It shows which cluster the node has joined. */
   kubernetesCa: '/etc/kubernetes/pki/ca.crt',
-  /** The two files of the controller manager while two Kubernetes CAs are trusted: the one that signs, and both. */
+  /** The controller manager's two CA files while two Kubernetes CAs are trusted: one with the signing CA, and one with both CAs. */
   signingCa: '/etc/kubernetes/pki/signing-ca.crt',
   trustedCas: '/etc/kubernetes/pki/trusted-cas.crt',
-  /** A control plane's record of the last pass of a rotation of Kubernetes' keys that has reached it. */
+  /** The file in which a control plane records the last key rotation pass that was applied to it. */
   keyRotation: '/etc/keelson/key-rotation.json',
-  /** A node's record of the keys with which a rotation has restarted its kubelet. */
+  /** The file in which a node records the keys that were in use when a rotation last restarted its kubelet. */
   kubeletKeys: '/etc/keelson/kubelet-keys.json',
-  /** The copy of the vault's history of rotations and thefts. */
+  /** The copy of the vault's history of rotations and stolen keys. */
   history: '/etc/keelson/history.json',
   etcdPkiDirectory: '/etc/kubernetes/pki/etcd',
   kubeadmDropIn: '/etc/systemd/system/kubelet.service.d/10-kubeadm.conf',
@@ -84,7 +84,7 @@ export const paths = {
   backupConfiguration: '/etc/keelson/backup/cluster.yaml',
   /** The content of the files that cluster.yaml names, which each backup includes. */
   backupFiles: '/etc/keelson/backup/files.json',
-  /** The sealed copy of the vault that each backup includes, and the keys that it has. */
+  /** The encrypted copy of the vault that each backup includes, and the record of which keys are in use. */
   backupVault: '/etc/keelson/backup/vault.age',
   backupKeys: '/etc/keelson/backup/keys.json',
   /** The directory with the keys and credentials for the backup targets. */

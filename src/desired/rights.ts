@@ -38,8 +38,8 @@ function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
 }
 
 /**
- * Returns `rights` without the default requests that other LimitRanges give; `given` has their resources for each namespace. The API server takes LimitRanges
- * in any order, so keelson's request could end up above another one's default limit.
+ * Returns `rights` without the default requests that other LimitRanges already set; `given` lists those resources by namespace. The API server applies them
+ * in any order, so keelson's request could end up above another LimitRange's default limit.
  */
 export function besideDefaults(
   rights: readonly KubeManifest[],

@@ -112,7 +112,7 @@ export interface Desired {
   rotation?: Rotation;
   /** The rotation of Kubernetes' keys; absent when none is in progress. */
   keyRotation?: KeyRotation;
-  /** How API servers encrypt objects; absent if they never have. It follows cluster.yaml pass by pass. */
+  /** How API servers encrypt objects; absent if they have never encrypted any. Changes in cluster.yaml take effect in several passes. */
   encryption?: Encryption;
   /** The CA that the configuration names, as PEM; null when keelson creates the CA. */
   configuredCa: string | null;
@@ -132,7 +132,7 @@ export interface Desired {
   rights: readonly KubeManifest[];
   addons: readonly Addon[];
   files: OperatorFiles;
-  /** Public halves of the keys that control planes share. Keys that the vault does not have yet are missing. During a rotation a text may have two halves, the signing one first. */
+  /** The public parts of the keys that control planes share, if the vault has them yet. During a rotation a value may contain two, the signing one first. */
   clusterKeys: ReadonlyMap<ClusterKeyName, string>;
   members: readonly Member[];
   /** InitConfiguration and ClusterConfiguration of each control plane, from which kubeadm makes its manifests. */

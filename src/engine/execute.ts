@@ -130,7 +130,7 @@ async function runAll<V>(
       );
       const step = planned === undefined ? undefined : steps.get(planned.id);
       if (planned === undefined || step === undefined) break;
-      // Nothing runs beside a step that is not safe, so no other step waits for the answer.
+      // An unsafe step always runs alone, so the question delays no other step.
       if (planned.id === question?.before && !(await isConfirmed(question, ctx))) return ends;
       left.delete(planned);
       step.horizon = horizonOf(planned, steps);

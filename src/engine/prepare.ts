@@ -136,8 +136,8 @@ function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
 }
 
 /**
- * Whether only an API server can judge the step, and none is ready, although one was when the plan was made. That happens after a restart of a single etcd
- * member. The step's judge then sees nothing to do, which proves nothing.
+ * Whether the step's check needs an API server, and none is ready now although one was at planning time. That happens after a restart of a single etcd
+ * member. The step's check then finds nothing to do, which proves nothing.
  */
 function isBlind<V>({ planned, bound }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>, view: V): boolean {
   const needsApi = traitsOf(planned).seenByApi === true && bound.reads.includes('kube');

@@ -2,7 +2,7 @@ import { KeelsonError } from '../model/errors.ts';
 import type { StepId } from '../model/ids.ts';
 import type { Turn } from '../ports/world.ts';
 
-/** Lets steps that run side by side wait for each other. A step keeps its turn until it has ended. */
+/** Makes parallel steps wait for their turn. A step keeps its turn until it ends. */
 export interface Turns {
   /** Resolves when the step may begin. Rejects when `signal` is aborted first, or when a step with a turn has failed. */
   take: (step: StepId, read: () => Promise<Turn>, waits: (turn: Turn) => void, signal: AbortSignal) => Promise<void>;
@@ -26,7 +26,7 @@ export function turns(): Turns {
 
   return {
     take: async (step, read, waits, signal) => {
-      // A step that is tried again has begun already, and must not give way to another one.
+      // A step that is being retried already has its turn, and must not lose it to another step.
       if (taken.has(step)) return;
       signal.addEventListener('abort', changed);
       try {

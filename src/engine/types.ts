@@ -27,7 +27,7 @@ export interface EngineLimits {
   hostReturnMs: number;
   /** How long commands of a lost connection may still run on a machine before they are stopped. */
   leftoverMs: number;
-  /** The factor by which the steps' own limits for waits grow; 1 if absent. */
+  /** The multiplier for the steps' own wait timeouts; 1 if absent. */
   patience?: number;
 }
 

@@ -45,7 +45,7 @@ function firstAnswer(socket: TLSSocket): Promise<'answered' | readonly Error[]> 
     const errors: Error[] = [];
     socket.on('error', (error) => {
       errors.push(error);
-      // After an alert Node does not report a close that comes later. A port forward of kubectl closes that late.
+      // After a TLS alert, Node does not report a delayed close of the connection. kubectl's port forwarding causes such a delay.
       if (lostFailure('', errors).reason === 'tls') resolve(errors);
     });
     socket.once('data', () => resolve('answered'));

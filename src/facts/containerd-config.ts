@@ -17,7 +17,7 @@ export interface ContainerdConfig {
   cniPlugins: readonly string[];
   /** Directories with settings of registries; empty when the text has no such setting. */
   registryFolders: readonly string[];
-  /** Whether pods get their images through the transfer service. That service takes a list of registry folders for one path. Known only in a dump. */
+  /** Whether pods get their images through the transfer service. That service misreads a list of registry directories as one path. Known only in a dump. */
   pullsByTransfer: boolean;
   /** Whether the file itself configures registry mirrors, in the deprecated form. containerd then ignores the registry folders. */
   namesMirrors: boolean;

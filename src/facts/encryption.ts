@@ -2,20 +2,20 @@ import { isMap, parseJson } from '../model/fields.ts';
 
 /** A marker in etcd that records how its objects are encrypted. A restore brings back the backup's marker. */
 export interface EncryptionNote {
-  /** The serial and the wanted key of the vault's state that wrote the note. */
+  /** The serial number and the wanted key from the vault's encryption state, at the time when this marker was written. */
   serial: number;
   wanted: string | null;
-  /** The keys with which objects may be encrypted, by name. Each is sealed like the vault. */
+  /** The keys with which objects may be encrypted, by name. Each is encrypted in the same way as the vault. */
   keys: Readonly<Record<string, string>>;
-  /** Changes with the vault's state and with its recipients. */
+  /** A digest that changes when the vault's encryption state or its recipients change. */
   digest: string;
-  /** Names the way of writing that every object was last seen to have. */
+  /** Identifies the encryption setting with which all objects were last verified to be stored. */
   proved: string | null;
-  /** The members whose database may still hold objects as they were before that proof. */
+  /** The members whose database may still contain old copies of objects from before that verification. */
   uncleared: readonly string[];
 }
 
-/** Returns null when the text is no note. */
+/** Parses the encryption marker. Returns null when the text is not a valid marker. */
 export function parseNote(text: string | null): EncryptionNote | null {
   const note = parseJson(text ?? '');
   const isNote = isMap(note) && typeof note.serial === 'number' && isMap(note.keys) && Array.isArray(note.uncleared);

@@ -43,7 +43,7 @@ export const filesProbe = defineProbe<FilesFact>({
   },
 });
 
-/** Keeps the components' files apart from the other entries, because one of them may be called `ca.crt` and must not count as a control plane's. */
+/** Separates the components' files from the other entries, so that a component file named `ca.crt` is not mistaken for the control plane's CA. */
 function listed(all: readonly DirectoryEntry[]): Pick<FilesFact, 'entries' | 'fileSets'> {
   const prefix = `${paths.componentFiles}/`;
   const fileSets = all

@@ -123,7 +123,7 @@ async function readHost(
   } catch (error) {
     signal.throwIfAborted();
     const { message, code, details } = asKeelsonError(error);
-    // The advice for an unreachable machine depends on the command, and is written there.
+    // The advice for an unreachable machine depends on the command, so each command adds its own.
     const advice = details.action === undefined || code === 'host.unreachable' ? {} : { action: details.action };
     return Object.fromEntries(names.map((name) => [name, { is: 'unknown', because: message, code, ...advice }]));
   }

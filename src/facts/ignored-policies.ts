@@ -5,11 +5,11 @@ import { listFacts } from '../ports/kube-list.ts';
 
 /** Matches the images of programs that enforce NetworkPolicies, also beside flannel. */
 const ENFORCES = /network-?polic|kube-router|calico|cilium|antrea/;
-/** Some policies are enough for a warning, and a large cluster has thousands. */
+/** A sample of the policies is enough for a warning. A large cluster has thousands. */
 const MOST = 20;
 
 /**
- * Returns some of the NetworkPolicies that nothing enforces, as `namespace/name`; null when the API server does not tell. Rejects only when the signal is
+ * Returns some of the NetworkPolicies that nothing enforces, as `namespace/name`; null when the API server does not list them. Rejects only when the signal is
  * aborted.
  */
 export async function gatherIgnoredPolicies(

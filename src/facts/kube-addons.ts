@@ -32,7 +32,7 @@ interface ReadAddons {
   fact: KubeAddonsFact;
   changes: readonly (readonly [string, KubeChangeFact])[];
   workloads: readonly KubeWorkloadFact[];
-  /** The workloads that a rotation restarts, because they have read the CA. One that does not run is left out, so that it cannot stop the rotation. */
+  /** The workloads that a rotation restarts because they have loaded the CA. Workloads that are down are left out, so that they cannot block the rotation. */
   clients: readonly KubeObject[];
 }
 
@@ -81,7 +81,7 @@ async function readLeft(desired: Desired, kube: KubeApi, call: KubeCall): Promis
   for (const name of ended) {
     const answers = await askFor(addonManifests(desired.config, name, {}), kube, call);
     const found = foundIn(answers);
-    // The whole add-on stays if somebody else has any part of it, or may have. An APIService without its server would block the deletion of namespaces.
+    // The whole add-on stays if somebody else manages, or may manage, any part of it. An APIService without its server would block the deletion of namespaces.
     if (found.some((one) => gitOpsManager(one) !== undefined) || answers.some(({ got }) => got.is === 'refused'))
       continue;
     const own = found.filter(

@@ -21,8 +21,8 @@ export interface Applied {
 }
 
 /**
- * Asks for the object of each manifest. The answers have the order of the manifests. A timeout for a custom resource counts as a refusal of that kind only,
- * because a silent conversion webhook causes it while the API server is well.
+ * Gets the live object for each manifest, in the order of the manifests. A timeout for a custom resource counts as a refusal of that kind only,
+ * because an unresponsive conversion webhook can cause such a timeout while the API server is healthy.
  */
 export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: KubeCall): Promise<readonly Asked[]> {
   const silent = new Map<string, KubeGot>();
@@ -41,7 +41,7 @@ export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: 
   });
 }
 
-/** Returns a request that has failed without an answer as the API server's own timeout. */
+/** Converts the error of an unanswered request into a 504 Timeout response, as if the API server had sent it. */
 export function unanswered({ message }: KeelsonError): KubeRefused {
   return { is: 'refused', status: 504, reason: 'Timeout', message };
 }

@@ -7,7 +7,7 @@ import type { QuotaUse } from './kube-quota-use.ts';
 import { keyOf } from './kube-refs.ts';
 import type { KubeRightFact } from './types.ts';
 
-/** An object that the cluster does not have as its manifest says. */
+/** An object that is missing from the cluster, or differs from its manifest. */
 export interface KubeChangeFact {
   sent: KubeObject;
   /** Null when the object does not exist. */

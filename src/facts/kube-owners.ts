@@ -4,12 +4,12 @@ import type { KubeObject } from '../model/kube-object.ts';
 import { FIELD_MANAGER, type FieldOwner, isApplier, ownersOf, setsAny } from '../model/managed-fields.ts';
 import type { Applied } from './kube-applied.ts';
 
-// These functions say whose an existing object is, according to its `managedFields`.
+// These functions determine who owns an existing object, from its `managedFields`.
 
-/** The field managers of GitOps tools and of Helm. Their controllers match too, which add finalizers and write results to their own kinds. */
+/** The field managers of GitOps tools and Helm. The pattern also matches their controllers, which add finalizers and write results to their own kinds. */
 const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsync\.)/;
 
-/** The labels and annotations with which tools mark the objects that they apply. After a client-side apply of equal values, a tool owns nothing else. */
+/** The labels and annotations that tools put on objects they apply. After a client-side apply that changes no value, a tool owns only these fields. */
 const MARKS =
   /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;
 
@@ -40,7 +40,7 @@ function isTool(owner: FieldOwner): boolean {
   return owner.operation === 'Apply' || TOOLS.test(owner.manager) || GITOPS.test(owner.manager) || hasMarked(owner);
 }
 
-/** Returns the GitOps tool that applies the object in keelson's place. */
+/** Returns the GitOps tool that applies the object instead of keelson. */
 export function gitOpsManager(one: Applied): string | undefined {
   const owners = isKeelsons(one.found) ? claimants(one) : othersOf(one.found);
   return owners.find(({ manager }) => GITOPS.test(manager))?.manager;
@@ -52,8 +52,8 @@ export function otherApplier(one: Applied): string | undefined {
 }
 
 /**
- * Returns the managers of an object that keelson has not made, and must not take; null if keelson may apply it. Namespaces are shared. An object of a named
- * add-on is never taken, because keelson would later delete it.
+ * Returns the managers of an object that keelson did not create and must not adopt; null if keelson may apply it. Namespaces are shared. An object of a named
+ * add-on is never adopted, because keelson would later delete it.
  */
 export function foreignManagers(one: Applied): readonly string[] | null {
   const { sent, found } = one;

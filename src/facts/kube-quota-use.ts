@@ -17,7 +17,7 @@ interface PodShape {
   status?: { phase?: string };
 }
 
-/** Reads how much of a quota the namespace's pods and claims need when the pods are created again. Returns null when they cannot be listed. */
+/** Computes the quota that the namespace's pods and claims would need if the pods were recreated. Returns null when they cannot be listed. */
 export async function readQuotaUse(kube: KubeApi, call: KubeCall, namespace = 'default'): Promise<QuotaUse | null> {
   const [pods, claims] = await Promise.all([
     listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { namespace }, podUse),

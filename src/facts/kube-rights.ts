@@ -37,7 +37,7 @@ type Rights = Pick<KubeClusterFact, 'rights' | 'otherDefaults'>;
 
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
 export async function readRights({ rights, addons }: Desired, kube: KubeApi, call: KubeCall): Promise<Rights | null> {
-  // The LimitRanges of others matter only if keelson has default requests to give.
+  // Other LimitRanges matter only if keelson sets default requests itself.
   const hasDefaults = rights.some(({ object }) => object.kind === LIMIT_RANGE.kind);
   const ranges = { kind: LIMIT_RANGE, select: hasDefaults ? {} : { labels: RIGHTS } };
   const lists = await pLimit(AT_A_TIME).map([ranges, ...queries], async ({ kind, select }) => ({
@@ -69,7 +69,7 @@ export async function readRights({ rights, addons }: Desired, kube: KubeApi, cal
   return { rights: found, ...(otherDefaults.size === 0 ? {} : { otherDefaults }) };
 }
 
-/** Returns, for each namespace, the resources for which these LimitRanges give containers a request. The API server derives one from any bound. */
+/** Returns, by namespace, the resources for which these LimitRanges set a default request. The API server derives that default from any bound. */
 function defaultsIn(ranges: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
   const given = new Map<string, readonly string[]>();
   for (const {

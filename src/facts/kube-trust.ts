@@ -8,13 +8,13 @@ import { refOf } from './kube-refs.ts';
 
 /** The copies of Kubernetes' CAs and tokens that the cluster's objects hold. */
 export interface KubeTrustFact {
-  /** The different texts that pods get as their ca.crt, in all namespaces. */
+  /** The distinct contents of the ca.crt that pods get, across all namespaces. */
   ofPods: readonly string[];
   /** The CAs that extension API servers trust, for clients and for the front proxy; null when they are not published. */
   ofExtensions: string | null;
   /** The workloads of kubeadm and of the pod network, each with the rotation for which its pods have restarted. */
   workloads: readonly { ref: KubeRef; restartedFor: string }[];
-  /** The Secrets with a token that the signing key has not signed. */
+  /** The Secrets whose token was not signed by the current signing key. */
   oldTokens: readonly KubeRef[];
 }
 
@@ -38,11 +38,11 @@ export const EXTENSION_TRUST: KubeRef = {
 };
 /** The annotation of a pod template that restarts its pods in a rotation. The workload itself gets it when all pods have restarted. */
 export const RESTARTED_FOR = 'keelson.dev/rotation';
-/** The annotation of cluster-info with the time from which new pods trust both CAs. */
+/** The annotation on cluster-info that records since when new pods trust both CAs. */
 export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
 /**
- * The annotation that names the last rotation that has ended, by the time of its beginning. An older backup lacks it. Both cluster-info and kubeadm-config have
- * it: earlier versions of keelson know only the first, which `kubeadm init` replaces in a restore on new machines.
+ * The annotation with the start time of the last completed rotation. An older backup does not have it. Both cluster-info and kubeadm-config have
+ * it: earlier versions of keelson read only cluster-info, which `kubeadm init` replaces in a restore on new machines.
  */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
 /** The line of a kubeconfig with the CAs, in base64. */
@@ -58,14 +58,14 @@ export function joinAuthorities(clusterInfo: KubeObject | null): string | null {
   return data === undefined ? null : Buffer.from(data, 'base64').toString();
 }
 
-/** Returns the different texts that pods get as their ca.crt; null when the API server does not list them. */
+/** Returns the distinct contents of the ca.crt that pods get; null when the API server does not list them. */
 export async function readPodTrust(kube: KubeApi, call: KubeCall): Promise<readonly string[] | null> {
   const fields = 'metadata.name=kube-root-ca.crt';
   const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'ConfigMap' }, { fields });
   return listed.is === 'ok' ? [...new Set(listed.objects.map((one) => dataIn(one)['ca.crt'] ?? ''))] : null;
 }
 
-/** Returns the Secrets with a token of a service account that this key has not signed; null when the API server does not list them. */
+/** Returns the Secrets whose ServiceAccount token was not signed by this key; null when the API server does not list them. */
 export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: string): Promise<readonly KubeRef[] | null> {
   const fields = 'type=kubernetes.io/service-account-token';
   const listed = await listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { fields });
@@ -77,7 +77,7 @@ export async function readOldTokens(kube: KubeApi, call: KubeCall, signer: strin
   return listed.objects.filter(isOld).map(refOf);
 }
 
-/** Reads the copies. `own` has the objects of kubeadm, of the pod network and of add-ons. Returns null when the API server does not tell everything. */
+/** Reads the cluster's copies of CAs and tokens. `own` has the objects of kubeadm, the pod network and add-ons. Returns null if any read fails. */
 export async function readTrust(
   desired: Desired,
   kube: KubeApi,
@@ -113,10 +113,10 @@ interface PodShape {
 export interface RunningPod {
   /** `namespace/name`. */
   name: string;
-  /** When its oldest container started, in milliseconds. Containers tell their start in whole seconds. */
+  /** When the pod's oldest container started, in milliseconds. Containers report their start time in whole seconds. */
   startedAt: number;
   hasCa: boolean;
-  /** Whether it mounts a token, and may read it only once. kube-proxy and CoreDNS read theirs again. */
+  /** Whether the pod mounts a token that it might read only at startup. kube-proxy and CoreDNS reload their tokens. */
   hasToken: boolean;
 }
 

@@ -4,10 +4,10 @@ import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
 
 /**
- * A role's power says how far its rules can lead to all permissions.
+ * A role's power describes how close its rules come to full permissions.
  * - `everything`: every verb on every resource.
- * - `escalates`: to give oneself any role, or to act as anybody.
- * - `runs-pods`: to create or enter pods, or to act as a ServiceAccount.
+ * - `escalates`: can grant itself any role, or impersonate anybody.
+ * - `runs-pods`: can create or exec into pods, or act as a ServiceAccount.
  */
 export type Power = 'everything' | 'escalates' | 'runs-pods' | 'less';
 
@@ -72,7 +72,7 @@ export async function gatherGrants(
 }
 
 function powerOf(role: KubeObject): Power {
-  // A rule for some named objects is left out, because its effect depends on these objects.
+  // Rules with `resourceNames` are left out, because their effect depends on the named objects.
   const rules = ((role.rules ?? []) as readonly Rule[]).filter(({ resourceNames = [] }) => resourceNames.length === 0);
   const covers = (given: readonly string[] | undefined, wanted: readonly string[]): boolean =>
     (given ?? []).some((one) => one === '*' || wanted.includes(one));

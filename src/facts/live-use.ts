@@ -37,7 +37,7 @@ export interface LiveUse {
 }
 
 const ENFORCE = 'pod-security.kubernetes.io/enforce';
-/** The requests that a container without any gets in a namespace with keelson's quota. */
+/** The default requests for a container that sets none, in a namespace with keelson's quota. */
 const DEFAULT_REQUESTS = { cpu: '100m', memory: '128Mi' };
 
 /** Reads how the cluster is used. Returns null when any of the list requests fails. */

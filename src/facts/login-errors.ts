@@ -8,12 +8,12 @@ import type { View } from './types.ts';
  * k8s.io/apiserver. The line begins with month, day and time, in UTC.
  */
 const FAILED = /^E(\d\d)(\d\d) (\d\d:\d\d:\d\d)\.\d+ .*\] oidc authenticator: initializing plugin: (.*)$/;
-/** An older line says nothing about the present, because the server logs no line when it succeeds. */
+/** Log lines older than this are ignored: the problem may be over, because the server logs nothing when it succeeds. */
 const RECENT_MS = 60_000;
 const LINES = 200;
 
 /**
- * Returns why API servers cannot reach the issuer of `access.login`. No API tells this, so the end of each server's log is read. A log that cannot be read is
+ * Returns why API servers cannot reach the issuer of `access.login`. No API reports this, so the end of each server's log is read. A log that cannot be read is
  * skipped, because it only helps to explain failed logins.
  */
 export async function gatherLoginErrors(

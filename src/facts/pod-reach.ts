@@ -14,21 +14,21 @@ import { listAll } from '../ports/kube-list.ts';
 import { keyValues } from './probe.ts';
 import type { KubeNodeFact, View } from './types.ts';
 
-/** These results stand for a pod on one node. They come from a test pod, or from the machine, which uses the same routes and Service rules as its pods. */
+/** The network test results for one node. They come from a test pod, or from the machine, which uses the same routes and Service rules as its pods. */
 export interface PodReach {
   /** The kubelet's `resolvConf`, if that file is missing. No pod starts without it. */
   missingResolver: string | null;
-  /** The DNS address that pods get, and its problem. Null if it was not asked. */
+  /** The DNS address that pods get, and the problem with it, if any. Null if DNS was not tested. */
   dns: { address: string; problem: string | null } | null;
   /** Whether a CoreDNS pod on another node has answered, by the name of that node. */
   peers: ReadonlyMap<string, boolean>;
-  /** Why the API server does not reach the kubelet. Absent if it does, or was not asked. */
+  /** Why the API server cannot reach the kubelet. Absent if it can, or if this was not tested. */
   kubeletProblem?: string;
-  /** Set if kube-system has a NetworkPolicy, which may keep a machine from CoreDNS although its pods get through. */
+  /** Set if kube-system has a NetworkPolicy, which may block a machine's traffic to CoreDNS while allowing that of its pods. */
   mayBeFiltered?: true;
 }
 
-/** Each node asks pods on this many other nodes. With two, a node's own fault can be told from that of the other node. */
+/** Each node queries pods on this many other nodes. Two are enough to tell whether the fault is on this node or on the other one. */
 const PEERS = 2;
 
 /** In a larger cluster only a sample of this many kubelets is called, because each call is a request of its own. */
@@ -81,10 +81,10 @@ async function kubeletProblemOf(kube: KubeApi, call: KubeCall, node: string): Pr
 
 export const TIMED_OUT = 'no answer in time';
 
-/** The words of the API server's proxy, in k8s.io/apimachinery/pkg/util/proxy. */
+/** The error message of the API server's proxy, from k8s.io/apimachinery/pkg/util/proxy. */
 const UNREACHED = 'error trying to reach service: ';
 
-/** Other findings report a machine or an API server that does not answer. */
+/** Ignores the error of a machine or an API server that does not answer, because other findings report it. */
 function untested(error: unknown): null {
   if (error instanceof KeelsonError || error instanceof YAMLParseError) return null;
   throw error;

@@ -74,7 +74,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
 });
 
 /**
- * Returns when a unit last loaded its configuration, in seconds since boot; 0 after a failed reload. systemd takes a reload of haproxy for successful once the
+ * Returns when a unit last loaded its configuration, in seconds since boot; 0 after a failed reload. systemd treats a haproxy reload as successful once the
  * signal is sent. Only a new worker process shows that haproxy has loaded the file.
  */
 function generationOf(property: (key: string) => string, workers: readonly (readonly [string, string])[]): number {

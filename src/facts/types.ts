@@ -16,7 +16,7 @@ import type { DiskFact } from './preflight/types.ts';
 /** A value that keelson has tried to read. Unknown is not the same as absent: if a machine is unreachable, keelson must never conclude that it has no etcd. */
 export type Fact<T> =
   | { is: 'known'; value: T; at: string }
-  /** `code` is set when the machine or the vault could not be read at all. `action` is set when the advice differs from the code's. */
+  /** `code` is set when the machine or the vault could not be read at all. `action` is set when the advice differs from the code's default. */
   | { is: 'unknown'; because: string; code?: ErrorCode; action?: string };
 
 export interface MachineFacts {
@@ -85,7 +85,7 @@ export interface UnitFacts {
   execStart: string;
   /** Drop-ins that set ExecStart, in systemd's order: the last one wins. They are read from disk, so drop-ins that are not loaded yet are included. */
   execStartFrom: readonly string[];
-  /** The main process's present arguments; empty when there is no main process, or when it has just been started. */
+  /** The main process's current arguments; empty when there is no main process, or when it has just been started. */
   argv: readonly string[];
   /** The version of the running kubelet or containerd, without a leading v. Set only when its binary was replaced after the process started. */
   former?: string;
@@ -428,9 +428,9 @@ export interface KubeClusterFact {
   joinTokens: readonly string[];
   /** The CAs (PEM) that cluster-info gives to machines that join; absent when it has none. */
   joinAuthorities?: string;
-  /** When the last rotation of Kubernetes' keys began that the cluster's objects have been through; absent if there was none. */
+  /** The start time of the last key rotation that was applied to the cluster's objects; absent if there was none. */
   lastRotation?: string;
-  /** Present only during a rotation of Kubernetes' keys, and when the objects are from before the last one. */
+  /** Set only during a rotation of Kubernetes' keys, or when the cluster's objects predate the last rotation. */
   trust?: KubeTrustFact;
   /** kubeadm's ClusterConfiguration, from its ConfigMap in the cluster. */
   kubeadmConfig: string | null;
@@ -449,7 +449,7 @@ export interface KubeClusterFact {
   hooks?: ReadonlyMap<string, KubeObject>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */
   rights: ReadonlyMap<string, KubeRightFact>;
-  /** For each namespace, the resources for which LimitRanges of others give default requests. */
+  /** For each namespace, the resources for which LimitRanges other than keelson's set default requests. */
   otherDefaults?: ReadonlyMap<string, readonly string[]>;
   /** Absent when the cluster has no add-ons, and cluster.yaml lists none. */
   addons?: KubeAddonsFact;

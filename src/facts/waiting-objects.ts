@@ -1,7 +1,7 @@
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall, KubeSelection } from '../ports/kube-api.ts';
 
-/** An object of the user that waits for something. */
+/** A user's object that is pending: a Service, a PersistentVolumeClaim or a terminating namespace. */
 export interface Waiting {
   /** `namespace/name`, or only the name for a namespace. */
   name: string;
@@ -31,7 +31,7 @@ export interface DeadApiService {
   service: string;
 }
 
-/** Objects of the user that wait. A list is null when it could not be read. */
+/** The user's objects that are pending or terminating. A list is null when it could not be read. */
 export interface WaitingObjects {
   /** Services of type LoadBalancer without an address. */
   services: readonly Waiting[] | null;
@@ -49,7 +49,7 @@ const MOST_PAGES = 4;
 
 type List = (kind: KubeKind, selection?: KubeSelection) => Promise<readonly KubeObject[] | null>;
 
-/** Reads the objects of the user that wait, with a bounded number of requests. Rejects only when the signal is aborted. */
+/** Reads the user's pending or terminating objects, with a bounded number of requests. Rejects only when the signal is aborted. */
 export async function gatherWaiting(kube: Pick<KubeApi, 'list'>, call: KubeCall): Promise<WaitingObjects> {
   const list: List = (kind, selection = {}) =>
     firstPages(kube, call, kind, selection).catch(() => {

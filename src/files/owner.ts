@@ -36,7 +36,7 @@ export async function giveToCaller(handle: FileHandle, folder: string): Promise<
   if (owner !== null) await handle.chown(owner.uid, owner.gid);
 }
 
-/** Creates the directory and its missing parents, so that only their owner has access. Returns the first folder that was created. */
+/** Creates the directory and its missing parents, so that only their owner has access. Returns the first directory that was created. */
 export async function makeFolder(path: string, make: typeof mkdir = mkdir): Promise<string | undefined> {
   const whole = resolve(path);
   const first = await makeWithParents(whole, make);
@@ -47,7 +47,7 @@ export async function makeFolder(path: string, make: typeof mkdir = mkdir): Prom
 }
 
 /**
- * Creates a directory and its parents, and returns the first folder that was created. Node's recursive mkdir is not used, because it loops for ever in /proc,
+ * Creates a directory and its parents, and returns the first directory that it created. Node's recursive mkdir is not used, because it loops for ever in /proc,
  * where HOME may point by mistake.
  */
 async function makeWithParents(path: string, make: typeof mkdir): Promise<string | undefined> {

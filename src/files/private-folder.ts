@@ -5,12 +5,12 @@ import { cannotWrite } from '../model/file-error.ts';
 import { isRunning, pidNamespace } from './local-process.ts';
 
 /**
- * The maximum length of the parent directory's path. The path of a Unix socket is limited to 107 bytes. The private folder's name takes 30 of them, and ssh adds
- * 17 for a temporary name. On a Mac the limit is 103 bytes, but the private folder's name is shorter too.
+ * The maximum length of the parent directory's path. The path of a Unix socket is limited to 107 bytes. The private directory's name takes 30, and ssh adds
+ * 17 for a temporary name. On a Mac the limit is 103 bytes, but the private directory's name is shorter too.
  */
 const LONGEST_BASE = 52;
 
-/** Creates a directory for sockets that only this user can open. The directory's name contains the pid. Also removes such folders that killed processes have left. */
+/** Creates a private directory for sockets, with the pid in its name. Also removes such directories that killed processes have left. */
 export async function makePrivateFolder(shared = '/tmp'): Promise<string> {
   const owner = ownerName();
   const refused: string[] = [];

@@ -56,7 +56,7 @@ export async function runBackupJob(
   }
 }
 
-/** Creates the job's directory, preferably in XDG_RUNTIME_DIR, which is in memory. Also deletes old folders that a crash has left. */
+/** Creates the job's directory, preferably in XDG_RUNTIME_DIR, which is in memory. Also deletes old directories that a crash has left. */
 async function makeFolder(): Promise<string> {
   const places = [process.env.XDG_RUNTIME_DIR ?? '', tmpdir()].filter((place) => place !== '');
   for (const place of places)

@@ -53,7 +53,7 @@ export interface Connection {
   ) => Promise<readonly CommandResult[]>;
   readonly dial: (address: string, port: number, signal: AbortSignal) => Promise<Duplex>;
   readonly connect: (signal: AbortSignal) => Promise<void>;
-  /** Closes the present connection if the machine is still idle. The next call opens a new one. */
+  /** Closes the current connection if the machine is still idle. The next call opens a new one. */
   readonly rest: (isIdle: () => boolean) => Promise<void>;
   readonly close: () => Promise<void>;
 }

@@ -21,7 +21,7 @@ export interface ScannedHost {
   result:
     | {
         is: 'seen';
-        /** The machine's present keys. If one of them has the expected fingerprint, only that key. */
+        /** The machine's current host keys. If one of them has the expected fingerprint, only that key. */
         keys: readonly HostKey[];
         /** The result of a comparison with the cluster's known_hosts file. */
         recorded: 'unknown' | 'same' | 'changed';

@@ -5,7 +5,7 @@ import { Secret } from '../model/secret.ts';
 import type { ReadCommand } from '../ports/command.ts';
 import type { CommandResult, ReadHost } from '../ports/host.ts';
 
-/** Returns the operator's own computer as a read-only host. Programs are searched first in `folders`, then in the standard folders. */
+/** Returns this computer as a read-only host. Programs are searched for first in `folders`, then in the standard directories. */
 export function localReadHost(folders: readonly string[]): ReadHost {
   const env = { ...process.env, PATH: [...folders, '/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(':') };
   return {

@@ -13,7 +13,7 @@ export function checkMode(mode: string): void {
   if (!/^[0-7]{3}$/.test(mode)) throw new KeelsonError('internal', `${JSON.stringify(mode)} is no mode of a file`);
 }
 
-/** Returns all folders above a path, from the root down. */
+/** Returns all parent directories of a path, from the root down. */
 export function parentsOf(path: string): string[] {
   const parts = path.split('/').slice(1, -1);
   return ['/', ...parts.map((_, n) => `/${parts.slice(0, n + 1).join('/')}`)];

@@ -8,7 +8,7 @@ import { httpLink } from './link.ts';
 const MAX_BYTES = 64 * 1024;
 
 /**
- * Whether an API server or a kubelet knows a client, on a new connection. Both answer 401 to an unknown client, and 200 or 403 to a known one. The server is
+ * Whether an API server or a kubelet accepts a client on a new connection. Both answer 401 to an unknown client, and 200 or 403 to a known one. The server is
  * not verified, because a kubelet signs its own certificate. The request contains no secret.
  */
 export async function accepts(dial: Dial, { on, signal }: KubeCall, visitor: KubeVisitor): Promise<boolean> {

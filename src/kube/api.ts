@@ -39,7 +39,7 @@ export interface KubeApiOptions extends LinksOptions, CallLimits {
 export interface OpenKubeApi extends KubeApi {
   /** Closes all connections at once. Running and later calls fail. */
   readonly close: () => void;
-  /** Makes later calls ask for new credentials, because another CA signs now. */
+  /** Makes later calls request new credentials, because the signing CA has changed. */
   readonly renewCredentials: () => void;
 }
 
@@ -67,7 +67,7 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     return asking.ask(call, { ...request, maxBytes, repeatable });
   }
 
-  /** Adds who has written the first 500 objects of a resource that will be removed. A subresource is left out: listing its parent would count as a new use. */
+  /** For a resource that will be removed, adds who wrote its first 500 objects. Skips subresources: listing their parent would count as a new use. */
   async function withWritten(call: KubeCall, use: KubeDeprecatedUse): Promise<KubeDeprecatedUse> {
     const { apiVersion, resource: plural, removedIn } = use;
     if (removedIn === '' || plural.includes('/')) return use;

@@ -1,3 +1,3 @@
-/** The resources that keelson can have encrypted. It has to know where etcd keeps each of them, because it looks there for the proof. */
+/** The resources for which keelson supports encryption at rest. keelson must know where etcd stores each one, because it verifies the encryption there. */
 export const encryptable = ['secrets', 'configmaps'] as const;
 export type Encryptable = (typeof encryptable)[number];

@@ -40,7 +40,7 @@ export class KeelsonError extends Error {
   }
 
   get exitCode(): number {
-    // The table has 0 for codes that are meant as findings. A command that ends with one has failed all the same.
+    // Codes that are meant as findings have exit code 0 in the table. A command that ends with such a code has still failed, so it exits with 1.
     return errorCodes[this.code].exit || 1;
   }
 

@@ -6,7 +6,7 @@ const ETCDCTL =
 /**
  * Explanations of codes that need more than a sentence: the reason for the message, and what to do, step by step. `keelson explain` prints them, and
  * `docs/reference/errors.md` is generated from them. Each text is a paragraph. A paragraph that begins with four blanks contains commands for a machine or for
- * the operator's computer.
+ * the user's computer.
  */
 export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   // --- machines

@@ -11,7 +11,7 @@ export type RunId = Id<'run'>;
 export type Digest = Id<'digest'>;
 
 /**
- * The pseudo host in the field `on` of steps that change the operator's own files (the vault). No machine can have this name, because machine names have no
+ * The pseudo host in the field `on` of steps that change the user's own files (the vault). No machine can have this name, because machine names have no
  * spaces.
  */
 export const OPERATOR = 'the operator' as HostId;

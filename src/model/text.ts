@@ -25,7 +25,7 @@ export function withoutPasswords(text: string): string {
   return text.replaceAll(PASSWORD, '$1[redacted]@');
 }
 
-/** A key without its last line ends at the first character that no key has, so that it cannot hide the rest of a diff. An encrypted key has two headers. */
+/** A key without an END line matches only up to the first non-key character, so the rest of a diff stays visible. Encrypted keys have two headers. */
 const PRIVATE_KEY =
   /-----BEGIN [A-Z ]*PRIVATE KEY-----(?:(?:[\s\w+/=\\#-]|Proc-Type: 4,|DEK-Info: [\w-]+,)*?-----END [A-Z ]*PRIVATE KEY-----|[\s\w+/=\\-]*)|AGE-SECRET-KEY-[A-Z0-9-]+/g;
 

@@ -6,14 +6,14 @@ export const OWN_USER = 'keelson';
 
 /** The sender of a request to an API server. */
 export interface Sender {
-  /** The person and the computer: `dora@laptop`. */
+  /** The user and the computer that run keelson: `dora@laptop`. */
   operator?: string | undefined;
   run?: RunId | undefined;
 }
 
 /**
  * Returns the User-Agent that the audit log records: `keelson/ (operator dora@laptop; run ID)`. The API server takes the text before the slash as the field
- * manager of a request that names none, so that text never changes. A header may contain only ASCII, so the operator is percent-encoded.
+ * manager of a request that names none, so that text never changes. A header may contain only ASCII, so `operator` is percent-encoded.
  */
 export function userAgentOf({ operator, run }: Sender): string {
   if (operator === undefined) return FIELD_MANAGER;

@@ -121,7 +121,7 @@ export async function preview(
   return { ...planned.report, unfit, ...(planned.saveFirst === undefined ? {} : { savesFirst: true }) };
 }
 
-/** Returns what to plan. A saved plan brings the flags with which it was made. */
+/** Returns what to plan. For a saved plan, the flags with which it was made are used. */
 function applying({
   approved,
   restartFounding,
@@ -142,7 +142,7 @@ function applying({
   };
 }
 
-/** Makes the plan with fresh facts. Rejects when the plan is refused, or has steps that the approved plan lacks. */
+/** Makes the plan with fresh facts. Rejects when the plan is refused, or has steps that are not in the approved plan. */
 async function planToRun(
   target: Target,
   request: ApplyRequest,

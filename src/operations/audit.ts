@@ -19,7 +19,7 @@ export interface AuditRequest extends AuditFilter {
 }
 
 /**
- * This entry describes the log of one control plane. `damaged` counts lines of its log that could not be read, as a power failure leaves them.
+ * This entry describes the log of one control plane. `damaged` counts lines of its log that could not be read, for example after a power failure.
  * `oldest` is the time of the log's first event, in ISO 8601. It is absent if the log is empty.
  */
 export type AuditSource =

@@ -39,7 +39,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
     operator,
     servesOthers: nodesOf(subject.config).length === 0,
     rotation: async () => {
-      // The plan says what is wrong with a vault that cannot be read.
+      // If the vault cannot be read, the plan reports the error later.
       const vault = await ports.vault.read().catch(() => null);
       if (vault?.is !== 'open') return null;
       const { keyRotation } = vault;
@@ -122,7 +122,7 @@ async function planIntent(
   const { view } = made;
   const { result, found } = await checkUpgrade(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
-  // A machine that the user has left out is not missed.
+  // A machine that the user has excluded is not reported as unreachable.
   const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
   let away: readonly Finding[] = result.warnings.filter(isAway);
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];

@@ -7,7 +7,7 @@ import { probedRun } from './run/probed-run.ts';
 import { testAfterRun } from './status/pod-test.ts';
 
 /**
- * The parts of the operations on machines that a simulation replaces, besides the ports. It plants faults through the policy. It keeps backups in memory,
+ * The functions that a simulation replaces, besides the ports. The simulation injects faults through the policy. It keeps backups in memory,
  * because files take real time, and it has clients of its own that write to the cluster during a run.
  */
 export interface Means {

@@ -6,11 +6,11 @@ import { KeelsonError } from '../model/errors.ts';
 import { cannotWrite } from '../model/file-error.ts';
 import { fileToReplace } from './open/paths.ts';
 
-/** Every page has this text in its first lines. */
+/** Every HTML report has this text in its first lines. */
 const MARK = '<meta name="generator" content="keelson ';
 const HEAD_BYTES = 1024;
 
-/** Rejects if a page cannot be written to `file`, and leaves the file as it is. `savedPlan` is the file of `plan --out`. */
+/** Rejects if an HTML report cannot be written to `file`, and leaves the file as it is. `savedPlan` is the file of `plan --out`. */
 export async function checkPageFile(file: string, savedPlan?: string): Promise<void> {
   if (file === '' || file === '-') throw refused(file, '--html needs the name of a file');
   if (file.endsWith('/')) throw refused(file, `${file} names a directory, and --html needs a file`);
@@ -26,12 +26,12 @@ export async function checkPageFile(file: string, savedPlan?: string): Promise<v
   });
 }
 
-/** Writes a page atomically. A new file is readable only by its owner, because a page shows how machines are configured. */
+/** Writes an HTML report atomically. A new file is readable only by its owner, because the report shows how machines are configured. */
 export async function writePageFile(file: string, page: string): Promise<void> {
   await atTarget(file, (target) => replaceFile(target, page));
 }
 
-/** Calls `write` with the path behind any links. An existing file must be empty or a page, so that a slip cannot overwrite cluster.yaml. */
+/** Calls `write` with the path after resolving links. An existing file must be empty or an HTML report, so that a typo cannot overwrite cluster.yaml. */
 async function atTarget(file: string, write: (target: string) => Promise<void>): Promise<void> {
   try {
     const target = await fileToReplace(file);

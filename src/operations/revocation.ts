@@ -18,11 +18,11 @@ interface Request extends Tells {
   signals: RunSignals;
 }
 
-/** Refusals with these codes raise doubt that cluster.yaml is the right one for this cluster. */
+/** Refusals with these codes suggest that cluster.yaml may be the wrong file for this cluster. */
 const DOUBTS = /^(?:change|config|vault)\./;
 
 /**
- * Runs `work`, which is an `apply`. If its plan is refused, the permissions that cluster.yaml no longer gives are revoked by a plan of their own. If any such permissions
+ * Runs `work`, which is an `apply`. If its plan is refused, a separate plan revokes the permissions that cluster.yaml no longer grants. If any such permissions
  * are left at the end, the error names their holders.
  */
 export async function withRevocation(
@@ -51,7 +51,7 @@ export async function withRevocation(
   }
 }
 
-/** Returns the grants that are left. A failure is only noted, because the command ends with the refusal of the whole plan. */
+/** Returns the grants that could not be revoked. Errors are only logged, because the command fails anyway. */
 async function revokeAlone(
   target: Target,
   revocation: NonNullable<Planned['revocation']>,
@@ -75,13 +75,13 @@ async function revokeAlone(
 }
 
 function withWarning({ code, message, details }: KeelsonError, warning: Finding): KeelsonError {
-  // Several findings are shown in place of the message.
+  // If an error has several findings, they are shown instead of its message, so the warning is added to them too.
   const { findings = [] } = details;
   const more = findings.length > 1 ? { findings: [...findings, warning] } : {};
   return new KeelsonError(code, `${message}; ${warning.message}`, { ...details, ...more });
 }
 
-/** Returns the grants that were to be revoked at the time of `before`, and that this run has left. */
+/** Returns the grants that should have been revoked according to the view `before`, and that this run did not revoke. */
 export function leftBy(ran: (RunOutcome<View> & { plan: Plan }) | 'nothing-to-do', before: View): readonly Grant[] {
   if (ran === 'nothing-to-do') return [];
   const step = ran.plan.steps.find(({ kind }) => kind === rightsRevoked.kind);

@@ -25,11 +25,11 @@ export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
   names?: readonly RotatedName[];
   /** Whether to undo the rotation that is in progress, and return to the previous keys. */
   undo?: boolean;
-  /** Whether somebody else may have the present keys. No pass waits then, and the old Kubernetes CA does not cross-sign the new one. */
+  /** Whether somebody else may have the current keys. If so, the rotation never pauses, and the old Kubernetes CA does not cross-sign the new one. */
   stolen?: boolean;
   /**
    * True if `confirm` agrees automatically, as with `--yes`. The rotation then pauses before a pass that would lock out clients that keelson does not manage.
-   * The same request goes on with that pass.
+   * Repeating the request runs that pass.
    */
   unasked?: boolean;
   signals?: RunSignals;
@@ -154,7 +154,7 @@ async function intentsOf(
   return [own];
 }
 
-/** Returns the rotations after a theft: first the one in progress, then one for each key that is still stolen. Returns null if the vault has no history to go by. */
+/** Returns the rotations after a theft: first the one in progress, then one for each key that is still stolen. Returns null if the vault has no key history. */
 async function theftIntents(
   target: Target,
   { names = ['etcd-ca'], note }: Pick<RotateRequest, 'names' | 'note'>,
@@ -200,7 +200,7 @@ async function signersOf(
     (name) => names.includes(keyWords[name]) || (isAll && target.servesOthers !== true),
   );
   const ofKeys = { ...etcd, keys };
-  // The refusal of keys that do not exist comes before anything is replaced.
+  // A request for Kubernetes keys in a cluster without control planes is refused before anything is replaced.
   if (keys.length > 0 && target.servesOthers === true) return [ofKeys];
   const asked: readonly [Rotate, ...Rotate[]] =
     keys.length === 0 ? [etcd] : isAll || names.includes('etcd-ca') ? [etcd, ofKeys] : [ofKeys];

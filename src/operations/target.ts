@@ -31,9 +31,9 @@ export interface Target extends AsyncDisposable {
   readonly servesOthers?: boolean;
   /** Returns the rotation of the encryption key that is in progress, if any; null when the cluster has no such key. */
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
-  /** Returns the intent that goes on with the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
+  /** Returns the intent that continues the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
-  /** Returns the work for a theft of these keys. Absent for an etcd on Kubernetes, whose vault has no history. */
+  /** Returns the work that is needed if these keys were stolen. Absent for an etcd on Kubernetes, whose vault has no history. */
   readonly theft?: (names: readonly KeyName[]) => Promise<TheftWork | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
@@ -46,7 +46,7 @@ export interface Target extends AsyncDisposable {
   readonly backUp: (request: TargetBackup, signal: AbortSignal) => Promise<BackupReport>;
   /** Reads all facts, and makes a plan. Changes nothing. The result may be a refusal. */
   readonly plan: (wanted: Wanted, request: PlanRequest) => Promise<Planned>;
-  /** Returns the parts from which `restore` is made. */
+  /** Returns the functions that `restore` uses for this kind of target. */
   readonly restorer: () => Promise<Restorer>;
 }
 
@@ -96,11 +96,11 @@ export interface Planned {
   readonly run: (approved: Plan, maxGap?: MaxGap, lastControlPlane?: LastControlPlane) => RunOnce;
   /** Returns a finding for each machine that was unreachable during planning or during the run. */
   readonly leftOut: () => readonly Finding[];
-  /** Set if the cluster has permissions that cluster.yaml no longer gives. */
+  /** Set if the cluster has permissions that cluster.yaml no longer grants. */
   readonly revocation?: {
-    /** Returns those that are still in effect: before the run, or after it. */
+    /** Returns the grants to revoke that are still in effect: before the run, or after it. */
     readonly left: () => readonly Grant[];
-    /** Makes a plan that only revokes them. */
+    /** Makes a plan that only revokes these permissions. */
     readonly plan: (signal: AbortSignal) => Promise<Planned>;
   };
   /** Called after the last run. Rejects for problems that no step can detect. */

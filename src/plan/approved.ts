@@ -4,7 +4,7 @@ import { traitsOf } from '../steps/registry.ts';
 import { sealPlan } from './make-plan.ts';
 import type { Plan } from './types.ts';
 
-/** Returns the fresh plan without the steps that were not approved and may wait. So a plan still runs if it was saved before keelson had such a step. */
+/** Removes unapproved optional steps (`mayWait`) from the fresh plan. So a plan still runs if it was saved before keelson had such a step. */
 export function withoutWaiting(fresh: Plan, approved: Plan): Plan {
   const kept = new Set([...approved.steps.map(({ id }) => id), ...fresh.steps.flatMap(({ needs }) => needs)]);
   const steps = fresh.steps.filter((step) => kept.has(step.id) || traitsOf(step).mayWait !== true);

@@ -34,7 +34,7 @@ export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
   });
 }
 
-/** Returns the view for which a plan is made. It lacks the workers that the plan leaves out. */
+/** Returns the view for which a plan is made. It does not include the workers that the plan skips. */
 export function plannedView(all: View, intent: Intent): View {
   const reached = withoutAway(all, awayWorkers(all, intent));
   return withoutAway(reached, postponedWorkers(reached, intent));

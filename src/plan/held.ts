@@ -21,7 +21,7 @@ export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> 
   return new Set(upgrades ? intent.held : desired.nodes.map(({ host }) => host));
 }
 
-/** Returns the held control planes that lack the new version, or their pods. The cluster's settings and the workers wait for them. */
+/** Returns the control planes in `held` whose upgrade is incomplete, or whose pods are not back yet. The cluster's settings and the workers wait for them. */
 export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
   const { change } = situationOf(view);
   if (change === null) return [];
@@ -30,14 +30,14 @@ export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readon
     .filter((on) => held.has(on) && (!isControlPlaneAt(view, on, change) || isClosed(view, on)));
 }
 
-/** Returns the nodes that keep another version than cluster.yaml names, because they or a control plane are held. */
+/** Returns the nodes that will not get the version in cluster.yaml, because they or a control plane are excluded from the upgrade (`held`). */
 export function stayingBehind(view: View, intent: Intent): readonly HostId[] {
   const held = heldIn(view, intent);
   const servers = heldControlPlanes(view, held);
   return [...servers, ...[...workersBehind(view).keys()].filter((on) => servers.length > 0 || held.has(on))];
 }
 
-/** Returns the warning about the nodes that stay behind. */
+/** Returns the warning about the nodes that are not upgraded. */
 export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
   const hosts = stayingBehind(view, intent);
   if (hosts.length === 0) return [];
@@ -53,11 +53,11 @@ export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
 
 /**
  * Returns the workers that are not Ready, and that the plan leaves out because it upgrades other nodes. Any step on
- * them may fail, and would then keep the others back. The next plan repairs and upgrades them.
+ * them may fail, and would then block the other nodes. The next plan repairs and upgrades them.
  *
- * A worker that has not come back from its own upgrade is not left out unless it is held, because the next worker
+ * A worker that has not come back from its own upgrade is not left out unless it is in `held`, because the next worker
  * would probably not come back either. Nor is a worker that was reset, once the control planes have the new version:
- * it joins first, and makes room for the pods of the others.
+ * it joins first, and provides capacity for the pods of the other workers.
  */
 export function postponedWorkers(view: View, intent: Intent): readonly HostId[] {
   if (intent.kind !== 'apply') return [];

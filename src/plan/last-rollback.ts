@@ -7,8 +7,8 @@ import type { Plan, PlannedStep } from './types.ts';
 
 /**
  * Returns the step that gives the last control plane a newer minor version. No rollback is possible after it, except
- * from a backup. Undefined if the plan leaves a control plane behind, or begins with the last one: the plan's own
- * confirmation is the question then.
+ * from a backup. Undefined if the plan skips a control plane, or begins with the last one. In the second case, the user's
+ * confirmation of the plan is enough.
  */
 export function endsRollback({ steps }: Plan, view: View): PlannedStep | undefined {
   const exchanges = steps.filter(({ kind, risk }) => kind === controlPlaneUpgraded.kind && risk !== 'safe');

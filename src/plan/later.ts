@@ -72,7 +72,7 @@ export function isOfUpgrade({ kind }: Kind): boolean {
 
 const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ when: condition, hosts });
 
-/** All reasons for a further plan. The first one that applies is announced. */
+/** All reasons why another plan must follow this one. The first one that applies is shown to the user. */
 const reasons: readonly Reason[] = [
   { left: (view) => situationOf(view).etcd === 'needs-certificates' && when('etcd answers again') },
   { left: (view) => awaitsRestoredData(view) && when('etcd has the data of the backup') },
@@ -127,7 +127,7 @@ function joiningOrLeaving(view: View): readonly HostId[] {
   return [...new Set(hostsOf([...joining, ...leaving]))];
 }
 
-/** The further plan is refused with the names of the machines on which the user has to install the kubelet. */
+/** Names the machines on which the user must install the kubelet. The next plan is refused until the user has done so. */
 function whenKubeletsAreInstalled(view: View, intent: Intent): Later | false {
   const held = heldIn(view, intent);
   if (heldControlPlanes(view, held).length > 0) return false;
@@ -137,7 +137,7 @@ function whenKubeletsAreInstalled(view: View, intent: Intent): Later | false {
   return hosts.length > 0 && when(`you have installed the kubelet ${kubernetesVersion}`, hosts);
 }
 
-/** The further plan has the other changes of cluster.yaml, and the rest of the new software for upgraded workers. */
+/** After an upgrade, the next plan applies the other changes in cluster.yaml, and installs the remaining software on the upgraded workers. */
 function whenUpgraded(view: View, intent: Intent): Later | false {
   const held = heldIn(view, intent);
   if (heldControlPlanes(view, held).length > 0) return false;
@@ -155,8 +155,8 @@ function isRestored({ desired }: View): boolean {
 }
 
 /**
- * Only a complete cluster removes machines that an earlier run of the first apply has set up, and repairs what has
- * changed on control planes since kubeadm began there.
+ * Two tasks wait until the bootstrap is complete: removing machines that an earlier run of the first apply has set up, and repairing what has
+ * changed on control planes since kubeadm first ran on them.
  */
 function whenBootstrapped(view: View): Later | false {
   const hasBegun = (host: HostId): boolean => {

@@ -57,7 +57,7 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
     const hosts = new Set(early.map((f) => f.host));
     return { ok: false, refusals: unique(early), warnings: leftOut, wanted: steps.filter((s) => !hosts.has(s.on)) };
   }
-  // The first steps of a rotation change the vault. The engine asks the rules after these steps, and so does the plan.
+  // The first steps of a rotation change the vault. The engine checks the safety rules after these steps, and so does the planner.
   const atRisk =
     intent.kind === 'rotate'
       ? stages.find((stage) => drafts.some((d) => d.step.risk !== 'safe' && stage.candidates.includes(d.candidate)))

@@ -32,7 +32,7 @@ const partialEviction: Warning = ({ fields, isKnown }) => {
   ];
 };
 
-/** A link-local address is that of a node-local cache. Another address may be a DNS server of the user's, so it is not refused. */
+/** A link-local address belongs to a node-local DNS cache. Any other address may be the user's own DNS server, so it gets only a warning. */
 const otherDns: Warning = ({ fields: { clusterDNS }, isKnown }, config) => {
   if (!Array.isArray(clusterDNS) || clusterDNS.length === 0 || !isKnown('clusterDNS')) return [];
   if (!config.spec.hosts.some(({ roles }) => roles.includes('control-plane'))) return [];

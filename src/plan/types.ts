@@ -18,13 +18,13 @@ export type Intent =
   | { kind: 'survivors'; work: 'begin' | 'end'; destroyed?: readonly HostId[] }
   /** Makes a backup now, on a machine, in the same way as a scheduled backup. */
   | { kind: 'back-up' }
-  /** Only revokes the permissions that cluster.yaml no longer gives. `apply` does this when its own plan is refused. */
+  /** Only revokes the permissions that cluster.yaml no longer grants. `apply` does this when its own plan is refused. */
   | { kind: 'revoke' }
   /** Reboots machines one by one. `which` selects them: machines whose distribution requests a reboot (`asked`), all machines, or the machines in `hosts` (`named`). Machines in `held` are left out. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly HostId[]; held?: readonly HostId[] }
   /**
    * Rotates etcd's CA, the keys of Kubernetes in `keys`, or the `encryption` key. Each plan runs one pass of the rotation. `undo` reverses a rotation that is in progress. `stolen` says
-   * that somebody else may have the present keys. `theft` has the keys that the plan first records as stolen.
+   * that somebody else may have the current keys. `theft` has the keys that the plan first records as stolen.
    */
   | {
       kind: 'rotate';

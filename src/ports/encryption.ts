@@ -4,22 +4,22 @@ import { Secret } from '../model/secret.ts';
 
 /** How API servers must encrypt objects in etcd. Keys appear only by their names. */
 export interface EncryptionState {
-  /** Rises with each change of what API servers get. */
+  /** Increases whenever the API servers' EncryptionConfiguration changes. */
   serial: number;
   /** The keys with which API servers can decrypt. */
   reads: readonly string[];
   /** The key with which API servers encrypt; null while they encrypt nothing. */
   writes: string | null;
-  /** The key that must encrypt in the end. It differs from `writes` until all API servers can read with it. */
+  /** The target key for encryption. It differs from `writes` until all API servers can decrypt with it. */
   wanted: string | null;
   resources: readonly Encryptable[];
-  /** The serial since which objects are written as they are now. A proof from before it does not count. */
+  /** The serial at which the current way of writing objects began. A verification of the stored objects from before that serial does not count. */
   since: number;
   /** Present from the first pass of `keelson rotate encryption-key` to the end of its last one. */
   rotation?: { begunAt: string; stolen?: true };
 }
 
-/** The vault's record without its keys. `sha256` is that of the file that control planes get. */
+/** The vault's record without its keys. `sha256` is the digest of the control planes' EncryptionConfiguration. */
 export type Encryption = EncryptionState & { sha256: string };
 
 export interface EncryptionRecord {
@@ -28,7 +28,7 @@ export interface EncryptionRecord {
   keys: ReadonlyMap<string, Secret>;
 }
 
-/** Returns the vault's record after a change. It never loses a key. Throws when the state is older than the present one, or names an unknown key. */
+/** Returns the vault's record after a change. It never loses a key. Throws when the state is older than the current one, or names an unknown key. */
 export function changedRecord(
   present: EncryptionRecord | null | undefined,
   state: EncryptionState,
@@ -47,12 +47,12 @@ export function placedPart({ serial, reads, writes, wanted, resources, since }: 
   return { serial, reads, writes, wanted, resources, since };
 }
 
-/** The first line of the control planes' file goes on with the state, so that a lost vault can be made again from it. */
+/** The start of the first line in the control planes' file. The rest of that line has the state, so that a lost vault can be recovered from the file. */
 export const ENCRYPTION_MARK = '# Written by keelson. ';
 
 /**
- * Returns the EncryptionConfiguration. The first provider and its first key write, and all of them read. Every resource can be read with every key, and in
- * clear. So the list of resources can change in one pass, and a backup from before the encryption can be restored.
+ * Returns the EncryptionConfiguration. The first key of the first provider encrypts, and all keys decrypt. Every resource can be read with every key, and as
+ * plain text. So the list of resources can change in one pass, and a backup from before the encryption can be restored.
  */
 export function encryptionText({ state, keys }: EncryptionRecord): Secret {
   const names = state.reads.toSorted((a, b) => Number(b === state.writes) - Number(a === state.writes));
@@ -75,7 +75,7 @@ export function encryptionIn(record: EncryptionRecord): Encryption {
   return { ...record.state, sha256: encryptionText(record).sha256() };
 }
 
-/** Returns how the value of such an object must begin in etcd. It is empty for an object in clear. */
+/** Returns the prefix that the values of such objects must have in etcd. It is empty for unencrypted objects. */
 export function envelopeOf({ writes, resources }: EncryptionState, resource: Encryptable): string {
   return resources.includes(resource) ? `k8s:enc:secretbox:v1:${writes}:` : '';
 }

@@ -93,7 +93,7 @@ export interface EtcdValue {
 /** How an API server has stored an object. */
 export interface EtcdEnvelope {
   key: string;
-  /** The beginning of an encrypted value, which names provider and key: `k8s:enc:secretbox:v1:NAME:`. Empty for a value in clear. */
+  /** The beginning of an encrypted value, which names provider and key: `k8s:enc:secretbox:v1:NAME:`. Empty for an unencrypted value. */
   envelope: string;
 }
 
@@ -199,7 +199,7 @@ export interface EtcdAdmin {
   readonly disarm: (endpoint: EtcdEndpoint, alarm: EtcdAlarm, signal: AbortSignal) => Promise<Reply<true>>;
   /** Returns the hash of all keys up to a revision in this member's data. Revision `0` is the latest. The member reads its whole database. */
   readonly hashKv: (endpoint: EtcdEndpoint, revision: string, signal: AbortSignal) => Promise<Reply<EtcdHash>>;
-  /** Makes the voter with that id the leader. `endpoint` must be the present leader: any other member fails with `other`. */
+  /** Makes the voter with that id the leader. `endpoint` must be the current leader: any other member fails with `other`. */
   readonly moveLeader: (endpoint: EtcdEndpoint, memberId: string, signal: AbortSignal) => Promise<Reply<true>>;
   /** Starts a copy of the member's database. The member continues to serve in the meantime. */
   readonly snapshot: (endpoint: EtcdEndpoint, signal: AbortSignal) => Promise<Reply<EtcdSnapshot>>;

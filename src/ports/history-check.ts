@@ -17,7 +17,7 @@ import type { KeyRotationRecord } from './key-rotation.ts';
 import { type RotationRecord, rankOf } from './rotation.ts';
 
 // People keep the vault in git, and copy it with programs that delete nothing. So any file can be missing, left over or
-// reverted. These functions compare the files with the history, so that such a file is never taken for a state.
+// reverted. These functions compare the files with the history, so that such a file is never mistaken for the current state.
 
 /** The files of a vault that rotations change. */
 export interface RotatedFiles {
@@ -33,7 +33,7 @@ export interface Reconciled extends Omit<RotatedFiles, 'halves'> {
 
 /**
  * Returns the rotations that are in progress, and the history with them. A record whose rotation has ended is ignored.
- * Throws `vault.unreadable` if the files are of different times. `folder` is for the message.
+ * Throws `vault.unreadable` if the files come from different points in time. `folder` is for the message.
  */
 export function reconcile(stored: History | undefined, files: RotatedFiles, folder: string): Reconciled {
   const entryOf = (record: AnyRecord) => stored?.rotations.find((one) => isSameRotation(one, entryFor(record)));

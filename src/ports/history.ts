@@ -68,7 +68,7 @@ export function isSameRotation(one: PastRotation, other: PastRotation): boolean 
   return one.begunAt === other.begunAt && one.to.join() === other.to.join();
 }
 
-/** Returns the history with the present state of a rotation. A rotation after a theft also records the theft. */
+/** Returns the history with the current state of a rotation. A rotation after a theft also records the theft. */
 export function withRotation(history: History = NO_HISTORY, record: AnyRecord, ended = false): History {
   const entry: PastRotation = { ...entryFor(record), ...(ended ? { ended } : {}) };
   const known = history.rotations.find((one) => isSameRotation(one, entry));
@@ -83,7 +83,7 @@ export function withRotation(history: History = NO_HISTORY, record: AnyRecord, e
   return 'stolen' in record ? withTheft(changed, { at: record.begunAt, keys: entry.from }) : changed;
 }
 
-/** Returns the history with a theft; the same history if it knows that all these keys are stolen. */
+/** Adds a theft to the history. Returns the history unchanged if it already lists all these keys as stolen. */
 export function withTheft(history: History = NO_HISTORY, theft: Theft): History {
   if (theft.keys.every((id) => isStolen(history, id))) return history;
   return { ...history, serial: history.serial + 1, thefts: [...history.thefts, theft] };
@@ -93,7 +93,7 @@ export function isStolen({ thefts }: History, id: KeyId): boolean {
   return thefts.some(({ keys }) => keys.includes(id));
 }
 
-/** Whether the last rotation that concerned this key has ended without it. */
+/** Whether the key was dropped by the last rotation that involved it. */
 export function isDropped({ rotations }: History, id: KeyId): boolean {
   const last = rotations.findLast(({ from, to }) => from.includes(id) || to.includes(id));
   return last?.ended === true && !(last.back === true ? last.from : last.to).includes(id);

@@ -10,7 +10,7 @@ export interface CertificatePair {
 
 /** A CA that issues certificates. */
 export interface SigningPair extends CertificatePair {
-  /** This CA's certificate from another CA (PEM). It follows each leaf, so that whoever trusts only that other CA accepts the leaf. */
+  /** This CA's certificate, cross-signed by another CA (PEM). It is appended to each leaf, so that clients that trust only the other CA accept the leaf. */
   chain?: string;
 }
 
@@ -45,7 +45,7 @@ export interface CaFiles {
 /** Makes certificates with kubeadm's profile. The issuer stores nothing: its callers put the certificates in the vault or on a machine. */
 export interface Issuer {
   readonly createCa: (spec: CaSpec) => Promise<CertificatePair>;
-  /** Returns a certificate for the name and the key of the CA `next`, signed by `former`. Whoever trusts `former` accepts the leaves of `next` that come with it. */
+  /** Cross-signs the CA `next` with `former`. Clients that trust only `former` then accept leaves of `next` that are sent with the returned certificate. */
   readonly crossSign: (next: string, former: CertificatePair) => Promise<string>;
   /** Makes the key pair of the service accounts: the public key in PEM, and the private one as kubeadm writes it. */
   readonly createKeyPair: (algorithm: KeyAlgorithm) => Promise<{ public: string; key: Secret }>;

@@ -2,15 +2,15 @@ import { KeelsonError } from '../model/errors.ts';
 import { formerSigns, isSameState, mayFollow, type RotationState, trustedIn } from './rotation.ts';
 import type { ClusterKey, ClusterKeyName } from './vault.ts';
 
-/** The keys of Kubernetes that are to replace the present ones. */
+/** The new keys of Kubernetes that will replace the current ones. */
 export interface NextKeys {
   keys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   /**
-   * The next Kubernetes CA, certified by the old one (PEM). API servers send it with their own certificate in the pass `issue`, so that clients go on that
-   * trust only the old CA. Absent when the old key may be stolen.
+   * The next Kubernetes CA, cross-signed by the old one (PEM). API servers send it with their own certificate in the pass `issue`, so that clients that
+   * trust only the old CA keep working. Absent when the old key may be stolen.
    */
   cross?: string;
-  /** Whether the rotation began after a theft. Only then are the next keys known to be safe from it. */
+  /** Whether the rotation began after a theft. Only then is it certain that the thief does not have the next keys. */
   stolen?: true;
 }
 
@@ -19,7 +19,7 @@ export interface KeyRotationRecord extends RotationState, Omit<NextKeys, 'keys'>
   /** ISO 8601. */
   begunAt: string;
   keys: ReadonlyMap<ClusterKeyName, { former: ClusterKey; next: ClusterKey }>;
-  /** Set in a vault that was recovered during the rotation. The private keys that do not sign are empty then, and the rotation cannot turn. */
+  /** Set in a vault that was recovered during the rotation. The private keys that do not sign are then empty, and the rotation cannot be rolled back. */
   keyLost?: true;
 }
 
@@ -29,7 +29,7 @@ export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
   others: ReadonlyMap<ClusterKeyName, string>;
 }
 
-/** Returns the pairs that sign in the present pass. `public` has all trusted public halves, the signing one first, as in the file on the machines. */
+/** Returns the pairs that sign in the current pass. `public` has all trusted public halves, the signing one first, as in the file on the machines. */
 export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName, ClusterKey> {
   return new Map(
     [...record.keys].map(([name, { former, next }]) => {
@@ -39,7 +39,7 @@ export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName
   );
 }
 
-/** Returns the pair that does not sign in the present pass; null when this key is not being replaced, or when its private half is lost. */
+/** Returns the pair that does not sign in the current pass; null when this key is not being replaced, or when its private half is lost. */
 export function otherIn(record: KeyRotationRecord | null | undefined, name: ClusterKeyName): ClusterKey | null {
   if (record === null || record === undefined || record.keyLost === true) return null;
   return record.keys.get(name)?.[formerSigns(record) ? 'next' : 'former'] ?? null;
@@ -65,7 +65,7 @@ export function begunRecord(
   return { pass: 'trust', begunAt, keys: new Map(pairs), ...rest };
 }
 
-/** Returns the record in the state `to`. Throws `vault.conflict` when that state is neither the present one nor a valid next one. */
+/** Returns the record in the state `to`. Throws `vault.conflict` when that state is neither the current one nor a valid next one. */
 export function movedRecord(record: KeyRotationRecord | null | undefined, to: RotationState): KeyRotationRecord {
   if (record === null || record === undefined) throw conflict('No rotation of Kubernetes’ keys is in progress.');
   if (!isSameState(record, to) && !mayFollow(record, to))
@@ -73,7 +73,7 @@ export function movedRecord(record: KeyRotationRecord | null | undefined, to: Ro
   return { ...record, ...to };
 }
 
-/** Returns the keys that stay when a rotation ends at once, because no machine is left: those that sign at present. */
+/** Returns the keys to keep when a rotation ends early because no machine is left. These are the keys that currently sign. */
 export function cutShort(record: KeyRotationRecord): KeyRotationRecord {
   return { ...record, pass: 'drop', ...(formerSigns(record) ? { back: true } : {}) };
 }

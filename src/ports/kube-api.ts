@@ -177,12 +177,12 @@ export interface KubeVersion {
 
 export type KubeVersionAnswer = ({ is: 'ok' } & KubeVersion) | KubeRefused;
 
-/** A client with which keelson tests whom a server knows. */
+/** A client certificate with which keelson tests whether a server authenticates it. */
 export interface KubeVisitor {
   client: CertificatePair;
   /** The port of the machine's kubelet, which is asked instead of its API server. */
   kubeletPort?: number;
-  /** The user for whom the client speaks as the front proxy. */
+  /** The user name that the client sends when it acts as the front proxy. */
   forUser?: string;
 }
 
@@ -240,7 +240,7 @@ export interface KubeApi {
   /** Evicts a pod with a `policy/v1` Eviction, which respects PodDisruptionBudgets. `ok` means that the eviction has begun, not that the pod is gone. */
   readonly evict: (call: KubeCall, pod: KubePodRef, options?: KubeEviction) => Promise<KubeEvicted>;
   readonly podLog: (call: KubeCall, pod: KubePodRef, query: KubeLogQuery) => Promise<KubeLog>;
-  /** Lets this one server call a node's kubelet, as it does for `kubectl logs`. */
+  /** Makes this API server call a node's kubelet, as it does for `kubectl logs`. */
   readonly kubeletHealth: (call: KubeCall, node: string) => Promise<{ is: 'ok' } | KubeRefused>;
   /** Reads `/readyz?verbose` of this one server. */
   readonly readyz: (call: KubeCall) => Promise<KubeReadiness>;
@@ -252,6 +252,6 @@ export interface KubeApi {
   readonly tokenKeys: (call: KubeCall) => Promise<KubeTokenKeys>;
   /** Returns the certificate of this one server, in PEM, even when the certificate is expired or was signed by another CA. */
   readonly servedCertificate: (call: KubeCall) => Promise<string>;
-  /** Makes later requests name this run in their User-Agent, for the audit log. `undefined` ends that. */
+  /** Adds this run's id to the User-Agent of later requests, for the audit log. `undefined` removes the id. */
   readonly nameRun?: (run: RunId | undefined) => void;
 }

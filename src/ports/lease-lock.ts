@@ -25,7 +25,7 @@ interface Seen {
 }
 
 /**
- * Implements the lock with a Lease. The API server compares the resourceVersion that was read with the present one, so only one of two runs takes the lock. The
+ * Implements the lock with a Lease. The API server compares the resourceVersion that was read with the current one, so only one of two runs takes the lock. The
  * Lease stays when the lock is released, because it stores the fencing number.
  */
 export function leaseLock({ id, namespace, name, kube, clock }: LeaseLockOptions): LockHost {

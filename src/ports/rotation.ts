@@ -23,7 +23,7 @@ export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 
   other: string;
   /** Set when the old CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
-  /** PEM of the borrowed client certificate. Once it has expired, no connection can tell who trusts the old CA. */
+  /** PEM of an existing client certificate of the old CA, whose key is lost. Once it has expired, keelson cannot test who still trusts the old CA. */
   lent?: string;
 }
 
@@ -33,11 +33,11 @@ export interface RotationRecord extends RotationState {
   former: CertificatePair;
   next: CertificatePair;
   /**
-   * The next CA, certified by the old one (PEM). It follows each leaf of the next CA, so that members and API servers need no restart before the pass `drop`.
+   * The next CA, cross-signed by the old one (PEM). It is appended to each new leaf, so that members and API servers need no restart before the pass `drop`.
    * Absent when they restart in the pass `trust`, too.
    */
   cross?: string;
-  /** An existing client certificate of the old CA. It is set only when that CA's key is lost. `former.key` is empty then, and with `outright`. */
+  /** An existing client certificate of the old CA. Set only when that CA's key is lost. `former.key` is empty in that case, and also when `outright` is set. */
   lent?: CertificatePair;
   /**
    * Set when the rotation has begun with its last pass, because the old CA's key is lost and its certificates cannot be used. Members that have not restarted
@@ -71,14 +71,14 @@ export function formerSigns({ pass, back }: RotationState): boolean {
   return pass === 'trust' || back === true;
 }
 
-/** Returns the certificate that has to follow each leaf in the present pass; empty when there is none. */
+/** Returns the certificate that must be appended to each leaf in the current pass; empty when there is none. */
 export function chainIn(rotation: (RotationState & { cross?: string }) | null | undefined): string {
   return rotation?.cross === undefined || formerSigns(rotation) ? '' : rotation.cross;
 }
 
 export function authoritiesIn(record: RotationRecord): Authorities {
   const { former, cross, pass, back } = record;
-  // At the end of a rollback keelson tests who still trusts the next CA itself. With the chain every member would accept it.
+  // The last pass of a rollback omits the chain: keelson then tests who still trusts the next CA directly, and the chain would make every member accept it.
   const isCrossSigned = cross !== undefined && !(pass === 'drop' && back === true);
   const next = isCrossSigned ? { ...record.next, chain: cross } : record.next;
   const [signs, other] = formerSigns(record) ? [former, next] : [next, former];
@@ -139,13 +139,13 @@ export function mayFollow(from: RotationState, to: RotationState): boolean {
   );
 }
 
-/** Orders the states of one rotation. Each state of a rollback is later than every state from which the rotation can turn. */
+/** Orders the states of one rotation. Each state of a rollback is later than every state from which a rollback can begin. */
 export function rankOf({ pass, back }: RotationState): number {
   const number = rotationPasses.indexOf(pass);
   return back === true ? number + 0.5 : number;
 }
 
-/** Returns the state in which a rotation ends at once, because no machine is left. The CA that signs stays, unless its key is lost. */
+/** Returns the final state of a rotation that ends early because no machine is left. The signing CA is kept, unless its key is lost. */
 export function endedEarly(record: RotationRecord): RotationRecord {
   return { ...record, pass: 'drop', ...(formerSigns(record) && record.lent === undefined ? { back: true } : {}) };
 }

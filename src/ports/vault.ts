@@ -260,7 +260,7 @@ export interface Vault {
    * when the vault has no CA.
    */
   readonly etcdCa: () => Promise<SigningPair>;
-  /** Begins a rotation from etcd's present CA to `next`. `cross` is the present CA's certificate for `next`. Rejects with `vault.conflict` while a rotation is in progress. */
+  /** Begins a rotation from etcd's current CA to `next`. `cross` is `next`, cross-signed by the current CA. Rejects with `vault.conflict` during a rotation. */
   readonly beginRotation: (next: CertificatePair, cross?: string) => Promise<void>;
   /** Advances the rotation to the state `to`. Does nothing if it is already in that state. Rejects with `vault.conflict` if `to` is not a valid next state. */
   readonly moveRotation: (to: RotationState) => Promise<void>;

@@ -6,9 +6,9 @@ import type { KubeApi } from './kube-api.ts';
 import type { Random } from './random.ts';
 import type { Vault } from './vault.ts';
 
-/** The conditions under which a step may begin its disruption, although other steps are in the middle of theirs. */
+/** The conditions under which a step may begin to disrupt its machine while other steps are disrupting theirs. */
 export interface Turn {
-  /** Names of things that only one step at a time may disturb, such as a PodDisruptionBudget with little to spare. */
+  /** Names of things that only one step at a time may disturb, such as a PodDisruptionBudget that allows few disruptions. */
   shares: readonly string[];
   /** The number of steps that may have a turn at the same time, including this one. */
   atOnce: number;
@@ -30,12 +30,12 @@ export interface World {
   readonly pki: Issuer;
   readonly vault: Vault;
   readonly clock: Clock;
-  /** The factor by which keelson's own limits for waits grow on slow machines; 1 if absent. `waitUntil` applies it. */
+  /** The factor by which keelson's built-in timeouts are multiplied on slow machines; 1 if absent. `waitUntil` applies it. */
   readonly patience?: number;
   readonly random: Random;
   readonly runLocally: RunLocally;
   /**
-   * Waits until no other running step stands in the way. The step keeps its turn until it has ended. `read` is called
+   * Waits until no other running step conflicts with this one. The step keeps its turn until it has ended. `read` is called
    * again whenever another step has ended, because that step may have changed the conditions.
    */
   readonly takeTurn: (read: () => Promise<Turn>) => Promise<void>;

@@ -38,7 +38,7 @@ ${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_a
 `;
 }
 
-/** containerd's default is a list of two folders. When it pulls for a pod, it takes that list for one path, and finds no mirror, account or CA. */
+/** containerd's default is a list of two directories. When it pulls for a pod, it treats that list as one path, and finds no mirror, account or CA. */
 const REGISTRY_FOLDER = `
 [plugins.'io.containerd.cri.v1.images'.registry]
   config_path = '/etc/containerd/certs.d'

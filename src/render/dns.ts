@@ -56,7 +56,7 @@ interface DeploymentShape {
 }
 
 /**
- * Returns a JSON patch (RFC 6902) that gives kubeadm's new CoreDNS Deployment the settings of the present one; null when there are none. `kubeadm upgrade`
+ * Returns a JSON patch (RFC 6902) that gives kubeadm's new CoreDNS Deployment the settings of the current one; null when there are none. `kubeadm upgrade`
  * replaces the whole Deployment, and keeps only the number of replicas (kubeadm#3033).
  */
 export function dnsUpgradePatch(deployment: KubeObject, service: KubeObject | null = null): string | null {

@@ -3,7 +3,7 @@ import { parsedFields } from './fields.ts';
 /** The name tells kubeadm the patch's target and its type. */
 export const KUBELET_PATCH_FILE = 'kubeletconfiguration+json.json';
 
-/** Returns a JSON patch (RFC 6902) with which kubeadm takes this config.yaml instead of the cluster's ConfigMap. */
+/** Returns a JSON patch (RFC 6902) that makes kubeadm use this config.yaml instead of the cluster's ConfigMap. */
 export function kubeletUpgradePatch(config: string): string {
   return `${JSON.stringify([{ op: 'replace', path: '', value: parsedFields(config) }])}\n`;
 }

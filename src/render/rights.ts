@@ -12,7 +12,7 @@ export const RIGHTS = 'keelson.dev/rights';
 /** The label with a namespace's Pod Security level. */
 export const POD_SECURITY = 'pod-security.kubernetes.io/enforce';
 
-/** The requests that a container without its own gets in a namespace with a quota. */
+/** The default resource requests for containers that set none, in a namespace with a quota. */
 export const DEFAULT_REQUESTS = { cpu: '100m', memory: '128Mi' } as const;
 
 const RBAC = 'rbac.authorization.k8s.io';

@@ -1,6 +1,6 @@
 import type { Schedule } from '../config/fields/schedule.ts';
 
-/** Returns the systemd unit for a job with low priority for processor and disk. */
+/** Returns the systemd unit for a job with low priority for CPU and disk. */
 export function jobService(description: string, command: string): string {
   return `# Written by keelson.
 [Unit]

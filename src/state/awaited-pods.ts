@@ -31,8 +31,8 @@ export function isAgent({ kind }: PodOwner): boolean {
 }
 
 /**
- * Returns what a workload lacks compared with before; null when it is as well off. A workload that was scaled down or
- * deleted meanwhile lacks nothing. Pods that come back under their names count by name, so that one node never waits
+ * Describes the ready pods that a workload is missing compared with before; null if none. A workload that was scaled down or
+ * deleted meanwhile misses nothing. Pods that are recreated with the same name are matched by name, so that one node never waits
  * for the pods of another.
  */
 export function lackOf(before: Awaited, { wanted, pods }: Replicas): string | null {
@@ -45,9 +45,9 @@ export function lackOf(before: Awaited, { wanted, pods }: Replicas): string | nu
 }
 
 /**
- * Returns a function that tells, look after look, whether a workload's replacements have come up. While other nodes are
- * drained, a wide workload may never have all its pods ready at once. So it is enough that every pod which was starting
- * at one look is seen ready later. A pod that disappears before that makes the count begin again.
+ * Returns a function that is polled to tell whether a workload's replacement pods have become ready. While other nodes are
+ * drained, a workload on many nodes may never have all its pods ready at once. So it is enough that every pod which was starting
+ * at one poll is ready at a later poll. If such a pod disappears first, the tracking starts again.
  */
 export function startsWatch(before: Awaited): (now: Replicas) => boolean {
   let starting: readonly string[] | null = null;

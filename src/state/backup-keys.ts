@@ -18,14 +18,14 @@ interface Backup {
   keys?: BackupKeys;
 }
 
-/** Whether the cluster had keys at the time of the backup that this copy of the vault has never known, because they came later. */
+/** Whether the backup is newer than this copy of the vault, and belongs to keys that this copy does not know. */
 export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean {
   if (keys === undefined) return false;
   const { serial, rotations } = historyOf(view);
   const known = [...keysInUse(view.desired), ...rotations.flatMap(({ from, to }) => [...from, ...to])];
   // etcd's data has its own copy of the encryption keys.
   if (keys.inUse.every((id) => known.includes(id) || nameOfKey(id) === 'encryption-key')) return false;
-  // Rotations by an older keelson are in no history.
+  // Rotations by older versions of keelson are not recorded in the history.
   const times = [
     inventoryIn(view)?.appliedAt ?? createdAt,
     replacedAt(view.desired, 'kubernetes-ca'),
@@ -51,7 +51,7 @@ export function stolenAfter(view: View, { createdAt, keys }: Backup): readonly K
   return [...stolen, ...present.filter((id) => again.includes(nameOfKey(id)))];
 }
 
-/** Whether the restore of this backup returns the cluster from the vault's encryption keys to the user's own. */
+/** Whether the restore of this backup switches the cluster back from the vault's encryption keys to the user's own. */
 export function returnsToOwnKeys({ desired }: View, { keys }: Backup): boolean {
   return keys?.encryption === 'own' && hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null;
 }

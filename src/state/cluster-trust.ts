@@ -7,9 +7,9 @@ import { clusterOf } from './cluster-view.ts';
 import { historyOf, namesOf } from './history.ts';
 import { markOn } from './key-files.ts';
 
-/** Returns the changes that the cluster's objects still need in the present pass of a key rotation. */
+/** The changes that the cluster's objects still need in the current pass of a key rotation. */
 export interface TrustLacks {
-  /** Whether some namespace gives its pods other CAs. */
+  /** Whether the pods of some namespace get other CAs than the current pass requires. */
   pods: boolean;
   /** Whether extension API servers lack a CA (`few`), or trust one that was dropped (`many`). API servers only ever add CAs there. */
   extensions: 'few' | 'many' | null;
@@ -21,7 +21,7 @@ export interface TrustLacks {
 
 const NOTHING: TrustLacks = { pods: false, extensions: null, workloads: [], tokens: [] };
 
-/** Returns what the objects lack; null when they have not been read, as in the plan of the first pass. */
+/** Returns the changes that the cluster's objects still need; null when the objects have not been read, as in the plan of the first pass. */
 export function trustLacks(view: View): TrustLacks | null {
   const { desired } = view;
   const { keyRotation, clusterKeys } = desired;
@@ -39,8 +39,8 @@ export function trustLacks(view: View): TrustLacks | null {
 }
 
 /**
- * Returns the annotation that says that a workload's pods have restarted for this rotation; null when they need not. They restart once, to trust both CAs. After
- * a theft they restart again, so that they do not believe a false API server.
+ * Returns the annotation that marks a workload's pods as restarted for this rotation; null if no restart is needed. They restart once, to trust both CAs. After
+ * a theft they restart again, so that they do not trust a fake API server.
  */
 export function restartMark({ desired }: View): string | null {
   const { keyRotation } = desired;
@@ -49,14 +49,14 @@ export function restartMark({ desired }: View): string | null {
   return pass === 'drop' && cross === undefined ? `${begunAt} alone` : begunAt;
 }
 
-/** Returns the annotation that says that a workload's pods have restarted since another service account key signs; null in passes that need no such restart. */
+/** Returns the annotation that marks a workload's pods as restarted since the service account signing key changed; null in passes without such a restart. */
 export function tokenMark({ desired }: View): string | null {
   const { keyRotation } = desired;
   if (keyRotation?.pass !== 'issue' || !rotates(desired, 'service-account')) return null;
   return `${keyRotation.begunAt} ${keyRotation.back === true ? 'back' : 'tokens'}`;
 }
 
-/** Returns the workloads of the pod network and of add-ons that may hold a token of the other key. kube-proxy and CoreDNS read theirs again. */
+/** Returns the workloads of the pod network and of add-ons that may still use a token of the non-signing key. kube-proxy and CoreDNS reload their tokens. */
 export function tokenHolders(view: View): readonly KubeRef[] {
   const mark = tokenMark(view);
   const isOfKubeadm = ({ namespace, name }: KubeRef): boolean =>
@@ -78,7 +78,7 @@ function extensionsLack({ desired }: View, { ofExtensions }: KubeTrustFact): Tru
 }
 
 /**
- * Whether cluster-info gives other CAs to machines that join. A backup from before a rotation brings the old CA back there, too. The ConfigMap of a cluster
+ * Whether cluster-info gives outdated CAs to joining machines. Restoring a backup from before a rotation puts the old CA back there. The ConfigMap of a cluster
  * that has always had the same CA is left alone.
  */
 export function isClusterInfoOld(view: View): boolean {
@@ -89,8 +89,8 @@ export function isClusterInfoOld(view: View): boolean {
 }
 
 /**
- * Returns when the last rotation of Kubernetes' keys began that has ended; null if there was none. The vault's history
- * knows it. A rotation by an older keelson shows only in the names of the CAs, and in the control planes' marks.
+ * Returns the start time of the last finished rotation of Kubernetes' keys; null if there was none. The vault's history
+ * records it. A rotation by an older keelson shows only in the names of the CAs, and in the control planes' marks.
  */
 export function lastRotationOf(view: View): string | null {
   const { desired } = view;

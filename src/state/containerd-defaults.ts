@@ -9,7 +9,7 @@ const ofAll: Readonly<Record<string, readonly unknown[]>> = {
   ],
   address: ['/run/containerd/containerd.sock', '/run/containerd/containerd.sock.ttrpc'],
   args: ['--decryption-keys-path', '/etc/containerd/ocicrypt/keys'],
-  // Debian's containerd uses a different folder for CNI plug-ins.
+  // Debian's containerd uses a different directory for CNI plug-ins.
   bin_dir: ['/opt/cni/bin', '/usr/lib/cni', '/opt/containerd/image-verifier/bin'],
   bin_dirs: ['/opt/cni/bin', '/usr/lib/cni'],
   cdi_spec_dirs: ['/etc/cdi', '/var/run/cdi'],

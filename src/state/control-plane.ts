@@ -27,14 +27,14 @@ export function isControlPlane(view: View, on: HostId): boolean {
 }
 
 /**
- * Whether a join has ended before the kubelet got its certificate. The token is gone by then, so only another join helps. A control plane that joins again
- * looks complete otherwise, because its old Node has the label.
+ * Whether a join has ended before the kubelet got its certificate. The token is gone by then, so the join must be repeated. Without this check, a rejoining
+ * control plane would look complete, because its old Node has the label.
  */
 export function isBootstrapping({ kubeconfigs, kubeletCertificate, kubeadmPids }: NodeFact): boolean {
   return kubeconfigs.has('bootstrap-kubelet') && !kubeletCertificate && kubeadmPids.length === 0;
 }
 
-/** Whether the control plane is left of a cluster whose external etcd a restore makes anew. Its API server may still name the lost members. */
+/** Whether the control plane has survived the loss of its external etcd, which a restore now rebuilds. Its API server may still list the lost members. */
 export function hasOutlivedEtcd(view: View, on: HostId): boolean {
   const { cluster, config } = view.desired;
   if (cluster.seed === null || config.spec.etcd.topology !== 'external') return false;

@@ -5,15 +5,15 @@ import type { HostId } from '../model/ids.ts';
 import { isThere } from './fact.ts';
 
 /**
- * Whether the member still has to restart with a CA that replaces the old one outright. Until then neither keelson nor a restarted member can connect to it.
- * For a control plane: whether it still has the old CA.
+ * Whether the member still has to restart with a new CA that replaces the old one without a transition. Until then neither keelson nor a restarted member can
+ * connect to it. For a control plane: whether it still has the old CA.
  */
 export function isCutOff(view: View, on: HostId): boolean {
   return view.desired.rotation?.outright === true && awaitsLastRestart(view, on);
 }
 
 /**
- * Whether the member still has to restart in the last pass for a CA whose key is lost. keelson may have no certificate to test that with, so the files tell: the
+ * Whether the member still has to restart in the last pass, when the old CA's key is lost. keelson may have no certificate for a test, so it uses files: the
  * restart is prepared before the member gets the new CA, and the prepared manifest stays until the restart.
  */
 export function awaitsLastRestart({ desired, facts }: View, on: HostId): boolean {

@@ -15,7 +15,7 @@ export function encryptionFilesIn({ entries }: FilesFact): readonly string[] {
   return entries.map(({ path }) => path).filter((path) => serialOf(path) !== null);
 }
 
-/** Whether the machine has the file of the vault's state, with the right content. */
+/** Whether the machine has the EncryptionConfiguration for the vault's current state, with the right content. */
 export function hasEncryptionFile({ desired: { encryption } }: View, files: FilesFact): boolean {
   const path = encryptionFile(encryption);
   const fact = path === null ? undefined : files.at.get(path);
@@ -33,13 +33,13 @@ export function namedFiles({ text }: FilesFact): readonly (string | null)[] {
   });
 }
 
-/** Whether a manifest of the machine's API server names another state of the encryption than the vault's. */
+/** Whether a manifest of the machine's API server refers to an EncryptionConfiguration that does not match the vault's state. */
 export function namesOtherFile({ desired: { encryption } }: View, files: FilesFact): boolean {
   const own = (path: string | null): string | null => (path !== null && serialOf(path) !== null ? path : null);
   return encryption !== undefined && namedFiles(files).some((path) => own(path) !== encryptionFile(encryption));
 }
 
-/** Returns the machines on which an API server runs or may start. Unknown ones count. */
+/** Returns the machines on which an API server runs or may start. Machines whose state is unknown are included. */
 export function possibleServers({ desired, facts }: View): readonly HostId[] {
   const staying = [...desired.controlPlanes.keys()].filter((on) => {
     const { files, node } = facts.hosts.get(on) ?? {};
@@ -52,7 +52,7 @@ export function possibleServers({ desired, facts }: View): readonly HostId[] {
   return [...new Set([...staying, ...leaving])];
 }
 
-/** Describes each API server that is not proved to run with the vault's state. */
+/** Describes each API server that is not verified to run with the vault's encryption state. */
 export function serversBehind(view: View): readonly string[] {
   return possibleServers(view).flatMap((on) => {
     if (view.desired.leaving.some(({ host }) => host === on)) return `${on} has not left the cluster yet`;

@@ -9,8 +9,8 @@ import { isBootstrapped } from '../ports/vault.ts';
 import { namedFiles, possibleServers, serversBehind } from './encrypting-servers.ts';
 import { versionChangeOf } from './upgrade.ts';
 
-// Every change of the encryption takes the passes of https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/, as far as it needs them:
-// `read`: API servers get more keys. `write`: they write in another way, and all objects are written again. `drop`: they lose the keys that nothing needs.
+// Every change of the encryption follows the steps of https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/, in up to three passes:
+// `read`: API servers get more keys. `write`: they change how they encrypt, and all objects are rewritten. `drop`: unused keys are removed from them.
 
 export const encryptionPasses = ['read', 'write', 'drop'] as const;
 export type EncryptionPass = (typeof encryptionPasses)[number];
@@ -33,12 +33,12 @@ export function hasOwnKeys({ config }: Desired): boolean {
   return config.spec.controlPlane?.apiServer.extraArgs.some(({ name }) => name === ENCRYPTION_FLAG) === true;
 }
 
-/** Returns the vault's state. It differs from the desired one in a plan that begins another pass. */
+/** Returns the vault's encryption state. It differs from the desired one in a plan that begins another pass. */
 export function recordedEncryption({ facts: { vault } }: View): Encryption | undefined {
   return vault.is === 'known' && vault.value.is === 'open' ? vault.value.encryption : undefined;
 }
 
-/** Returns the note in etcd's data; null when there is none, and undefined when etcd does not tell. */
+/** Returns keelson's encryption note, which is stored in etcd; null when there is none, and undefined when etcd does not answer. */
 export function noteIn({ desired, facts: { etcd } }: View): EncryptionNote | null | undefined {
   const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
   const answered = endpoints.find(({ linearizableRead }) => linearizableRead.is === 'ok');
@@ -51,12 +51,12 @@ export function noteDigest({ facts: { vault } }: View, state: EncryptionState): 
   return digestOf([placedPart(state), recipients.toSorted((a, b) => (a < b ? -1 : 1))]);
 }
 
-/** Names a state's way of writing objects. */
+/** Returns a text that identifies how objects are encrypted in this state. */
 export function proofOf({ since, writes }: EncryptionState): string {
   return `${since} ${writes ?? 'in clear'}`;
 }
 
-/** Whether every object in etcd was seen to be written as the state says. */
+/** Whether keelson has verified that every object in etcd is stored as the state requires. */
 export function isProved(view: View, state: EncryptionState): boolean {
   return noteIn(view)?.proved === proofOf(state);
 }
@@ -86,7 +86,7 @@ export function withKeysOf(note: EncryptionNote | null, state: EncryptionState):
 }
 
 /**
- * Returns the pass that can begin now; null when none is needed, or the present one is not complete. `rotation` asks for a new key. `unique` becomes part of a
+ * Returns the pass that can begin now; null when none is needed, or the current one is not complete. `rotation` asks for a new key. `unique` becomes part of a
  * new key's name, so that two copies of the vault never give different keys the same name.
  */
 export function nextPass(view: View, rotation?: EncryptionState['rotation'], unique = 'new'): NextPass | null {
@@ -99,7 +99,7 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
   let state = withKeysOf(note, now);
   // All passes wait for an upgrade, except the one without which no API server can read a restored backup.
   if (versionChangeOf(view) !== null) return state.reads.length > now.reads.length ? { pass: 'read', state } : null;
-  // Another copy of the vault has switched the encryption off. The first API server that restarts must not write what the others cannot read.
+  // Another copy of the vault has switched the encryption off. The first API server that restarts must not write objects that the others cannot read.
   if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
     state = { ...state, writes: null, wanted: null, resources: [] };
   const needsKey = resources.length > 0 && (state.wanted === null || rotation !== undefined);
@@ -113,7 +113,7 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
     const writes = resources.length === 0 ? null : state.wanted;
     return { pass: 'write', state: { ...state, serial, writes, wanted: writes, resources, since: serial }, ...made };
   }
-  // More keys to read with harm nobody, so this pass waits for nothing.
+  // Additional decryption keys are harmless, so this pass has no preconditions.
   if (state !== now) return { pass: 'read', state, ...made };
   if (!isComplete || !writesAsWanted(desired, now) || isLastState(desired, now) || !isProved(view, now)) return null;
   return {
@@ -135,17 +135,17 @@ export function passOf(desired: Desired, state: EncryptionState): EncryptionPass
   return isLastState(desired, state) ? 'drop' : 'write';
 }
 
-/** Describes what the present pass still lacks. */
+/** Describes what is still missing in the current pass. */
 export function encryptionLacks(view: View, state: EncryptionState): readonly string[] {
   const isWaiting = writesAsWanted(view.desired, state) && !isProved(view, state);
   return [...serversBehind(view), ...(isWaiting ? ['not all objects in etcd are known to be written again'] : [])];
 }
 
-/** Whether the plan only gives a new external etcd the data of a backup. That data says which keys the surviving control planes need. */
+/** Whether the plan only restores a backup into a new external etcd. The restored data determines which keys the surviving control planes need. */
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
   const isRebuilt = cluster.seed !== null && !isBootstrapped(cluster.phase) && config.spec.etcd.topology === 'external';
-  // The answer must be the same before and after the first pass has begun: the steps are listed after it, and the further plan is announced before it.
+  // The result must be the same before and after the first pass has begun, because the follow-up plan is announced before that, and the steps are listed after.
   return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }
 

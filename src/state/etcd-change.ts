@@ -63,7 +63,7 @@ export interface EtcdObstacle {
 /**
  * Returns why a member cannot change to the etcd version `to`; null when it can, or when either version is unknown. etcd upgrades one minor version at a time,
  * and each upgrade needs a minimum patch version. A downgrade is possible only while the data has the older format. That is the case until all members have the
- * newer version, and after `etcdctl downgrade enable`. `planned` is a patch version that the member gets before.
+ * newer version, and after `etcdctl downgrade enable`. `planned` is a patch version that the member gets first.
  */
 export function etcdObstacle(view: View, on: HostId, to: string, planned: string | null = null): EtcdObstacle | null {
   const status = statusOf(view, on);

@@ -56,13 +56,13 @@ export function commandAfterTheft(ids: readonly KeyId[]): string {
 
 /** The work that is left for `keelson rotate --stolen`. */
 export interface TheftWork {
-  /** The keys to record as stolen; empty if the command goes on with an earlier theft. */
+  /** The keys to record as stolen; empty if the command continues the response to an earlier theft. */
   record: readonly KeyId[];
   /** The keys that need a new rotation after the one in progress. */
   replace: readonly KeyName[];
 }
 
-/** Returns the work for a theft of the keys in `names`. The command goes on with a theft that named all of them, as long as one is not replaced. */
+/** Returns the work for a theft of the keys in `names`. If an earlier theft covers them all, the command continues that one until its keys are replaced. */
 export function theftWork(history: History, keys: Keys, names: readonly KeyName[]): TheftWork {
   const named = keysInUse(keys).filter((id) => names.includes(nameOfKey(id)));
   const isEnding = (id: KeyId): boolean =>

@@ -29,12 +29,12 @@ export function markOn({ facts }: View, on: HostId): RotationMark | null {
   return isMap(mark) && isMap(mark.keys) ? (mark as unknown as RotationMark) : null;
 }
 
-/** Whether a rotation is in progress, or has changed this control plane's keys before. keelson then holds all its certificates and kubeconfigs to the vault's keys. */
+/** Whether a rotation is in progress, or has changed this control plane's keys. Its certificates and kubeconfigs are then checked against the vault's keys. */
 export function isRotated(view: View, on: HostId): boolean {
   return view.desired.keyRotation !== undefined || factOf(view, on, 'files').text.has(paths.keyRotation);
 }
 
-/** Returns the files that a control plane has only because of the present pass. The mark comes first, because it has to be there before any key changes. */
+/** Returns the files that a control plane has only because of the current pass. The mark comes first, because it must exist before any key changes. */
 export function rotationFiles({ desired }: View): readonly { path: string; content: string; mode: string }[] {
   const { keyRotation, clusterKeys } = desired;
   if (keyRotation === undefined) return [];
@@ -54,7 +54,7 @@ export function rotationFiles({ desired }: View): readonly { path: string; conte
   ];
 }
 
-/** Whether ca.crt keeps its one certificate for now. It gets the second one after the machine's controller manager has restarted with a signer's file of its own. */
+/** Whether ca.crt keeps a single certificate for now. The second is added once the controller manager has restarted with its own file for the signing CA. */
 export function keepsOneCa(view: View, on: HostId): boolean {
   const present = factOf(view, on, 'files').text.get(paths.kubernetesCa);
   return view.desired.keyRotation?.pass === 'trust' && present === signerOf(view.desired, 'kubernetes-ca');
@@ -95,14 +95,14 @@ function getsOtherKubeletCas(view: View, on: HostId): boolean {
   );
 }
 
-/** Whether a component has to restart after its keys or its kubeconfig have changed. The step that changes them prepares the restart, which then counts instead. */
+/** Whether a component must restart because its keys or kubeconfig will change. Once a step has changed them, the prepared restart shows this instead. */
 export function getsOtherKeys(view: View, on: HostId, component: Component): boolean {
   const hasOldKubeconfig = oldKubeconfigs(view, on).some((name) => component === `kube-${name}`);
   if (component === 'kube-apiserver' && namesOtherFile(view, factOf(view, on, 'files'))) return true;
   return hasOldKubeconfig || readersOfChangedKeys(view, on).includes(component);
 }
 
-/** Returns why a rotation needs another certificate in place of this one; null when it does not. */
+/** Returns why the rotation requires this certificate to be reissued; null when it does not. */
 export function leafLacks(
   view: View,
   on: HostId,

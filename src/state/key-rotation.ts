@@ -11,7 +11,7 @@ import { factOf, isThere } from './fact.ts';
 import { leafLacks, oldKubeconfigs, rotationFiles } from './key-files.ts';
 import { kubeletLacks, needsRestart } from './kubelet-keys.ts';
 
-/** Returns what is still missing in the present pass of a rotation of Kubernetes' keys. The list is empty when all files, restarts and objects are there. */
+/** Returns what is still missing in the current pass of a rotation of Kubernetes' keys. The list is empty when all files, restarts and objects are done. */
 export function keysLacking(view: View): readonly string[] {
   const { desired, facts } = view;
   if (desired.keyRotation === undefined) return [];

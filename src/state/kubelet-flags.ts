@@ -34,7 +34,7 @@ function changedFlags(
 }
 
 /**
- * Returns the flags file with the node's name added, if it lacks one. Without it, a kubelet takes the host name at each start. kubeadm sets the flag only if
+ * Returns the flags file with the node's name added, if it lacks one. Without it, a kubelet uses the host name as its node name. kubeadm sets the flag only if
  * the two differ at the join, but cloud-init and DHCP change host names at a boot: https://github.com/kubernetes/kubeadm/issues/144
  */
 export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
@@ -76,7 +76,7 @@ export function flagsWithAddress(view: View, on: HostId): FileSpec | null {
   return changedFlags(view, on, (flags, { address }) => flags.replace(NODE_IP, address));
 }
 
-/** Returns the host name that the running kubelet has taken for its node's name, which it cannot register. Returns null in all other cases. */
+/** Returns the host name if the running kubelet wrongly uses it as its node name, and so cannot register. Otherwise returns null. */
 export function wrongNodeName(view: View, on: HostId): string | null {
   const name = view.desired.nodes.find(({ host }) => host === on)?.name;
   const { machine, files, units } = view.facts.hosts.get(on) ?? {};

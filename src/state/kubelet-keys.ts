@@ -11,7 +11,7 @@ import { situationOf } from './situation.ts';
 
 /** The outdated parts of a node, during and after a rotation of Kubernetes' keys. */
 export interface KubeletLacks {
-  /** Whether ca.crt has other CAs than the vault says. The kubelet checks its clients with them. */
+  /** Whether the CAs in ca.crt differ from the vault's. The kubelet verifies its clients with them. */
   caFile: boolean;
   /** Whether kubelet.conf has other CAs. The kubelet checks the API servers with them. */
   kubeconfig: boolean;
@@ -25,7 +25,7 @@ export interface KubeletLacks {
   left: readonly string[];
 }
 
-/** Returns the content of `paths.kubeletKeys`. It is written after the kubelet has restarted, and says what the kubelet has read. */
+/** Returns the content of `paths.kubeletKeys`. It is written after the kubelet has restarted, and records which keys the kubelet has loaded. */
 export function kubeletMark({ desired: { clusterKeys, keyRotation } }: View): { cas: string; tokens: string } {
   const { begunAt = '', back = false } = keyRotation ?? {};
   const tokens = keyRotation?.pass === 'issue' ? `${begunAt}${back ? ' back' : ''}` : '';
@@ -54,7 +54,7 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
   };
 }
 
-/** Whether a control plane that leaves may still hand out tokens and CAs of the pass before. Kubelets and pods then get theirs in the next plan. */
+/** Whether a leaving control plane may still hand out tokens and CAs of the previous pass. If so, kubelets and pods get new ones only in the next plan. */
 export function formerKeyStillSigns(view: View): boolean {
   const { keyRotation, leaving } = view.desired;
   if (keyRotation?.pass !== 'issue' || situationOf(view).etcd === 'stopped') return false;

@@ -26,14 +26,14 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
 
 /**
  * Whether a pod without a controller stays on its drained node. It starts again with the machine after a reboot. An
- * upgrade changes the kubelet under it, so the user must accept that. An accepted pod that will complete is awaited.
+ * upgrade replaces the kubelet while the pod runs, so the user must accept that. The drain waits for an accepted pod that will complete.
  */
 export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
   if (purpose === 'removal' || !isAlone(pod)) return false;
   return isAccepted(view, pod) ? pod.completes !== true : purpose === 'reboot';
 }
 
-/** Whether a pod's replacement may be able to run on its present node only. StatefulSets and operators often bind their pods. */
+/** Whether a pod's replacement might be able to run only on the same node. StatefulSets and operators often pin their pods to a node. */
 export function mayBeBound({ controller, mayBePinned }: PlacedPod): boolean {
   return mayBePinned === true || (controller !== 'ReplicaSet' && controller !== 'Job');
 }

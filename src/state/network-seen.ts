@@ -2,7 +2,7 @@ import type { KubeNodeFact, MachineFacts } from '../facts/types.ts';
 
 /** The annotation that marks a Node whose network has passed keelson's test. Its value is the Node's uid, so a recreated Node is tested again. */
 export const NETWORK_SEEN = 'keelson.dev/network-seen';
-/** The id of the machine that was tested. A restore brings the Node back with its uid, also for a new machine. Earlier versions did not write it. */
+/** The id of the machine that was tested. A restored Node keeps its uid even on a new machine. Earlier versions of keelson did not write this annotation. */
 const SEEN_ON = 'keelson.dev/network-seen-on';
 
 export function isNetworkSeen(node: KubeNodeFact, machine: MachineFacts | null): boolean {

@@ -1,7 +1,7 @@
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 
-/** The load per processor at which etcd and API servers no longer answer in time. */
+/** The load per CPU at which etcd and API servers no longer answer in time. */
 const TOO_MANY = 4;
 
 /** Returns a suffix for an error message that names the most overloaded machine; empty when no machine is overloaded. If `host` is given, only that machine counts. */

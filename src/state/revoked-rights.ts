@@ -7,7 +7,7 @@ import { clusterOf } from './cluster-view.ts';
 const ROLES = ['view', 'edit', 'admin', 'cluster-admin'];
 
 /**
- * Returns the grants in keelson's bindings that cluster.yaml no longer gives; none while no API server answers. A grant that a greater one replaces is left
+ * Returns the grants in keelson's bindings that cluster.yaml no longer gives; none while no API server answers. A grant replaced by a broader one is left
  * out, so that a promotion leaves no gap.
  */
 export function revokedGrants(view: View): readonly Grant[] {
@@ -24,13 +24,13 @@ export function revokedGrants(view: View): readonly Grant[] {
 }
 
 /**
- * Returns the new grants that take the place of revoked ones: other names in the same binding, and lesser permissions of the same name. They come with the
+ * Returns the new grants that take the place of revoked ones: other names in the same binding, and narrower roles for the same name. They are applied with the
  * revocation, so that a run which ends early locks nobody out.
  */
 export function replacingGrants(view: View, revoked: readonly Grant[]): readonly Grant[] {
   const present = [...(clusterOf(view)?.rights.values() ?? [])];
   const isPresent = grantedBy(present);
-  // A name must not enter a binding to which somebody has given another role.
+  // A subject must not be added to a binding whose role somebody has changed.
   const roles = new Map(
     present.flatMap(({ object }) => grantsIn(object)).map((one) => [bindingText(one), one.role.name]),
   );

@@ -8,7 +8,7 @@ import { chainIn, type Rotation } from '../ports/rotation.ts';
 import { awaitsLastRestart } from './cut-off-member.ts';
 import { factOf, newerThan } from './fact.ts';
 
-/** How long the old CA has to last. Members that trust only that CA refuse each other when it expires, and a rotation may pause. */
+/** How long the old CA must remain valid to cross-sign. Members that trust only that CA reject each other once it expires, and a rotation may pause. */
 const CROSS_SIGN_MS = 365 * 86_400_000;
 
 /** Whether the present CA can cross-sign the next one, so that members and API servers restart only in the last pass. */
@@ -16,7 +16,7 @@ export function canCrossSign({ desired, facts: { vault } }: View): boolean {
   const { caCertificate, config, hosts } = desired;
   // kubeadm issues and renews leaves on a machine that has the CA's key, and writes them without the chain.
   if ([...hosts.values()].some(({ holdsCaKey }) => holdsCaKey)) return false;
-  // The old CA would lift the constraints that a company has put on its own CA.
+  // Cross-signing by the old CA would bypass the constraints that a company has put on its own CA.
   if (config.spec.pki.ca !== undefined || caCertificate === null || vault.is !== 'known') return false;
   return !hasEnded(caCertificate, new Date(Date.parse(vault.at) + CROSS_SIGN_MS)) && mayCertifyCas(caCertificate);
 }
@@ -49,7 +49,7 @@ export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolea
 export function serverLags(view: View, on: HostId): boolean {
   const { rotation, caCertificate, cluster, config, controlPlanes } = view.desired;
   if (caCertificate === null || !controlPlanes.has(on)) return false;
-  // A control plane that has outlived its etcd may meet one with another CA.
+  // A control plane that has survived the loss of its etcd may now connect to a rebuilt etcd with another CA.
   if (rotation === undefined && (cluster.seed === null || config.spec.etcd.topology === 'stacked')) return false;
   // The pass `issue` only changes which of the two trusted CAs comes first.
   if (rotation?.pass === 'issue' || (rotation?.pass === 'trust' && rotation.cross !== undefined)) return false;

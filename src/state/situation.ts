@@ -15,7 +15,7 @@ type Goal =
    * - `converge`: the cluster is kept as cluster.yaml says. Workers may still have another version.
    */
   | { goal: 'bootstrap' | 'converge'; change: null }
-  /** The control planes, the cluster's settings or the machines of etcd have yet to get another version. */
+  /** The control planes, the cluster's settings or the machines of etcd still have to change to another version. */
   | { goal: 'upgrade'; change: VersionChange };
 
 /** The state of a cluster that decides which steps `apply` lists, and whether another plan follows. */
@@ -58,9 +58,9 @@ function etcdOf(view: View): Situation['etcd'] {
 }
 
 /**
- * Whether everything else waits until etcd has new certificates. An upgrade always does, because its checks need members
- * that answer. Otherwise this concerns a stacked etcd with a member that is lost or leaves. API servers work over
- * connections that are open, but keelson cannot ask etcd, and so cannot remove the member. No other one may restart before.
+ * Whether everything else waits until etcd has new certificates. An upgrade always waits, because its checks need members
+ * that answer. Otherwise this applies to a stacked etcd with a lost or leaving member. API servers still work over their
+ * open connections, but keelson cannot connect to etcd to remove that member. No other member may restart before the removal.
  */
 function needsCertificates(view: View): boolean {
   const { config, members, leaving, rotation } = view.desired;

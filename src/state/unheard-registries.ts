@@ -11,7 +11,7 @@ import { isKnownMachine, isListedNode } from './known-machine.ts';
 /** The first version of containerd that reads the registries folder by default. */
 const READS_BY_ITSELF = '2.2.0';
 
-/** Returns a finding when containerd would ignore keelson's registry files. Unknown facts give none. */
+/** Returns a finding when containerd would ignore keelson's registry files. Returns none while the facts are unknown. */
 export function unheardRegistries(view: View, on: HostId, severity: Severity): Finding | null {
   if (registriesOf(view.desired).length === 0 || readsFolder(view, on) || getsFolder(view, on)) return null;
   return finding('registry.unheard', severity, `containerd on ${on} would not read ${paths.registryFolder}`, {
@@ -24,7 +24,7 @@ function readsFolder(view: View, on: HostId): boolean {
   if (runtime?.is !== 'known' || tools?.is !== 'known' || runtime.value.is === 'absent') return true;
   const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
   if (folders === undefined) return true;
-  // A machine with only etcd gets its images from keelson, which names the directory itself.
+  // On a dedicated etcd machine keelson pulls the images, and passes the directory itself.
   const readsLists = pullsByTransfer !== true || !isListedNode(view, on);
   if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
   const version = tools.value.get('containerd')?.version;

@@ -31,8 +31,8 @@ export function versionChangeOf(view: View): VersionChange | null {
 }
 
 /**
- * Returns the version of kube-proxy, if an upgrade has brought it there. When an unfinished upgrade is taken back, the vault has the old version all the time, so
- * only this shows that the cluster's settings have yet to go back. An image that somebody else has chosen does not count.
+ * Returns the version of kube-proxy, if an upgrade has set it. During the rollback of an unfinished upgrade, the vault still has the old version, so
+ * only this shows that the cluster's settings still have to be rolled back. An image that somebody else has chosen does not count.
  */
 function versionsOfSettings(view: View): readonly string[] {
   const image = clusterOf(view)?.kubeProxy?.image;
@@ -66,7 +66,7 @@ export function minorsOnTheWay(view: View, { to }: Pick<VersionChange, 'to'>): r
   return Array.from({ length: Math.max(0, minorOf(to) - oldest - 1) }, (_, n) => oldest + 1 + n);
 }
 
-/** Returns the change that brings these versions to `to`; null when all are the same as `to`. */
+/** Returns the change from these versions to `to`; null when all are the same as `to`. */
 export function changeFrom(versions: readonly string[], to: string): VersionChange | null {
   const others = versions.filter((version) => compareVersions(version, to) !== 0).toSorted(compareVersions);
   const [oldest] = others;

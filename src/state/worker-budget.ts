@@ -4,7 +4,7 @@ import type { HostId } from '../model/ids.ts';
 import { nodeFactOf } from './cluster-view.ts';
 import { isClosed } from './cordoned.ts';
 
-/** Returns the workers that are unreachable, not Ready or cordoned, unless keelson itself has closed them. */
+/** Returns the workers that are unreachable, not Ready or cordoned, unless keelson itself has cordoned them. */
 export function unavailableWorkers(view: View): readonly HostId[] {
   const down = view.desired.nodes.filter(({ role, name, host }) => {
     const node = role === 'worker' ? nodeFactOf(view, name) : undefined;

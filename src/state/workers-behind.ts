@@ -21,7 +21,7 @@ const known = new WeakMap<View, ReadonlyMap<HostId, readonly string[]>>();
 
 /**
  * Returns the workers whose kubelet or packages have another version than cluster.yaml names, with these versions, and
- * the workers that are not back from their upgrade. Only a worker's own upgrade may change its programs and the
+ * the workers whose upgrade has not finished. Only a worker's own upgrade may change its programs and the
  * configuration of its kubelet.
  */
 export function workersBehind(view: View): ReadonlyMap<HostId, readonly string[]> {
@@ -41,7 +41,7 @@ export function workersChangeOf(view: View, except: ReadonlySet<HostId> = new Se
   const left = [...workersBehind(view)].filter(([on]) => !except.has(on));
   const to = view.desired.config.spec.kubernetesVersion;
   const versions = left.flatMap(([, own]) => own);
-  // The old version of a worker that has the new one is unknown. Its step needs only a direction.
+  // If a worker already has the new version, its old version is unknown. Its step only needs to know whether this is an upgrade or a downgrade.
   return left.length === 0 ? null : (changeFrom(versions, to) ?? { from: 'v0.0.0', to });
 }
 
@@ -51,7 +51,7 @@ export function changeOn(view: View, on: HostId): VersionChange | null {
   return versionChangeOf(view) ?? changeFrom(workersBehind(view).get(on) ?? [], to);
 }
 
-/** Whether an upgrade has given the worker the configuration of the new version, and has not come to its end there. */
+/** Whether an upgrade has given the worker the configuration of the new version, but has not finished on that worker. */
 export function isUnfinished(view: View, on: HostId): boolean {
   const files = view.facts.hosts.get(on)?.files;
   const settled = files?.is === 'known' ? files.value.text.get(paths.upgradeSettled)?.trim() : undefined;

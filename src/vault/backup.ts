@@ -14,7 +14,7 @@ export const NOTE = 'backup.json';
 export const CONFIGURATION = 'cluster.yaml';
 /** A JSON object with the files that cluster.yaml refers to: it maps each path to the file's text. Older backups do not have this file. */
 export const FILES = 'files.json';
-/** The vault of the backup's time, sealed once more: a machine that makes backups must not be able to open it. Older backups do not have this file. */
+/** The vault at the time of the backup. It is encrypted again, so that a machine that makes backups cannot read it. Older backups do not have this file. */
 export const VAULT = 'vault.age';
 export const DATABASE = 'etcd.db';
 

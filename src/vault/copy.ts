@@ -29,7 +29,7 @@ export async function packFiles(fs: FileSystem, folder: string): Promise<Secret>
   return encodeCopy(files);
 }
 
-/** Writes the vault of a backup into a directory that has none, or only a part of this one. Recorded host keys stay. Returns the paths of the new files. */
+/** Writes the vault from a backup into a directory that has no vault, or only a part of this one. Recorded host keys are kept. Returns the new files' paths. */
 export async function unpackVault(
   sealed: string,
   folder: string,

@@ -111,7 +111,7 @@ export async function openVault(fs: FileSystem, folder: string, identityFile: st
   try {
     return await readFiles(fs, folder, identityFile);
   } catch (error) {
-    // Another process may have moved a rotation while the files were read.
+    // Another process may have advanced a rotation while the files were read.
     if ((await readOptional(fs, cluster)) === before) throw error;
     return readFiles(fs, folder, identityFile);
   }

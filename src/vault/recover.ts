@@ -108,7 +108,7 @@ export async function readRemains({
   const key = (await sealed(paths.caKey, decodeCaKey))?.key;
   const rotation = (await sealed(paths.rotation, decodeRotation))?.record;
   const encryption = (await sealed(paths.encryption, decodeEncryption))?.record;
-  // Members may know a cross-signed CA only by its chain, which a new vault does not keep. So that CA counts as lost, and is replaced.
+  // Members may trust a cross-signed CA only through its chain, which a new vault does not keep. So that CA counts as lost, and is replaced.
   const pairs =
     rotation === undefined ? [] : [rotation.former, ...(rotation.cross === undefined ? [rotation.next] : [])];
   const rotated = pairs.filter((pair) => isPair(pair.certificate, pair.key));

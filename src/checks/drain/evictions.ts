@@ -11,7 +11,7 @@ import type { DrainInput, LeavingPod } from './types.ts';
 /** Finds pods that would block the drain of their node, or would lose data when they are evicted. */
 export function evictions(input: DrainInput): readonly Finding[] {
   const { view, purpose, leaving } = input;
-  // The step that drains a leaving node refuses pods without a controller itself.
+  // Pods without a controller are not reported for a removal, because the step that drains the leaving node refuses them itself.
   const strict = purpose === 'removal' ? [] : leaving.filter((pod) => !isAccepted(view, pod));
   return [...alone(strict), ...held(input), ...pinnedToCordoned(input), ...localData(leaving)];
 }
@@ -29,12 +29,12 @@ const WITH_ROOM =
 const ONE_BUDGET = 'Change the selector of one of them, so that each pod has a single PodDisruptionBudget.';
 
 function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
-  // keelson's own budget for CoreDNS gives way to a drain.
+  // keelson's own PodDisruptionBudget for CoreDNS is ignored, because keelson does not let it block a drain.
   const budgets = Map.groupBy(
     workloads.budgets.filter((budget) => !isDnsBudget(budget)),
     ({ namespace }) => namespace,
   );
-  // A leaving node does not keep apply from its other work: its drain comes last, and waits for the budget.
+  // For a removal this is only a warning: apply does its other work first, and the final drain waits for the PodDisruptionBudget.
   const blocking = purpose === 'removal' ? 'warning' : 'error';
   const found: Finding[] = [];
   const byBudget = new Map<PodBudget, LeavingPod[]>();
@@ -64,13 +64,13 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     const message = `PodDisruptionBudget ${namespace}/${name} allows no eviction, because ${why}: ${places}`;
     const [host, ...others] = new Set(pods.map((pod) => pod.host));
     const details = { action: WITH_ROOM, ...(host === undefined || others.length > 0 ? {} : { host }) };
-    // An operator that owns a budget usually opens it when the node is cordoned, as for the primary of a database.
+    // A Kubernetes operator that owns a PodDisruptionBudget usually relaxes it once the node is cordoned, for example for a database primary.
     found.push(finding('drain.budget', isForEver && isManaged !== true ? blocking : 'warning', message, details));
   }
   return found;
 }
 
-/** keelson keeps a cordon that somebody else has set, so a pod that can run only on that node does not come back. */
+/** Finds pods that can run only on a node that somebody else has cordoned. keelson keeps that cordon, so such a pod stays down. */
 function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
   const pinned = leaving.filter(
     (pod) =>

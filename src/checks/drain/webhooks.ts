@@ -6,8 +6,8 @@ import { list } from '../text.ts';
 import type { DrainInput } from './types.ts';
 
 /**
- * Finds admission webhooks that have no ready pod, or whose pods can all leave at once. The API server creates no pod
- * that needs the webhook meanwhile. This includes the webhook's own new pods, unless its selectors exclude them.
+ * Finds admission webhooks that have no ready pod, or whose pods can all be evicted at once. While a webhook is down, the API server creates no pod
+ * that needs it. This includes the webhook's own new pods, unless its selectors exclude them.
  */
 export function webhooks(input: DrainInput): readonly Finding[] {
   return input.workloads.webhooks.flatMap((hook) => problemsOf(hook, input));
@@ -29,7 +29,7 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
   const [host, ...others] = new Set(moving.map((pod) => pod.host));
   if (host === undefined || moving.length < backends.length) return [];
   if (hook.hasConditions || !backends.some(isAsked)) {
-    // Nodes with pods of the same webhook take turns, so only a webhook on a single node is ever away.
+    // Nodes with pods of the same webhook are drained one at a time, so a webhook goes down only if all its pods are on one node.
     if (others.length > 0 || !leaving.some(isAsked)) return [];
     const message = `${title} has all its pods on ${host}: while they move, no other pod is created`;
     return [finding('upgrade.webhook', 'warning', message, { host })];

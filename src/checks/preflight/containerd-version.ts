@@ -14,14 +14,14 @@ const ADVICE = {
   preinstalled: 'Install a newer containerd on the machine.',
 };
 
-/** An upgrade has the same finding among its own checks. */
+/** The checks before an upgrade report the same finding. */
 export const containerdVersion = ofEachKubelet('check.runtime', ({ id, node, view }) =>
   node === null || versionChangeOf(view) !== null ? [] : oldContainerd(view, id),
 );
 
 /**
  * Finds a containerd with which the kubelet of cluster.yaml does not start (an error), or which the containerd project does not
- * support with it (a warning). If a bundle brings containerd, its version is checked.
+ * support with it (a warning). If containerd comes from a bundle, the bundle's version is checked.
  */
 export function oldContainerd({ desired: { software, config }, facts }: View, host: HostId): readonly Finding[] {
   const tools = facts.hosts.get(host)?.tools;

@@ -21,7 +21,7 @@ interface Room {
   what: string;
 }
 
-/** Matches the programs that an upgrade stores on a machine in the new version, beside the installed ones. */
+/** Matches the new binaries that an upgrade stores on a machine, beside the installed ones. */
 const WAITING = /\/(?:kubeadm|kubelet|kubectl)$/;
 
 /** Returns the free disk space that the installation, and later the running cluster, need in each directory. */

@@ -4,7 +4,7 @@ import { hasJoined, isIgnored, ofEachHost } from './types.ts';
 /** The controllers of cgroup v2 that kubeadm requires. Source: validators/types_unix.go of k8s.io/system-validators. */
 const CONTROLLERS = ['cpu', 'cpuset', 'memory', 'pids'];
 
-/** Finds what kubeadm, or the first pod, would find only after the machine was changed. */
+/** Finds kernel problems that kubeadm or the first pod would hit only after the machine has been changed. */
 export const kernel = ofEachHost('check.kernel', (subject, say) => {
   const { id, view, preflight } = subject;
   const { cgroupControllers = CONTROLLERS, missingModules = [] } = preflight.fitness ?? {};

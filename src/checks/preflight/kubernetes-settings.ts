@@ -8,7 +8,7 @@ export const kubernetesSettings: Check = {
   code: 'check.setting',
   judge: ({ view }) => {
     if (view.desired.nodes.length === 0) return [];
-    // An upgrade has the same findings among its own checks.
+    // The checks before an upgrade report the same findings.
     const refused = versionChangeOf(view) === null ? refusedInConfig(view) : [];
     const { kubeProxy } = view.desired.config.spec;
     return [

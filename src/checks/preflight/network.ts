@@ -95,7 +95,7 @@ export const ports = ofEachHost('check.port', (subject, say) => {
   if (preflight.listeners === undefined) return [];
   // A running etcd belongs to keelson if it uses the configured data directory and the machine has an etcd manifest.
   const etcdIsOurs = belongsToEtcd(view, id) && facts.etcdProcess?.is === 'running';
-  // The sockets of `spec.monitoring` belong to systemd, and leave the loopback address to the components.
+  // systemd's sockets for `spec.monitoring` are no conflict: they listen on the machine's address, and the components on loopback.
   const isSocket = ({ process, address }: Listener): boolean =>
     process?.startsWith('systemd') === true && address === subject.machine.address && hasSockets(subject);
   const listeners = preflight.listeners.filter((listener) => !isSocket(listener));
@@ -123,7 +123,7 @@ export const address = ofEachHost('check.address', (subject, say) => {
   return [say('error', `${id} cannot listen on ${machine.address}, its address in cluster.yaml (${said(self.why)})`)];
 });
 
-/** Reports a node whose network interfaces do not have the address that cluster.yaml gives it, or have only leased it. */
+/** Reports a node whose network interfaces do not have the address that cluster.yaml gives it, or have it only as a DHCP lease. */
 function hasNot({ id, machine, node, preflight }: Subject, say: Say): Finding[] {
   const addresses = preflight.fitness?.addresses ?? [];
   const own = parseIp(machine.address);

@@ -73,7 +73,7 @@ export function subjects({ view, preflight }: CheckInput): Subject[] {
 
 /**
  * Whether the machine belongs to this cluster, so that the programs on it are keelson's. The host record on the machine decides. If there is no record, the
- * vault's inventory decides, or the cluster's CA, which a machine has that was joined by hand.
+ * vault's inventory decides. A machine that was joined by hand is recognised by the cluster's CA.
  */
 export function isOurs({ view, id, facts }: Subject): boolean {
   if (facts.record?.is === 'absent') return isKnownMachine(view, id) || trustsOurs(view, id);

@@ -7,7 +7,7 @@ import type { ProductionInput, Verdict } from './types.ts';
 const named = (grants: readonly LiveGrant[]): string =>
   grants.map((grant) => `${subjectText(grant)} (${bindingText(grant)})`).join(', ');
 
-/** Names everybody who has all permissions or can take them, apart from the administrators of cluster.yaml. */
+/** Lists all subjects that have full permissions or can escalate to them, except the administrators in cluster.yaml. */
 export function administrators({ view: { desired }, grants }: ProductionInput): Verdict {
   if (grants === null) return NO_API;
   const others = otherAdministrators(desired, grants);
@@ -22,7 +22,7 @@ export function administrators({ view: { desired }, grants }: ProductionInput): 
     ...(full.length === 0 ? [] : [`others may do everything, too: ${named(full)}`]),
     ...(inEffect.length === 0 ? [] : [`administrators in effect, who can take all permissions: ${named(inEffect)}`]),
   ].join('; ');
-  // Many operators cannot work without the right to create pods in every namespace.
+  // Many Kubernetes operators cannot work without the right to create pods in every namespace.
   if (full.length === 0 && inEffect.every(({ subject }) => subject.kind === 'ServiceAccount'))
     return { is: 'yours', found, next: 'make sure that you trust these programs, and whoever may change them' };
   return {

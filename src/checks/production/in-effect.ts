@@ -18,7 +18,7 @@ import { list, said } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 
-/** Compares a demand that cluster.yaml meets with the running cluster. Returns null when the facts confirm it. */
+/** Checks that a requirement that cluster.yaml meets is also met in the running cluster. Returns null if the facts confirm this. */
 type Doubt = (input: ProductionInput) => Verdict | null;
 
 const APPLY = 'keelson apply';
@@ -31,14 +31,14 @@ const lacks = (what: string, next = APPLY): Verdict => ({
 });
 const unseen = (what: string): Verdict => ({ is: 'unknown', found: `cluster.yaml has it, but ${what}` });
 
-/** Returns the verdict that weighs most: a known lack counts before an unknown one. */
+/** Returns the most serious verdict: `missing` takes precedence over `unknown`. */
 function worst(...verdicts: readonly (Verdict | null)[]): Verdict | null {
   return verdicts.find((one) => one?.is === 'missing') ?? verdicts.find((one) => one !== null) ?? null;
 }
 
 type Known = { [Name in 'files' | 'units' | 'node']: Extract<HostFacts[Name], { is: 'known' }>['value'] };
 
-/** Asks `holds` of each machine. `lack` describes what is wrong on those for which it is false. */
+/** Evaluates `holds` for each machine. `lack` describes the problem of the machines for which it returns false. */
 function onEach(
   { facts }: View,
   hosts: readonly HostId[],
@@ -67,7 +67,7 @@ const ofCluster =
     return cluster === null ? NO_API : doubt(cluster, input);
   };
 
-/** Demands that every API server runs with a flag. `flag` is a regular expression. */
+/** Requires that every API server runs with a flag. `flag` is a regular expression. */
 const runsWith =
   (flag: string, purpose: string): Doubt =>
   ({ view }) => {
@@ -176,7 +176,7 @@ const joinedByKeelson = ofCluster(({ nodes }, { view: { desired } }) => {
   return { is: 'yours', found: `${list(others)} joined without keelson`, next: 'check such machines yourself' };
 });
 
-/** The demands that are judged by cluster.yaml, with the facts that must confirm them. All other demands are judged by facts alone. */
+/** The requirements that are checked against cluster.yaml, each with a check of the running cluster. All others depend on facts alone. */
 const doubts: Readonly<Record<string, Doubt>> = {
   'control-plane.apart': tainted,
   'control-plane.replicated': serversWork,
@@ -196,7 +196,7 @@ const doubts: Readonly<Record<string, Doubt>> = {
   'people.admission': runsWith('admission-control-config-file', 'the admission configuration'),
 };
 
-/** Returns the verdict as it holds for the running cluster. A line in cluster.yaml meets no demand until a fact confirms it. */
+/** Returns the verdict for the running cluster. A setting in cluster.yaml meets a requirement only when a fact confirms that it is in effect. */
 export function inEffect(id: string, verdict: Verdict, input: ProductionInput): Verdict {
   return (verdict.is === 'met' ? doubts[id]?.(input) : null) ?? verdict;
 }

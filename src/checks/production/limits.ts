@@ -20,7 +20,7 @@ export const limitDemands: readonly DemandCheck[] = [
       const wanted = dnsReplicasFor({ nodes: nodes.length, cores });
       const found = `CoreDNS has ${plural(dnsPods, 'pod')} for ${plural(nodes.length, 'node')}`;
       if (dnsPods >= wanted) return { is: 'met', found };
-      // apply leaves a CoreDNS without replicas alone.
+      // apply does not scale up a CoreDNS that has zero replicas.
       const scale = `kubectl -n kube-system scale deployment coredns --replicas=${wanted}`;
       const next = dnsPods === 0 ? scale : 'keelson apply scales it';
       return { is: 'missing', found: `${found}; ${wanted} would be right`, next };
@@ -38,7 +38,7 @@ export const limitDemands: readonly DemandCheck[] = [
   },
 ];
 
-/** Suggests twice today's requests, because a rolling update runs old and new pods side by side. */
+/** Suggests quotas of twice the current resource requests, because a rolling update runs old and new pods side by side. */
 function quotas({ unlimited }: LiveUse): Verdict {
   const [first] = unlimited;
   if (first === undefined) return { is: 'met', found: 'every namespace with pods has a quota' };

@@ -7,11 +7,11 @@ export const ADMISSION = 'admission-control-config-file';
 
 const confines = (level: string | undefined): boolean => level === 'baseline' || level === 'restricted';
 
-/** Names each namespace whose editors can reach a machine, because it admits privileged pods and hostPath volumes. */
+/** Lists the namespaces that admit privileged pods and hostPath volumes, so that their editors can gain access to a node. */
 export function podSecurity({ view: { desired }, use, grants }: ProductionInput): Verdict {
   if (use === null || grants === null) return NO_API;
   const { namespaces = [], controlPlane } = desired.config.spec;
-  // A program with permissions in the whole cluster is a matter for the demand for known administrators.
+  // ServiceAccounts with cluster-wide permissions are skipped here. The requirement about known administrators covers them.
   const editors = ordinaryGrants(desired, grants).filter(
     ({ power, subject, namespace }) =>
       power !== 'less' && (namespace !== undefined || subject.kind !== 'ServiceAccount'),

@@ -14,7 +14,7 @@ export interface Demand {
   part: DemandPart;
   /** The text of the requirement. */
   demand: string;
-  /** The result. `yours` means that keelson can neither check nor meet the requirement, so the user must. `unknown` means that the cluster did not give the fact that `met` needs. */
+  /** The result. `yours`: the user must check and meet the requirement, because keelson cannot. `unknown`: a fact could not be read. */
   is: 'met' | 'missing' | 'yours' | 'unknown';
   /** A description of the actual state, with figures if there are any. */
   found: string;
@@ -29,7 +29,7 @@ export interface ProductionInput {
   view: View;
   /** Usage data of the running cluster; null when no API server answers. */
   use: LiveUse | null;
-  /** The list has each subject with its role. It is null when no API server answers. */
+  /** The subjects of role bindings, each with its role; null when no API server answers. */
   grants: readonly LiveGrant[] | null;
   now: Date;
   /** The steps that `apply` would take now. */

@@ -21,7 +21,7 @@ const hardens: Concerns = (step) =>
   (step.kind === 'node-kubelet-config' && addsLine(step, 'tlsCipherSuites')) ||
   adds('profiling', 'kubelet-certificate-authority')(step);
 
-/** The steps that bring a changed setting of a demand into effect. A kind of step never changes its name. */
+/** For each requirement, the steps that put a changed setting into effect. Step kinds are never renamed. */
 const stepsOf: Readonly<Record<string, Concerns>> = {
   'control-plane.backups': ofKind('backup-schedule'),
   'control-plane.certificates': ofKind('upkeep-schedule'),

@@ -51,7 +51,7 @@ export const workerDemands: readonly DemandCheck[] = [
   },
 ];
 
-/** Returns a function that tells which share of the remaining room the workers' pods ask for when one worker is lost, in percent. */
+/** Returns a function that computes the pods' requests as a percentage of the allocatable resources left after one worker is lost. */
 function loadOf(workers: readonly NodeUse[]): (lost: NodeUse) => Room {
   const total = (of: 'asked' | 'room', name: keyof Room): number =>
     workers.reduce((all, node) => all + node[of][name], 0);
@@ -64,7 +64,7 @@ function loadOf(workers: readonly NodeUse[]): (lost: NodeUse) => Room {
   return (lost) => ({ cpu: cpu(lost), memory: memory(lost) });
 }
 
-/** Judges the loss that hurts most. The node with the most memory need not be the one with the most CPUs. */
+/** Checks the capacity after the worst-case loss of one worker. The node with the most memory need not be the one with the most CPUs. */
 function enough({ nodes }: LiveUse): Verdict {
   const workers = nodes.filter(({ takesPods }) => takesPods);
   const without = loadOf(workers);

@@ -162,7 +162,7 @@ export const authorityEndsFirst: StatusCheck = ({ view: { desired }, now }) => {
   });
 };
 
-/** A new CA needs planning, so its end is reported this long before. */
+/** A CA's expiry is reported this many days in advance, because replacing a CA needs planning. */
 const AHEAD_DAYS = 365;
 
 const BY_KUBELET =

@@ -9,7 +9,7 @@ import { GO_ON, lostData } from './data.ts';
 import { insteadOfApply } from './refused.ts';
 import type { MemberReport, ObservedCluster, StatusCheck, StatusInput } from './types.ts';
 
-/** Whether silent members are reported individually. This requires that the cluster is bootstrapped, and that its members could be queried. */
+/** Whether members that do not answer are reported individually. This requires that the cluster is bootstrapped, and that its members could be queried. */
 function running({ view, cluster }: StatusInput): boolean {
   return cluster.asked && isBootstrapped(view.desired.cluster.phase);
 }

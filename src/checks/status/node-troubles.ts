@@ -17,7 +17,7 @@ export const nodeConditions = ofCluster(({ view }, { nodes }) =>
   }),
 );
 
-/** By default the kubelet evicts pods when less than this share of the images' disk is free, or less than 10 % of its own. */
+/** By default the kubelet evicts pods when less than this share of the image file system is free, or less than 10 % of the node file system. */
 const FREE = 0.15;
 const INODES_FREE = 0.05;
 

@@ -10,7 +10,7 @@ import { ofCluster } from './nodes.ts';
 
 type Tested = readonly (readonly [HostId, PodReach])[];
 
-/** Finds Ready nodes on which no pod starts, whose pods reach no DNS or no other node, or whose kubelet the API server does not reach. */
+/** Finds Ready nodes on which no pod starts, whose pods cannot reach DNS or other nodes, or whose kubelet the API server cannot reach. */
 export const podReach = ofCluster(({ view, reach }) => {
   const tested = [...reach];
   const resolvers = tested.flatMap(([host, { missingResolver: file }]) =>
@@ -20,10 +20,10 @@ export const podReach = ofCluster(({ view, reach }) => {
   return view.desired.config.spec.network.cni.kind === 'none' ? own : [...own, ...networkFindings(view, reach)];
 });
 
-/** Finds the nodes whose pods reach no other node, or no DNS. */
+/** Finds the nodes whose pods cannot reach other nodes or DNS. */
 export function networkFindings(view: View, reach: ReadonlyMap<HostId, PodReach>): readonly Finding[] {
   const cutOff = brokenPaths(view, [...reach]);
-  // The DNS Service leads to pods on other nodes, so a broken path explains its silence.
+  // The DNS Service forwards to pods on other nodes, so broken node-to-node traffic also explains failed DNS lookups.
   return cutOff.length > 0 ? cutOff : silentDns(view, [...reach]);
 }
 
@@ -55,7 +55,7 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
   });
 }
 
-/** A NetworkPolicy can keep a machine from CoreDNS although its pods get through. Other pod networks have further kinds of policy. */
+/** A NetworkPolicy can block a machine's traffic to CoreDNS while allowing that of its pods. Other pod networks have further kinds of policy. */
 function severityIn(view: View, tested: Tested): Finding['severity'] {
   const isFlannel = view.desired.config.spec.network.cni.kind === 'flannel';
   return isFlannel && !tested.some(([, { mayBeFiltered }]) => mayBeFiltered) ? 'error' : 'warning';

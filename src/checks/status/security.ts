@@ -10,7 +10,7 @@ function notListed(what: string): Finding {
   return finding('check.unknown', 'info', message, { action: 'Run keelson status again.' });
 }
 
-/** Finds administrators that cluster.yaml does not know. ServiceAccounts count only in keelson's own bindings, because many operators need such permissions. */
+/** Finds administrators not listed in cluster.yaml. ServiceAccounts count only in keelson's bindings: many Kubernetes operators need full permissions. */
 export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) => {
   if (grants === null) return [notListed('the role bindings')];
   const isListed = grantedBy(desired.rights);
@@ -24,7 +24,7 @@ export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) 
   ];
 };
 
-/** Finds NetworkPolicies that protect nothing. */
+/** Finds NetworkPolicies that are not enforced. */
 export const networkPolicies: StatusCheck = ({ ignoredPolicies = [] }) => {
   if (ignoredPolicies === null) return [notListed('the NetworkPolicies')];
   if (ignoredPolicies.length === 0) return [];

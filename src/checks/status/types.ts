@@ -208,9 +208,9 @@ export interface StatusInput {
   strangers: readonly string[];
   room: ReadonlyMap<HostId, Pick<PreflightFacts, 'disks'>>;
   locks: readonly HeldLock[];
-  /** Objects of the user that wait; null when no API server answers. */
+  /** The user's objects that are pending or still terminating; null when no API server answers. */
   waiting: WaitingObjects | null;
-  /** The reasons why API servers cannot reach the issuer of the company's login. */
+  /** The reasons why API servers cannot reach the OIDC issuer. */
   loginErrors: ReadonlyMap<HostId, string>;
   /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when it did not list them. */
   grants?: readonly LiveGrant[] | null | undefined;

@@ -16,7 +16,7 @@ import type { StatusCheck } from './types.ts';
 export const drift: StatusCheck = (input) => {
   const { view, plan, kubernetes } = input;
   if (!isBootstrapped(view.desired.cluster.phase)) return [];
-  // The steps of an upgrade are no drift: `status.behind` tells about them.
+  // The steps of an upgrade do not count as drift, because `status.behind` reports them.
   const isTold = plan.ok && behind(input).length > 0;
   if (isTold && versionChangeOf(view) !== null) return [];
   const unseen = kubernetes?.made !== false && kubernetes?.asked === false;

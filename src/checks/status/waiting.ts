@@ -8,7 +8,7 @@ const PATIENCE_MS = 120_000;
 /** The number of causes that get a finding of their own. */
 const MOST_CAUSES = 5;
 
-/** Finds objects of the user that will probably wait for ever. They are only warnings, because the cluster itself works. */
+/** Finds user objects that are probably stuck for ever. The findings are only warnings, because the cluster itself works. */
 export const waiting: StatusCheck = ({ waiting: objects, now }) => {
   if (objects === null) return [];
   const late = <T extends Waiting>(all: readonly T[] | null): readonly T[] =>
@@ -73,7 +73,7 @@ interface Cause {
 
 const describe = (name: string): string => `Run kubectl describe namespace ${name}, which shows what is left.`;
 
-/** The namespace controller deletes the content first, so the causes are in the order in which they must be removed. */
+/** Returns why a namespace is stuck. Causes are checked in the order in which they must be fixed: the controller deletes the content first. */
 function causeOf(namespace: WaitingNamespace, dead: readonly DeadApiService[]): Cause {
   const { name, discovery, contentFinalizers, content, finalizers } = namespace;
   if (discovery !== null && dead.length > 0) {

@@ -3,7 +3,7 @@ import { minorsUpTo } from '../../model/kubernetes/minors.ts';
 import { minorOf } from '../../model/version.ts';
 import type { UpgradeCheck } from './types.ts';
 
-/** Passes on the urgent upgrade notes of each minor version on the way. */
+/** Reports the urgent upgrade notes of each minor version that the upgrade passes through, including the target version. */
 export const advice: UpgradeCheck = ({ view, change: { from, to } }) =>
   minorsUpTo(to)
     .filter(({ release }) => view.desired.nodes.length > 0 && minorOf(release) > minorOf(from))

@@ -6,7 +6,7 @@ import type { UpgradeCheck } from './types.ts';
 
 const DAY_MS = 86_400_000;
 
-/** Finds certificates that have expired, or may expire during the upgrade. They stop no upgrade, because `apply` renews them first. */
+/** Finds certificates that have expired, or may expire during the upgrade. They do not block the upgrade, because `apply` renews them first. */
 export const certificates: UpgradeCheck = ({ view, facts, now }) => {
   const ending = certificatesOf(view, now, facts.certificates).filter(
     ({ notAfter }) => Date.parse(notAfter) - now < DAY_MS,

@@ -2,7 +2,7 @@ import { hasBegun, isDrained } from '../../state/upgrade.ts';
 import { drainFindings } from '../drain/index.ts';
 import type { UpgradeCheck } from './types.ts';
 
-/** Checks the drains of the nodes whose kubelet gets another minor version. */
+/** Checks the drains of the nodes whose kubelet is upgraded to another minor version. */
 export const drains: UpgradeCheck = ({ view, change, facts: { workloads } }) => {
   if (workloads === 'not-asked') return [];
   const drained = view.desired.nodes.filter(({ host }) => isDrained(view, host, change.to));

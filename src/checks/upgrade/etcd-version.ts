@@ -43,12 +43,12 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
   return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];
 };
 
-/** Finds members whose log would crash the new etcd. They do not block an upgrade that has begun, or the apply after a restore: these may have to start API servers. */
+/** Finds members whose log would crash the new etcd. This does not block a resumed upgrade or the apply after a restore, which may start API servers. */
 export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
   const severity = mustGoOn(view, change) ? 'warning' : 'error';
   const wanted = configuredEtcd(view);
   return facts.replaying.flatMap((host) => {
-    // A member that cannot become this version anyway needs another one first.
+    // Skips a member that cannot be upgraded directly to this version, because it needs an intermediate version first.
     if (etcdObstacle(view, host, wanted, etcdStop(view)) !== null) return [];
     const obstacle = replayObstacle(view, host, wanted);
     return obstacle === null
@@ -58,13 +58,13 @@ export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
 };
 
 /**
- * Finds members that join or leave, while others have not reached the stop before etcd's next minor version. A new member
- * has that next version at once, and a leaving one never gets the stop.
+ * Finds members that join or leave while others still need the patch version (`stop`) required before etcd's next minor version. A new member
+ * would start with that next minor version, and a leaving member would never be upgraded to `stop`.
  */
 function changesTooEarly(view: View, stop: string, from: string): readonly Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
   const isExternal = view.desired.config.spec.etcd.topology === 'external';
-  // Control planes that replace no lost one join only after the upgrade.
+  // New control planes join only after the upgrade, unless they replace a lost one.
   const joining = isExternal
     ? hosts.filter((on) => isToJoin(view, on) || lossOf(view, on) !== null)
     : replacements(view);

@@ -47,7 +47,7 @@ export function mustGoOn(view: View, change: VersionChange): boolean {
   return hasBegun(view, change) || restoredOn(view) !== undefined;
 }
 
-/** Finds working control planes that keelson does not know. They would keep their version, and kubelets would pass them. */
+/** Finds working control planes that keelson does not know. They would not be upgraded, so kubelets would become newer than their API servers. */
 function unlisted(view: View, severity: Finding['severity']): readonly Finding[] {
   const { nodes, leaving, away } = view.desired;
   const known = new Set<string>([
@@ -69,7 +69,7 @@ function unlisted(view: View, severity: Finding['severity']): readonly Finding[]
     );
 }
 
-/** Finds nodes that take no new pods, and may lose their new images. The finding is an error for a control plane, also in an upgrade that has begun. */
+/** Finds nodes under resource pressure: they accept no new pods, and may lose new images. On a control plane this is an error, even in a resumed upgrade. */
 function underPressure(view: View): readonly Finding[] {
   return view.desired.nodes.flatMap(({ host, name, role }) => {
     const { pressures = [] } = nodeFactOf(view, name) ?? {};

@@ -10,8 +10,8 @@ import { list } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
- * Warns about nodes whose kubelet lacks values of its patches: the patch has changed since the join, or an upgrade by an
- * older keelson has dropped it. An upgrade does not apply them, because a kubelet with another `cpuManagerPolicy`, for
+ * Warns about nodes whose kubelet configuration does not match its patches: the patch has changed since the join, or an upgrade by an
+ * older keelson has dropped it. An upgrade does not apply the patches, because a kubelet with another `cpuManagerPolicy`, for
  * example, does not start.
  */
 export const kubeletPatches: UpgradeCheck = ({ view }) => {

@@ -28,7 +28,7 @@ interface Place {
 export const settings: UpgradeCheck = (input) =>
   refusedIn([...configPlaces(input.view), ...configMaps(input.view), ...machinePlaces(input)], input.change.to);
 
-/** Finds such settings in cluster.yaml and its patches, for the version that cluster.yaml names. */
+/** Finds settings in cluster.yaml and its patches that would stop a component of the configured Kubernetes version from starting. */
 export function refusedInConfig(view: View): readonly Finding[] {
   return refusedIn(configPlaces(view), view.desired.config.spec.kubernetesVersion);
 }
@@ -57,9 +57,9 @@ function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): 
     );
 }
 
-/** Finds feature gates that have another value than the one to which the new version has locked them. */
+/** Finds feature gates that are set to a different value from the one to which the new version locks them. */
 function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
-  // A program that emulates an older version also has the gates of that version.
+  // A component that emulates an older version also has the gates of that version.
   if (!kinds.includes('gate') || text.includes('--emulated-version')) return [];
   return lockedIn(to)
     .filter(({ name, value }) => new RegExp(`\\b${name}["']?\\s*[=:]\\s*["']?${!value}`, 'i').test(text))

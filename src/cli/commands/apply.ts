@@ -46,7 +46,7 @@ function answersOf(session: Session, { kind, name }: Target): Asks {
   };
 }
 
-/** Returns the question for each machine that leaves. With `--yes` nobody is asked, and `--remove` confirms the removals instead. */
+/** Returns the confirmation prompt for each machine that is removed. With `--yes` there is no prompt, and `--remove` confirms the removals instead. */
 export function namesTyped(session: Session): Pick<Asks, 'name'> {
   return session.options.yes ? {} : { name: (host) => typeName(session, host) };
 }

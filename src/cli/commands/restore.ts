@@ -58,7 +58,7 @@ export const restore: Handler = async (session, [named], options) => {
   return report === null ? 1 : 0;
 };
 
-/** Returns the local file of a backup, which may have to come from the targets first. A user who is asked later only gets a warning about unreadable targets. */
+/** Returns a backup's local file, downloading it from the targets if needed. If the user confirms later, unreadable targets cause only a warning. */
 async function localFile(session: Session, open: TargetOptions, named: string, isAsked: boolean): Promise<string> {
   const { backupToRestore } = await import('../../operations/backup/targets.ts');
   const fetching = backupToRestore(open, named, session.interruption.cancel, isAsked ? tellDoubt(session) : undefined);
@@ -67,7 +67,7 @@ async function localFile(session: Session, open: TargetOptions, named: string, i
   return file;
 }
 
-/** Takes a missing cluster.yaml and a missing vault from the backup. Returns whether the vault has come from there. */
+/** Extracts cluster.yaml and the vault from the backup if they are missing. Returns whether the vault was extracted. */
 async function unpack(session: Session, open: TargetOptions, file: string): Promise<boolean> {
   if (!existsSync(file)) return false;
   const { unpackBackup } = await import('../../operations/backup/unpack.ts');
@@ -79,7 +79,7 @@ async function unpack(session: Session, open: TargetOptions, file: string): Prom
 }
 
 /**
- * Asks for the host keys of new machines, because the vault has those of the lost ones. `--yes` never stands for that.
+ * Asks the user to trust the host keys of new machines, because the vault has only the keys of the lost machines. `--yes` never answers this question.
  * Unless the vault has just come from the backup, asks only if no machine answers with its recorded key.
  */
 async function trustMachines(session: Session, open: TargetOptions, isUnpacked: boolean): Promise<void> {

@@ -7,7 +7,7 @@ export interface Progress {
   readonly note: (text: string) => void;
   /** Shows a message that explains how the run will stop after a signal. */
   readonly stopping: (text: string) => void;
-  /** Frees the terminal while `work` asks a question. Only a display that redraws itself has this. */
+  /** Frees the terminal while `work` asks a question. Only a display that redraws itself has this function. */
   readonly aside?: <T>(work: () => Promise<T>) => Promise<T>;
   /** Restores the terminal. May be called more than once. */
   readonly close: () => void;

@@ -2,7 +2,7 @@ import { type Fields, isMap } from '../../model/fields.ts';
 import { parseEndpoint } from './address.ts';
 import type { KubeManifest } from './kube-manifests.ts';
 
-/** The ways to tell Cilium's agent where the API server is, other than by the Service `kubernetes`. */
+/** The settings that give Cilium's agent the API server's address, so that it does not need the Service `kubernetes`. */
 const OWN_ADDRESS = /KUBERNETES_SERVICE_HOST|"envFrom"|k8s-(?:api-server(?:-urls)?|kubeconfig-path)(?:=|"[:,]")[^"]/;
 
 /**

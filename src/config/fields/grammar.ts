@@ -503,7 +503,7 @@ function refuseFields(
     const action = reserved.get(name);
     const problem = problemOf(name, value);
     if (action !== undefined) refuse(ctx, 'config.reserved-field', 'cannot be set here', action, [name]);
-    // A rule reports unknown fields, because it depends on the version whether they are wrong.
+    // Unknown fields are reported by a separate rule, because their validity depends on the Kubernetes version.
     else if (problem?.code === 'config.invalid-value')
       refuse(ctx, problem.code, problem.wrong, problem.action, [name, ...problem.within]);
   }

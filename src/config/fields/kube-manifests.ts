@@ -78,7 +78,7 @@ interface Parsed {
   where: (offset: number) => string;
 }
 
-/** A file with a real mistake gets the messages of the strict reading, which point at an unclosed quote or bracket. */
+/** Parses the file, tolerating indentation as kubectl does. If that fails too, returns the strict parser's errors, which point at the real mistake. */
 function parsed(text: string, file: string): Parsed {
   const isWhole = ({ documents }: Parsed): boolean => documents.every(({ errors }) => errors.length === 0);
   const strict = parsedStrictly(text, file);
@@ -128,7 +128,7 @@ function problemsIn(document: Document.Parsed): YamlProblem[] {
   return isMap(contents) ? repeatedFields(contents) : [{ offset: offsetOf(contents), text: 'is not an object' }];
 }
 
-/** Of two equal keys the last one counts, as in kubectl. Only an object's own fields are refused, because kubectl silently loses an object there. */
+/** Finds duplicate top-level keys, with which kubectl would silently lose an object. For nested duplicates the last key wins, as in kubectl. */
 function repeatedFields({ items }: YAMLMap): YamlProblem[] {
   const text = 'has a field twice; if another object begins here, put a line --- before it';
   return [...Map.groupBy(items, ({ key }) => String(key))]
@@ -180,7 +180,7 @@ function partOf(document: Document.Parsed, node: YAMLMap): Part {
   return { node: checked, value, offset: offsetOf(node), title };
 }
 
-/** Returns a copy of a map for the checks, which has only the last of equal keys on its first levels. `get` would find the first one. */
+/** Returns a copy of a map in which only the last of any duplicate keys remains, down to `levels` levels. Otherwise `get` would find the first. */
 function withLastKeys(node: YAMLMap, levels: number): YAMLMap {
   const last = new Map(node.items.map((pair) => [String(pair.key), pair]));
   const items = [...last.values()].map(

@@ -3,7 +3,7 @@ import { parseVersion } from '../../model/version.ts';
 
 /**
  * Returns why keelson cannot create a cluster of this Kubernetes version; null when it can, or when the text is no version.
- * `ahead` is the number of minor versions that it may be newer than those that keelson knows.
+ * `ahead` is the number of minor versions by which the version may exceed the newest one that keelson knows.
  */
 export function unsupportedVersion(version: string, ahead = 0): string | null {
   const { major = 1, minor = NEWEST_MINOR } = parseVersion(version) ?? {};

@@ -7,7 +7,7 @@ import type { Path } from '../yaml/path.ts';
 import { textsOf } from './settings.ts';
 import type { KubeletProblem } from './values.ts';
 
-/** A rule gets the fields that are set. Its result counts only if all fields that it has read are known, and right by themselves. */
+/** A rule receives the fields that are set. Its result counts only if every field that it read is known and is valid on its own. */
 type Rule = (fields: Fields) => readonly KubeletProblem[];
 
 function when(isWrong: boolean, path: Path, message: string, action: string): readonly KubeletProblem[] {
@@ -158,7 +158,7 @@ const memoryManager: Rule = (fields) => {
   );
 };
 
-/** Returns the bytes that pods cannot have; null if they depend on the machine. */
+/** Returns the memory that is not allocatable to pods, in bytes; null if it depends on the machine. */
 function unallocatableMemory({
   kubeReserved,
   systemReserved,

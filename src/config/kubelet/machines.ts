@@ -5,8 +5,8 @@ import type { ClusterConfig } from '../schema.ts';
 export type PatchesByHost = Readonly<Record<string, readonly PatchFile[]>>;
 
 /**
- * Asks `find` about the kubelet of each machine, and returns each different answer once. `on` names the machines of an answer, such as ` (on etcd-0 and 2
- * more)`, and is empty if it concerns all. A machine of an external etcd has no patches, so spec.kubelet alone must suit its kubelet.
+ * Calls `find` for each machine's kubelet, and returns each distinct result once. `on` names the machines with that result, such as ` (on etcd-0 and 2
+ * more)`, and is empty if all machines have it. An external etcd machine has no patches, so spec.kubelet alone must be valid for its kubelet.
  */
 export function ofEachKubelet<T>(
   { spec }: ClusterConfig,

@@ -25,7 +25,7 @@ export function patchFieldProblems(file: PatchFile, version: string): readonly (
   );
 }
 
-/** Finds the settings with which the kubelet of a machine with these patches exits. A version that keelson does not know may have other rules. */
+/** Finds settings that would make the kubelet exit, given a machine's patches. A version that keelson does not know may have other rules. */
 export function kubeletProblems({ spec }: ClusterConfig, patches: readonly PatchFile[]): readonly PlacedProblem[] {
   if (isUnknown(spec.kubernetesVersion)) return [];
   const settings = kubeletSettings(spec.kubelet, patches);

@@ -8,7 +8,7 @@ export interface KubeletEdit {
   file: string;
   fields: Fields;
   lineOf: (path: Path) => number;
-  /** Top-level fields that change in a way that keelson does not follow, such as an item of a list. `*` stands for all. */
+  /** Top-level fields whose changes keelson cannot track, such as a change to one list item. `*` means all fields. */
   unfollowed: readonly string[];
 }
 

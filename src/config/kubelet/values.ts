@@ -1,4 +1,4 @@
-// The kubelet's rules for single fields. A value is refused only if no supported version takes it, on any machine. Source, in Kubernetes:
+// The kubelet's rules for single fields. A value is refused only if no supported version accepts it on any machine. Source, in Kubernetes:
 // pkg/kubelet/apis/config/validation, pkg/kubelet/eviction/helpers.go, pkg/kubelet/cm and cmd/kubelet/app/server.go.
 
 import { isMap } from '../../model/fields.ts';
@@ -14,7 +14,7 @@ export interface KubeletProblem {
   action: string;
 }
 
-/** A rule gets a value of the field's type. The paths of its problems begin inside the value. */
+/** A rule receives a value that has the field's type. The paths of its problems are relative to that value. */
 type Rule = (value: unknown) => readonly KubeletProblem[];
 
 function must(holds: (value: unknown) => boolean, wrong: string, action: string): Rule {
@@ -123,7 +123,7 @@ function isCpuList(value: unknown): boolean {
     });
 }
 
-/** Whether the kubelet can convert the size to an integer. It cannot with a fraction before a binary unit, even if the result is whole. */
+/** Whether the kubelet can convert the size to an integer. It cannot convert a fraction with a binary unit, even if the result is a whole number. */
 function isLogSize(value: unknown): boolean {
   return quantityValue(String(value)) !== null && !/\.\d+[KMGTPE]i$/.test(String(value));
 }

@@ -5,7 +5,7 @@ import type { ConfigRule } from './types.ts';
 
 const roles = ['admins', 'editors', 'viewers'] as const;
 
-/** Matches the API server's flags with which users configure a login of their own. */
+/** Matches the API server's flags with which users configure their own OIDC authentication. */
 export const OWN_LOGIN = /^(?:oidc-issuer-url|authentication-.*config.*)$/;
 
 /**

@@ -29,7 +29,7 @@ export const metricsAddresses: ConfigRule = ({ spec }) => {
     : [...flags, { code, path: ['spec', 'kubeProxy', field], message: message(field), action }];
 };
 
-/** Checks that a Kubernetes cluster names its readers, and that an etcd without Kubernetes names none. */
+/** Checks that `spec.monitoring.readers` is set for a Kubernetes cluster, and is not set for an etcd without Kubernetes. */
 export const metricsReaders: ConfigRule = (draft) => {
   const { monitoring, hosts = [] } = draft.spec ?? {};
   if (monitoring === undefined || hosts.some((host) => host?.roles?.[0] === undefined)) return [];

@@ -12,7 +12,7 @@ const sections = [
 
 type Sections = Readonly<Partial<Record<'kubelet' | 'kubeProxy', Readonly<Record<string, unknown>> | undefined>>>;
 
-/** Finds the fields of `spec.kubelet` and `spec.kubeProxy` that no version has of those that keelson knows. */
+/** Finds the fields of `spec.kubelet` and `spec.kubeProxy` that exist in none of the Kubernetes versions that keelson knows. */
 export function unknownFields(spec: Sections): readonly FieldProblem[] {
   return sections.flatMap(({ name: section, problemOf }) =>
     Object.entries(spec[section] ?? {}).flatMap(([name, value]): FieldProblem[] => {

@@ -5,7 +5,7 @@ import type { FieldProblem } from '../yaml/issues.ts';
 
 type PlannedRule = (config: ClusterConfig, patches: PatchesByHost) => readonly FieldProblem[];
 
-/** Refuses values of spec.kubelet with which a kubelet exits. Values that a patch sets are reported with their patch. */
+/** Refuses values of spec.kubelet that would make a kubelet exit. Values that a patch sets are reported with their patch. */
 const kubeletValues: PlannedRule = (config, patches) =>
   ofEachKubelet(config, patches, (own) => kubeletProblems(config, own).filter(({ patch }) => patch === undefined)).map(
     ({ found: { path, message, action }, on }) => ({
@@ -46,6 +46,6 @@ const proxyProfiling: PlannedRule = ({ spec }) => {
 
 /**
  * Rules that stop `validate`, `render`, `plan` and `apply`, but not the reading of cluster.yaml. So `status` and `restore` still work for a cluster that has
- * such a setting. They get the whole configuration, with its defaults and its patches.
+ * such a setting. The rules receive the whole configuration, with its defaults and its patches.
  */
 export const plannedRules: readonly PlannedRule[] = [kubeletValues, kubeVipVersion, proxyProfiling];

@@ -2,7 +2,7 @@ import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { supportedVersions, unsupportedVersion } from '../fields/kubernetes-policy.ts';
 import type { ConfigRule } from './types.ts';
 
-/** Refuses a version of Kubernetes that keelson does not know. With a reason, it accepts one minor version more. */
+/** Refuses a version of Kubernetes that keelson does not know. With `spec.allowUntestedVersion`, the next minor version is accepted too. */
 export const supportedVersion: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion = '' } = spec;
   const why = unsupportedVersion(kubernetesVersion, 'allowUntestedVersion' in spec ? 1 : 0);

@@ -1,7 +1,7 @@
 import { CST, Lexer } from 'yaml';
 
 /**
- * Indents the further lines of each flow collection and quoted text. YAML 1.2 demands that they are indented, but kubectl's parser does not. Values and line
+ * Indents the continuation lines of flow collections and quoted strings. YAML 1.2 requires this, but kubectl's parser does not. Values and line
  * numbers stay the same.
  */
 export function withFlowIndented(text: string): string {

@@ -60,7 +60,7 @@ export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolea
   return hasOtherSigner(config, secrets, [peerCertificate, clientCertificate]);
 }
 
-/** Whether keelson's CA in cert-manager has got another key since it issued the certificate that prepares a change to this issuer. */
+/** Whether the key of keelson's CA in cert-manager has changed since that CA issued `otherCertificate`, which prepares the switch to this issuer. */
 export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
   return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);
 }

@@ -37,7 +37,7 @@ export function formAfter(config: EtcdClusterConfig, { set, pods, secrets, isHel
   if (isHeld || !isSettled) return now;
   const isOwn = wanted.issuers.includes(`Issuer/${namesOf(config).ca.name}`);
   const [present = '', other] = now.issuers;
-  // The members have loaded a CA that cert-manager has replaced since, and would refuse the next certificates. So the change of issuer or CA begins anew.
+  // Members have loaded a CA that cert-manager has since replaced, and would reject the next certificates. So the change of issuer or CA starts again.
   if (isOwn && !isLate && other === wanted.issuers[0] && isOtherOutdated(config, secrets))
     return { ...now, issuers: [present] };
   return nextForm(now, wanted, isOwn && (isLate || isCaNew(config, secrets)));

@@ -10,7 +10,7 @@ import { etcdSetObjects } from '../render/index.ts';
 import { isOurs, labelledAs, namesOf } from '../render/names.ts';
 import type { TlsForm } from '../render/tls-form.ts';
 
-/** One object in its present state (`live`), and as the API server would store it after the change (`would`). */
+/** One object in its current state (`live`), and as the API server would store it after the change (`would`). */
 export type ObjectFact =
   | {
       is: 'known';

@@ -13,13 +13,13 @@ import type { OldTrust } from './trust.ts';
 export interface PortFact {
   pod: string;
   port: number;
-  /** Whether the port accepts a certificate of the CA that does not sign. */
+  /** Whether the port accepts a certificate from the rotation's non-signing CA. */
   acceptsOther: Reply<boolean>;
   /** The port's own certificate. It is read only in the pass that replaces it. */
   shown?: Reply<{ pem: string }>;
 }
 
-/** A rotation of the CA in the vault, and how far the members have followed it. */
+/** A rotation of the CA in the vault, and the members' progress in that rotation. */
 export interface SetRotation extends Rotation {
   ports: readonly PortFact[];
 }

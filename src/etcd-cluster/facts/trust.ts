@@ -51,7 +51,7 @@ export async function readOldTrust(
   const read = pods.map(async (pod): Promise<OldTrust[]> => {
     const { name } = pod.metadata;
     const start = startOf(pod);
-    // While the issuer changes, members load a bundle of CAs, so a late start does not show that they trust the present one.
+    // While the issuer changes, members load a bundle of CAs, so a recent start does not prove that they trust the current CA.
     const isFresh = other === undefined ? start > Math.max(issuedAt, renewedAt) : !Number.isFinite(start);
     if (isFresh) return [];
     const endpoint = memberEndpoint(config, name);

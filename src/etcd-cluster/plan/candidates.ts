@@ -15,7 +15,7 @@ export interface Candidate {
   why: string;
   /** Whether the step may run in parallel with the steps before it. Otherwise it waits for all of them. */
   beside?: true;
-  /** The view as the steps before it will leave it. By default the step is judged by the present view. */
+  /** The view as it will be after the earlier steps. By default the step is checked against the current view. */
   view?: SetView;
 }
 

@@ -84,7 +84,7 @@ function objectSteps(view: SetView): Candidate[] {
     ...ownLeaves(view).map(issued),
     trust,
     { step: setBegunAnew, params: {}, why: 'the bootstrap has failed, and etcd.yaml was changed since' },
-    // A failed bootstrap loses its StatefulSet in the step before, even if the StatefulSet already has the new settings.
+    // After a failed bootstrap the previous step deletes the StatefulSet, even if it already has the new settings.
     { ...object(set, 'it makes the members'), view: failedBootstrap(view) === null ? view : withoutSet(view) },
   ];
 }
@@ -103,7 +103,7 @@ function memberSteps(view: SetView): Candidate[] {
   return [
     // Members that have lost their data come first, because no other member may be stopped until they have the data again.
     ...pods.slice(0, standing).map(joins),
-    // A learner that needs other volumes has got no vote above. It is not ready until it has moved, and all other changes wait for that.
+    // A learner that needs new volumes was not promoted above. It is not ready until it has moved to them, and all other changes wait for that.
     ...learners.map(moves),
     ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
     ...setFacts(view).storage.map(({ claim }) => ({

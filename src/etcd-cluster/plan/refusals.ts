@@ -103,7 +103,7 @@ const version: Refusal = (view) => {
   ];
 };
 
-/** Refuses a copy of the vault that has missed a pass of a rotation. keelson would write the CAs of an earlier pass into the Secrets. */
+/** Refuses an outdated copy of the vault, which has missed a pass of a rotation. Otherwise keelson would write an earlier pass's CAs into the Secrets. */
 export const oldVault: Refusal = (view) => {
   const { ca, sealed, rotation, secrets } = setFacts(view);
   if (ca === null || sealed !== null) return [];
@@ -119,7 +119,7 @@ export const oldVault: Refusal = (view) => {
   return [finding('safety.vault-old', 'error', message, { action: 'Take the newest copy of the vault directory.' })];
 };
 
-/** Refuses to leave keelson's CA in the middle of its rotation, when members may not trust the same CAs. */
+/** Refuses to switch from keelson's CA to another issuer during a CA rotation, because members may not all trust the same CAs. */
 const rotating: Refusal = (view) => {
   if (setFacts(view).rotation === null || wantedForm(view.desired.config).issuers.includes(KEELSON)) return [];
   const action = 'Take back the change of spec.tls, and run keelson rotate etcd-ca to its end.';

@@ -67,7 +67,7 @@ function unfit(view: SetView, { etcdVersion }: BackupToRestore): readonly Findin
   return [finding('set.volumes-gone', 'error', 'there are no members to which the data could be restored', { action })];
 }
 
-/** Refuses when the members may not start again. The controller gives the StatefulSet's latest settings to all members that a restore starts. */
+/** Refuses a restore if the members might fail to start afterwards. All restored members get the StatefulSet's latest settings. */
 function mayNotStart(view: SetView): readonly Finding[] {
   const doubt = doubtAboutSettings(view);
   if (doubt === null) return [];

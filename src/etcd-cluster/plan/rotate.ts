@@ -75,7 +75,7 @@ function viewAt(view: SetView, to: RotationState): SetView {
   return { ...view, facts: { kube: { ...kube, value } } };
 }
 
-/** Refuses while `apply` has work to do on the members, and refuses to begin while a member is down. */
+/** Refuses while `apply` has work to do on the members, and refuses to begin a rotation while a member is down. */
 function pending(view: SetView): readonly Finding[] {
   const { config, founded, standing, tls } = view.desired;
   const { pods, trust, rotation } = setFacts(view);

@@ -36,7 +36,7 @@ export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] 
  */
 export function replacedLeaves(view: SetView): readonly SetLeaf[] {
   const { others, pods } = setFacts(view);
-  // A certificate from cert-manager is no fault before any member exists, or during a change of issuer.
+  // A certificate from cert-manager is not a problem before any member exists, or during a change of issuer.
   if (pods.length === 0 || view.desired.tls.issuers.length > 1) return [];
   const managed = others.map(keyOf);
   return ownLeaves(view).filter(
@@ -62,13 +62,13 @@ export function isTrustCut(view: SetView): boolean {
   return setFacts(view).oldTrust.some(({ refuses }) => refuses.length > 0);
 }
 
-/** Whether the members use keelson's CA in cert-manager, and that CA has got another key since it issued their certificates. */
+/** Whether the members use keelson's CA in cert-manager, and that CA has changed its key since it issued their certificates. */
 export function haveFormerCa(view: SetView): boolean {
   const { config, tls } = view.desired;
   return tls.issuers[0] === `Issuer/${namesOf(config).ca.name}` && isCaNew(config, setFacts(view).secrets);
 }
 
-/** Returns the certificates that the old CA has issued, while members trust both CAs. None if the issuer has got a third CA, which no member trusts. */
+/** Returns the certificates that the old CA has issued, while members trust both CAs. Returns none if the issuer now has a third, untrusted CA. */
 export function outdatedLeaves(view: SetView): readonly SetLeaf[] {
   const { config, tls } = view.desired;
   const { secrets } = setFacts(view);

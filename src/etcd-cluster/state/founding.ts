@@ -21,14 +21,14 @@ function haveAllStarted(view: SetView): boolean {
   return members?.every(({ clientUrls }) => clientUrls.length > 0) ?? (pods.length === replicas && pods.every(isReady));
 }
 
-/** Whether the bootstrap has made an etcd that is changed like any other. An etcd with a quorum may have clients, so it is never stopped to begin anew. */
+/** Whether etcd has reached a quorum, or all members have started. Such an etcd may have clients, so it is never stopped to repeat the bootstrap. */
 function hasBegun(view: SetView): boolean {
   return setFacts(view).members !== null || haveAllStarted(view);
 }
 
 /**
- * Whether the bootstrap is marked as complete before all other steps. A member that has never started cannot start afterwards, and is replaced. So the mark
- * waits for such a member, unless its node is gone or etcd.yaml has changed.
+ * Whether to mark the bootstrap as complete before all other steps. After that, a member that has never started cannot start, and is replaced. So keelson
+ * waits for such a member first, unless its node is gone or etcd.yaml has changed.
  */
 export function foundingEndsNow(view: SetView): boolean {
   if (view.desired.founded || !hasBegun(view)) return false;
@@ -66,7 +66,7 @@ export function failedBootstrap(view: SetView): FailedBootstrap | null {
   return { empty: others && neverServed ? emptyOf(claims) : unbound, mayHoldData: others && !neverServed };
 }
 
-/** Whether the number of members, their peer URLs or the place of their log have changed in etcd.yaml since the bootstrap began. */
+/** Whether the number of members, their peer URLs or the location of their write-ahead log have changed in etcd.yaml since the bootstrap began. */
 function wantsOthers(view: SetView): boolean {
   const { config } = view.desired;
   const fact = objectFact(view, `ConfigMap ${namesOf(config).bootstrap}`);

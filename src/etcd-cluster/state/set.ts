@@ -55,7 +55,7 @@ export function leftByRestore(view: SetView): 'whole' | 'half' | null {
   return statefulSetIn(view).live?.metadata.annotations?.[RESTORING] === undefined ? null : 'half';
 }
 
-/** Whether voting members are kept from running: the StatefulSet has too few replicas, or a restore was interrupted before it changed any data. */
+/** Whether voting members are prevented from running: the StatefulSet has too few replicas, or a restore was interrupted before it changed any data. */
 export function areTakenAway(view: SetView): boolean {
   const { live } = statefulSetIn(view);
   const { founded, standing } = view.desired;
@@ -125,7 +125,7 @@ export function isMadeAnew(view: SetView): boolean {
   return fact?.is === 'known' && fact.anew === true;
 }
 
-/** Returns why a member needs other volumes; null when it can keep its present ones. */
+/** Returns why a member needs other volumes; null when it can keep its current ones. */
 export function movesBecause(view: SetView, name: string): string | null {
   const gaps = setFacts(view).storage.filter(({ pod, grows }) => pod === name && !grows);
   return gaps.length === 0 ? null : gaps.map(({ what }) => what).join('; ');

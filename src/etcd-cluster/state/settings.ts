@@ -33,11 +33,11 @@ export function stoppedByOldSettings(view: SetView): readonly string[] {
   return old.filter((name) => lossOf(view, name) === null && !isRolled(name) && mayStartAnew(view, podIn(view, name)));
 }
 
-/** Whether other settings may let a pod's member start. A member that only waits for its node is left alone, because its settings are known to work. */
+/** Whether new settings might let the pod's member start. A member that only waits for its node is left alone, because its settings are known to work. */
 function mayStartAnew(view: SetView, pod: KubeObject | undefined): boolean {
   if (pod === undefined || isReady(pod)) return false;
   const ready = setFacts(view).pods.filter(isReady);
-  // Only a quorum can give a member another peer URL.
+  // Changing a member's peer URL requires a quorum.
   if (ready.length === 0 && (formOfPod(pod).peers === 'tls') !== (view.desired.tls.peers === 'tls')) return false;
   const member = memberOf(view, pod.metadata.name);
   const hasNeverStarted = member?.isLearner === false && member.clientUrls.length === 0 && !isRunning(pod);
@@ -45,7 +45,7 @@ function mayStartAnew(view: SetView, pod: KubeObject | undefined): boolean {
   return lacksImage(pod) || hasNeverStarted || (isCrashing(pod) && !isProven);
 }
 
-/** Whether a member looks for its log in the same place with the settings of etcd.yaml. Otherwise it would seem to have lost its data. */
+/** Whether the settings in etcd.yaml keep the member's write-ahead log in the same place. Otherwise the member would seem to have lost its data. */
 export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
   const { containers = [] } = (spec ?? {}) as {
     containers?: readonly { volumeMounts?: readonly { name: string }[] }[];
@@ -55,7 +55,7 @@ export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
 }
 
 /**
- * Returns why the StatefulSet's latest settings may keep members from starting, while a rolling update is unfinished; null without such a doubt. Without a
+ * Returns why the StatefulSet's latest settings may stop members from starting during an unfinished rolling update; otherwise null. Without a
  * quorum only a missing image counts, because then members may have stopped for any reason.
  */
 export function doubtAboutSettings(view: SetView): string | null {

@@ -94,7 +94,7 @@ function otherVault(view: SetView): Finding | null {
   return refusal('vault.conflict', 'backups are encrypted to the identity of another vault than the one that is here');
 }
 
-/** Whether the present CronJob already has the configured targets. */
+/** Whether the existing CronJob already has the configured targets. */
 function hasSameTargets(view: SetView): boolean {
   const { secret = null } = setFacts(view).backup ?? {};
   const { settings = '' } = secret?.files ?? {};

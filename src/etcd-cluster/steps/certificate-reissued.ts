@@ -14,7 +14,7 @@ interface Condition {
   observedGeneration?: number;
 }
 
-/** Makes cert-manager issue a certificate again, with the issuer's present CA. Members already trust both CAs, and load the certificate without a restart. */
+/** Makes cert-manager issue a certificate again, with the issuer's current CA. Members already trust both CAs, and load the certificate without a restart. */
 export const setCertificateReissued = defineStep<{ certificate: string }, { certificate: string }, SetView>({
   kind: 'set-certificate-reissued',
   risk: 'safe',

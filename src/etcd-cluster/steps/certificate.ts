@@ -99,7 +99,7 @@ function isOfOthers(view: SetView, { name, secret }: SetLeaf): boolean {
   return pods.length > 0 && !isChange && known !== null && ca !== null && known !== publicKeySha256(ca);
 }
 
-/** Whether members begin a change to keelson's CA. A Secret that exists then is left from an earlier change, and shows no lost vault. */
+/** Whether members are starting to switch to keelson's CA. An existing Secret is then a leftover of an earlier switch, not a sign of a lost vault. */
 function isFirstUse(view: SetView): boolean {
   const { pods } = setFacts(view);
   const isUnknown = pods.length > 0 && pods.every((pod) => !formOfPod(pod).issuers.includes(KEELSON));

@@ -59,7 +59,7 @@ async function restart(world: World, view: SetView, on: HostId, pod: string): Pr
   await removeObject(world, on, { apiVersion: 'v1', kind: 'Pod', metadata: { name: pod, namespace } });
 }
 
-/** Gives a learner its vote. First ends its permission to start without data, so that it can never vote with an empty volume. */
+/** Promotes a learner to a voter. First revokes its permission to start without data, so that it can never vote with an empty volume. */
 export async function promote(
   world: World,
   view: SetView,

@@ -26,7 +26,7 @@ import { makeAnew } from './object.ts';
 import { removeObject } from './writes.ts';
 
 /**
- * Gives the new settings to stopped members that a rolling update would never reach. `pods` lists them, separated by commas. The step stops no member that serves.
+ * Gives the new settings to stopped members that a rolling update would never reach. `pods` is a comma-separated list. No serving member is stopped.
  *
  * A lower partition would also restart the members above these. So the StatefulSet is created again: the controller then forgets the old settings, and creates
  * every missing pod with the new ones.
@@ -70,7 +70,7 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
   },
 });
 
-/** Returns the pods that still have old settings, and are not ready. A crashing container runs for moments, so its state is not asked again. */
+/** Returns the pods that still have old settings and are not ready. The container's state is ignored, because a crash-looping one runs briefly. */
 function outdatedAmong(pods: string, view: SetView): KubeObject[] {
   const outdated = pods.split(',').filter((pod) => !isCurrent(view, pod));
   return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));
@@ -84,7 +84,7 @@ function needsLaterPlan(view: SetView, pod: string): boolean {
   return withData.length < quorumOf(standing) && isRunning(podIn(view, pod));
 }
 
-/** Refuses changes that stopped members must not get together with the repair. */
+/** Refuses changes that are unsafe to apply to stopped members together with the repair. */
 function unfit(view: SetView, stopped: readonly KubeObject[]): Finding | null {
   const takeBack = (field: string, message: string): Finding =>
     finding('set.change', 'error', message, {

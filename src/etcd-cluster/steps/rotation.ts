@@ -33,7 +33,7 @@ function toClients(to: Word, secret: string): readonly string[] {
   }[to];
 }
 
-/** Records in the vault that a pass begins. The planner offers this step only when the pass before is proved, or when this step undoes it. */
+/** Records in the vault that a rotation pass begins. The step is planned only when the previous pass is verified, or to roll that pass back. */
 export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>({
   kind: 'set-rotation-moved',
   risk: 'safe',
@@ -57,7 +57,7 @@ export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>(
   },
 });
 
-/** Waits until new connections to every member prove the present pass. */
+/** Waits until new connections to every member confirm that the current rotation pass is in effect. */
 export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
   kind: 'set-rotation-proved',
   risk: 'safe',

@@ -6,7 +6,7 @@ import { trustObject } from '../render/certificates.ts';
 import { setFacts } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
-/** Sets which CAs members trust from their next start on: those of both issuers while the issuer changes, otherwise only the present issuer's. */
+/** Sets which CAs members trust from their next start on: those of both issuers while the issuer changes, otherwise only the current issuer's. */
 export const setTrust = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
   kind: 'set-trust',
   risk: 'safe',

@@ -65,7 +65,7 @@ async function askHost(
     const isMember = desired.hosts.has(host.id);
     const isNode = desired.nodes.some((node) => node.host === host.id);
     const notAsked = (): typeof NOT_ASKED => NOT_ASKED;
-    // The machines must test each other at about the same time. So only the probes that the test's listeners would disturb go first.
+    // The machines must test each other at about the same time. So only probes that the test's listeners would disturb run before the test.
     const read = {
       listeners: rest.add(listenersProbe),
       usersEndpoint: isNode ? rest.add(usersEndpointProbe) : notAsked,

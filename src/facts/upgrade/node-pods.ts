@@ -52,13 +52,13 @@ export interface Replica {
 }
 
 export interface Replicas {
-  /** The number of pods that the controller wants; null when it is gone, and infinite when it does not say. */
+  /** The number of pods that the controller wants; null when the controller no longer exists, and infinite when it states no number. */
   wanted: number | null;
   pods: readonly Replica[];
 }
 
 interface ControllerShape {
-  /** Operators name their pods in fields of their own: CloudNativePG in `instances`, and Strimzi in `pods`. */
+  /** Kubernetes operators state the number of pods in their own fields: CloudNativePG in `instances`, and Strimzi in `pods`. */
   spec?: {
     replicas?: unknown;
     instances?: unknown;
@@ -83,7 +83,7 @@ export async function readReplicas(kube: KubeApi, call: KubeCall, owner: PodOwne
   const pods = await mustList(kube, call, POD, chosen, (pod) =>
     pod.metadata.ownerReferences?.some((one) => one.uid === uid) === true ? replica(pod) : [],
   );
-  // A DaemonSet that lacks no pod anywhere wants none on a node that has none.
+  // If a DaemonSet has scheduled all its pods and none is on this node, it does not want a pod here.
   const lacksPods = (status.currentNumberScheduled ?? 0) < (status.desiredNumberScheduled ?? 0);
   if (isAgent || !exists) return { wanted: lacksPods ? 1 : null, pods };
   const stated = [spec.replicas, spec.instances, spec.pods?.length].find((count) => typeof count === 'number');

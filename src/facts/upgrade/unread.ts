@@ -6,7 +6,7 @@ export interface Unread {
   unread: string;
 }
 
-/** Returns the reason for an answer without the objects that were requested. */
+/** Returns an `Unread` that explains why the API server did not return the requested objects. */
 export function unread({ on }: KubeCall, what: string, { message }: { message: string }): Unread {
   return { unread: `the API server on ${on} does not return ${what}: ${message}` };
 }

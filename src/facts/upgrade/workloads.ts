@@ -56,7 +56,7 @@ export function placedPod(object: KubeObject): PlacedPod[] {
   return [pod];
 }
 
-/** A claim's volume may exist on one node only. The other settings limit the pods on each node, and all may be taken. */
+/** A PVC's volume may exist on one node only. Host ports, anti-affinity and spread constraints may rule out all other nodes. */
 function mayBePinned(spec: NonNullable<PodShape['spec']>): boolean {
   const { volumes = [], containers = [], affinity, topologySpreadConstraints: spreads = [] } = spec;
   return (

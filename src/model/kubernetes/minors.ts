@@ -7,7 +7,7 @@ import { record as v136 } from './v1-36.ts';
 import { record as v137 } from './v1-37.ts';
 import { record as v138 } from './v1-38.ts';
 
-/** A minor version of Kubernetes: its generated record, and the facts that a person has to read. */
+/** A minor version of Kubernetes: its generated record, and the facts that a maintainer adds by hand. */
 export interface Minor extends MinorRecord {
   /** The day on which the project ends its support. Source: kubernetes.io/releases. */
   readonly supportedUntil: string;
@@ -17,7 +17,7 @@ export interface Minor extends MinorRecord {
   readonly oldestEtcd?: string;
   /** The oldest containerd that the containerd project supports with this version. Source: its RELEASES.md. Later versions inherit it. */
   readonly advisedContainerd?: string;
-  /** The "Urgent Upgrade Notes" that no check can judge. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
+  /** The "Urgent Upgrade Notes" that keelson cannot check automatically. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];
 }
 
@@ -72,7 +72,7 @@ export function isUnknown(version: string): boolean {
 /** Selects one list of names from a record. */
 export type List = (record: MinorRecord) => string;
 
-/** Returns the names that an older minor version had and `version` lacks, each with the first minor version without it. */
+/** Returns the names that an older minor version had and `version` no longer has, each with the minor version that removed it. */
 export function goneFrom(list: List, version: string): ReadonlyMap<string, number> {
   const gone = new Map<string, number>();
   for (const minor of minorsUpTo(version))

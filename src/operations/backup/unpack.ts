@@ -13,19 +13,19 @@ import { parseBackupNote } from './verify.ts';
 export interface Unpacked {
   /** The paths of the new files. */
   files: readonly string[];
-  /** The vault that was written, and when its backup was made; absent if there was a vault, or the backup has none. */
+  /** The vault that was written, and when its backup was made; absent if a vault already existed, or the backup contains none. */
   vault?: { folder: string; createdAt: string };
 }
 
 /**
- * Writes what a restore needs besides the backup and the identity, as far as it is missing: cluster.yaml with the files
- * that it names, and the vault. Replaces no file. Also records the thefts that backups beside `file` know.
+ * Extracts the files that a restore needs from the backup, if they are missing: cluster.yaml with the files
+ * that it names, and the vault. Replaces no file. Also copies the records of stolen keys from other backups beside `file`.
  */
 export async function unpackBackup(file: string, options: OpenOptions): Promise<Unpacked> {
   const identityFile = identityFileOf(options);
   const isMissing = options.text === undefined && basename(options.file) === CONFIGURATION && !existsSync(options.file);
   const files = isMissing ? await openBackup(file, dirname(options.file), identityFile) : [];
-  // cluster.yaml may be of an EtcdCluster, or one that this version rejects. The caller reports that.
+  // cluster.yaml may describe an EtcdCluster, or be invalid for this version of keelson. The caller reports that.
   const located = await locate(options).catch(() => null);
   const vault = await takeVault(file, options, located);
   if (located !== null) await learnThefts(located, dirname(file));
@@ -47,10 +47,10 @@ async function takeVault(file: string, options: OpenOptions, located: Located | 
   return files.length === 0 ? null : { files, folder, createdAt };
 }
 
-/** Records the thefts that other backups of the cluster in this directory know. The vault of an older backup has the stolen keys, and does not know it. */
+/** Copies records of stolen keys from the cluster's other backups in this directory. An older backup's vault has these keys, but no record of the theft. */
 async function learnThefts(located: Located, folder: string): Promise<void> {
   const vault = openVault(located);
-  // The restore says what is wrong with a vault that does not open.
+  // If the vault cannot be opened, the restore reports the error later.
   const state = await vault.read().catch(() => null);
   if (state?.is !== 'open') return;
   const { clusterUid } = state.identity;

@@ -28,7 +28,7 @@ export async function allImages(making: Making): Promise<Image[]> {
   );
 }
 
-/** Returns the image of the patch version that etcd needs in an upgrade to this version of Kubernetes, if it needs one. */
+/** Returns the image of the intermediate etcd patch version that an upgrade to this Kubernetes version needs, if any. */
 export function stopImages(kubernetesVersion: string): string[] {
   const stop = stopOnTheWayTo(kubernetesVersion);
   return stop === null ? [] : [etcdImageOf(`${KUBEADM_IMAGES}/etcd`, stop)];

@@ -71,7 +71,7 @@ export async function stopsOf(
   return stops;
 }
 
-/** Lists the bundles in the subfolders of `folder`. An incomplete bundle has no manifest, so its version is taken from its directory's name. */
+/** Lists the bundles in the subdirectories of `folder`. An incomplete bundle has no manifest, so its version is taken from its directory's name. */
 async function present(folder: string): Promise<readonly Stop[]> {
   const names = await readdir(folder).catch((): string[] => []);
   const stops = await Promise.all(
@@ -84,7 +84,7 @@ async function present(folder: string): Promise<readonly Stop[]> {
   return stops.flat();
 }
 
-/** Returns the complete bundles in `folder` and in its subfolder `way`, except the bundle in `own`. Their files can be reused instead of downloaded. */
+/** Returns the complete bundles in `folder` and in its subdirectory `way`, except the bundle in `own`. Their files can be reused instead of downloaded. */
 export async function bundlesBeside(folder: string, own: string): Promise<readonly Bundle[]> {
   const stops = await present(join(folder, WAY));
   const found = await Promise.all(

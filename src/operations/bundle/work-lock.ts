@@ -7,7 +7,7 @@ import { unwritten } from './download.ts';
 
 type Owner = RunProcess & { operator: string };
 
-/** Locks a work folder, because two runs at the same time would write to the same files. Returns a function that unlocks it. */
+/** Locks a work directory, because two runs at the same time would write to the same files. Returns a function that unlocks it. */
 export async function claim(folder: string): Promise<() => Promise<void>> {
   const file = join(folder, 'owner.json');
   const own = JSON.stringify(await thisOperator('bundle create'));

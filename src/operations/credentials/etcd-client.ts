@@ -60,7 +60,7 @@ export async function makeEtcdClient(
     });
   const { pki, etcd } = config.spec;
   const trusted = await vault.etcdCa();
-  // While a CA without a key still signs, the next CA issues. Members accept it after the first pass of the rotation.
+  // If the signing CA's key is lost, the new CA issues the certificate. Members accept it after the first pass of the rotation.
   const ca = ((await vault.lentClient())?.signs === true ? await vault.otherEtcdCa() : null) ?? trusted;
   const authority = { name: 'etcd’s CA', certificate: ca.certificate };
   const pair = await issuer.issue(

@@ -33,7 +33,7 @@ export interface KubeconfigRequest {
   superAdmin: boolean;
   /** The certificate's validity, as a Go duration. By default `spec.pki.leafValidity`, or one day for a super-admin. */
   validity?: string;
-  /** If set, keelson asks the cluster's endpoint afterwards, and calls this if it refuses the vault's CA. An unreachable endpoint is ignored. */
+  /** If set, keelson then tests the cluster's endpoint, and calls this function if the endpoint rejects the vault's CA. An unreachable endpoint is ignored. */
   warn?: (text: string) => void;
   to:
     | { is: 'output'; write: (text: string) => void }

@@ -47,7 +47,7 @@ export async function backUpEtcdCluster(
   return { ...(await writeBackup(named, parts, signal)), ...(partial ? { partial } : {}) };
 }
 
-/** Saves the data to the working directory before another minor version of etcd, and verifies the file. */
+/** Saves the data to the working directory before etcd's minor version changes, and verifies the file. */
 export function saveBeforeUpgrade(
   context: EtcdClusterContext,
   note: SetBackupRequest['note'],

@@ -14,7 +14,7 @@ const RENEWED_BY_ITSELF_MS = 400 * DAY_MS;
 /** Returns a finding if members still trust only the CA from before a renewal. Otherwise warns if an upcoming renewal of the CA may break the members' trust. */
 export function caFindings(view: SetView, now: Date): Finding[] {
   const { oldTrust, rotation } = setFacts(view);
-  // A rotation has its own finding, and members serve in each of its passes.
+  // A CA rotation is reported by a separate finding, and the members keep working in each of its passes.
   if (rotation !== null) return [];
   if (oldTrust.length === 0) return renewalAhead(view, now);
   const who = oldTrust.map(({ pod }) => pod).join(' and ');

@@ -12,7 +12,7 @@ import { backUpEtcdCluster, type SetBackupRequest } from './backup.ts';
 import type { EtcdClusterContext } from './open.ts';
 import { applyEtcdCluster, machinesOf, planEtcdCluster } from './run.ts';
 
-/** Returns the parts of a restore for an etcd on Kubernetes. */
+/** Returns the functions that implement a restore for an etcd on Kubernetes. */
 export function setRestorer(context: EtcdClusterContext): Restorer {
   return {
     lastSaved: () => lastSaved(fullName(context.config)),

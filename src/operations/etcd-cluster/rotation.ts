@@ -10,7 +10,7 @@ import { caOf, progressOf, type RotationReport } from '../status/rotation-status
 import type { EtcdClusterContext } from './open.ts';
 import { planEtcdCluster } from './run.ts';
 
-/** Throws unless the vault has the CA of this etcd. The error says how the CA of another issuer is replaced. */
+/** Throws unless the vault has the CA of this etcd. The error says how to replace a CA that comes from another issuer. */
 export function mustHaveOwnCa(config: EtcdClusterConfig): void {
   const [issuer] = wantedForm(config).issuers;
   if (issuer === KEELSON) return;

@@ -16,7 +16,7 @@ export function setTarget(context: EtcdClusterContext): Target {
     operator: context.operator,
     servesOthers: true,
     rotation: async () => {
-      // The plan says what is wrong with a vault that cannot be read.
+      // If the vault cannot be read, the plan reports the error later.
       const vault = await context.vault.read().catch(() => null);
       if (vault?.is !== 'open' || vault.rotation === undefined) return null;
       return vault.rotation.back === true ? { undo: true } : {};
@@ -62,7 +62,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
   const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;
   const { result, view } = await planEtcdCluster(context, signal, intent);
-  // Only members that answer count, so the backup never stands in the way of a repair.
+  // Only members that answer count, so the backup never blocks a repair.
   const wantedMinor = minorOf(context.config.spec.version);
   const isUpgrade = intent === 'apply' && setFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
   const saveFirst: Planned['saveFirst'] = async (asked, note) =>

@@ -36,7 +36,7 @@ export async function findBeforeDrains(
 
 /**
  * Finds unreachable workers that keelson has cordoned, such as one that has not come back from the reboot in its upgrade.
- * The finding names no host, so that it holds all nodes: the next one would probably not come back either.
+ * The finding names no host, so that it blocks all nodes: the next node would probably not come back either.
  */
 export function lostWhileDrained(view: View, intent: Intent): readonly Finding[] {
   const { held = [] } = 'held' in intent ? intent : {};

@@ -12,8 +12,8 @@ import { clusterOf } from '../../state/cluster-view.ts';
 const MOST_NAMED = 10;
 
 /**
- * Finds what a later pass of a rotation of Kubernetes' keys may break, and keelson does not manage: pods that run since before the new CA was published,
- * tokens of the old key, nodes that cluster.yaml does not list, and extension API servers. Call it when the present pass is complete.
+ * Finds unmanaged clients that a later pass of a Kubernetes key rotation may break: pods that started before the new CA was published,
+ * tokens signed with the old key, nodes that cluster.yaml does not list, and extension API servers. Call it when the current pass is complete.
  */
 export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
   const { desired } = view;
@@ -21,7 +21,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
   const cluster = clusterOf(view);
   if (keyRotation === undefined || keyRotation.back === true || keyRotation.pass === 'drop' || cluster === null)
     return [];
-  // As long as the old CA cross-signs the new one, pods go on that trust only the old CA.
+  // As long as the old CA cross-signs the new one, pods that trust only the old CA keep working.
   const breaksPods =
     rotates(desired, 'kubernetes-ca') && (keyRotation.pass === 'issue' || keyRotation.cross === undefined);
   const call = { on: cluster.through, signal };
@@ -85,7 +85,7 @@ async function publishedAt(kube: KubeApi, call: KubeCall, begunAt: string): Prom
   return Date.parse(published > begunAt ? published : begunAt) - 1000;
 }
 
-/** Returns when the present pass reached the last control plane. */
+/** Returns when the current pass reached the last control plane. */
 function passBeganAt({ desired, facts }: View): number {
   const times = [...desired.controlPlanes.keys()].map((on) => {
     const files = facts.hosts.get(on)?.files;
@@ -95,7 +95,7 @@ function passBeganAt({ desired, facts }: View): number {
   return Math.max(...times);
 }
 
-/** API servers call each extension with the front proxy's present certificate, and publish the result. */
+/** API servers call each extension API server with the current front proxy certificate, and publish the result. */
 async function failingExtensions(kube: KubeApi, call: KubeCall): Promise<readonly string[]> {
   const listed = await listFacts(
     kube,

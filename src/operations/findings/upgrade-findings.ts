@@ -31,7 +31,7 @@ export interface CheckedPlan {
 
 /**
  * Runs the checks before a Kubernetes upgrade. Once a control plane has changed, an error that concerns only some nodes
- * does not refuse the plan while other work is left: the plan holds these nodes, and the plan after it is refused.
+ * does not refuse the plan while other work is left: the plan skips these nodes, and the next plan is refused.
  */
 export async function checkUpgrade(
   made: MadePlan,
@@ -56,7 +56,7 @@ export async function checkUpgrade(
   };
 }
 
-/** Returns the findings of {@link checkUpgrade} for an `apply` that holds no node. */
+/** Returns the findings of {@link checkUpgrade} for an `apply` that excludes no node from the upgrade. */
 export async function findBeforeUpgrade(
   made: MadePlan,
   ports: Asked,
@@ -66,7 +66,7 @@ export async function findBeforeUpgrade(
 }
 
 /**
- * Queries no machine if the plan upgrades nothing, and no worker that it leaves behind. The checks also run for a
+ * Queries no machine if the plan upgrades nothing, and no worker that the plan does not upgrade. The checks also run for a
  * refused plan, unless the new version itself was refused.
  */
 async function runChecks(
@@ -99,7 +99,7 @@ async function runChecks(
   return [...(versionChangeOf(all) === null ? lostWhileDrained(all, intent) : []), ...found];
 }
 
-/** Returns the nodes that these errors keep from their upgrade; null if there is no error, or the errors stop everything. */
+/** Returns the nodes whose upgrade these errors block; null if there is no error, or the errors stop everything. */
 function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | null {
   if (errors.length === 0) return null;
   const change = versionChangeOf(view);
@@ -114,7 +114,7 @@ function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | 
       for (const on of change === null ? workers : drained) blocked.add(on);
     else return null;
   }
-  // Only the rest of its upgrade repairs a control plane that does not work.
+  // A broken control plane is not blocked, because only finishing its upgrade can repair it.
   return [...blocked].filter((on) => !controlPlanes.has(on) || !isBroken(view, on));
 }
 

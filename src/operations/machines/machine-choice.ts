@@ -32,7 +32,7 @@ export function isChosen({ only = [], except = [] }: MachineChoice): boolean {
 
 /**
  * Returns the machines that the choice leaves out. An upgrade chooses among nodes, and a reboot among all machines.
- * Rejects an entry that matches none, which is probably a slip.
+ * Rejects an entry that matches no machine, because that is probably a typing mistake.
  */
 export async function heldBy(
   { only = [], except = [] }: MachineChoice,
@@ -71,7 +71,7 @@ export async function heldBy(
 }
 
 /**
- * Refuses a choice that does not do what it seems to. The flags of `apply` hold back upgrades only, so somebody who wants
+ * Refuses a misleading use of `--only` or `--except`. In `apply` these flags limit only upgrades, so somebody who wants
  * a canary for another change would otherwise restart every kubelet.
  */
 export function idleChoice({ intent, steps }: Plan, view: View): readonly Finding[] {

@@ -77,7 +77,7 @@ export function refuseChangedKeys(
   { scanned, knownHostsFile, swapped = [] }: HostKeyScan,
   replaced: readonly string[] = [],
 ): void {
-  // Not even --replace accepts such a key: it would take a healthy machine for dead.
+  // Not even --replace accepts such a key: keelson would then treat a healthy machine as dead.
   if (swapped[0] !== undefined) throw swapped[0];
   const wrong = scanned.flatMap(({ host, place, expected, result }) => {
     const changed = result.is === 'seen' && result.recorded === 'changed' && !isReplaced(host, replaced);

@@ -57,9 +57,9 @@ export interface OpenOptions {
    * during an outage.
    */
   lenient?: boolean;
-  /** Whether to ask no package repository. A signing key that is not in a file is then empty, so the context serves only for rendering. */
+  /** Whether to avoid all requests to package repositories. A signing key that is not in a file is then empty, so the context serves only for rendering. */
   offline?: boolean;
-  /** Whether to accept a version of Kubernetes that keelson does not know. By default only work that installs software refuses it. */
+  /** Whether to accept a version of Kubernetes that keelson does not know. By default only commands that install software refuse such a version. */
   anyVersion?: boolean;
 }
 
@@ -236,7 +236,7 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
   const { configuration: _text, named: _texts, ...files } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
-    // A secret is left out of a digest, but each of the components' files has its own SHA-256 beside the content.
+    // The digest leaves out secret content. Changes to the components' files still count, because each file also has a SHA-256 field.
     ...(some || files.forComponents !== undefined || files.addons !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),

@@ -53,7 +53,7 @@ export async function filesOf(
   }
 }
 
-/** Reads the files that cluster.yaml refers to, and then applies the rules that a configuration must keep for a plan. */
+/** Reads the files that cluster.yaml refers to, and then runs the additional validation that planning requires. */
 export async function readForPlans(
   { config, folder, text, lenient = false }: ReadConfig,
   file: string,
@@ -86,7 +86,7 @@ export async function readOperatorFiles(
   };
 }
 
-/** Reads the CA certificates of the registries and of the login. Throws if a file contains no certificate, because containerd would silently ignore it. */
+/** Reads the CA certificates of the registries and the OIDC provider. Throws if a file contains no certificate, because containerd would silently ignore it. */
 async function readCertificates({ spec }: ClusterConfig, folder: string): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   const login = spec.access?.login;
@@ -146,7 +146,7 @@ async function readAddons(
 
 async function readManifestFile(file: string, folder: string, field: string): Promise<KubeManifest[]> {
   const bytes = await readNamedBytes(resolvePath(file, folder), field);
-  // Other bytes would reach the cluster as U+FFFD.
+  // Bytes that are not valid UTF-8 would reach the cluster as U+FFFD.
   if (!isUtf8(bytes)) {
     const line = bytes.toString().split('\ufffd', 1).join().split('\n').length;
     throw new KeelsonError('config.encoding', `${file}:${line}: is not UTF-8 text`, { where: file });

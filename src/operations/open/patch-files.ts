@@ -23,7 +23,7 @@ interface Folder {
 }
 
 /**
- * Returns the kubeadm patches of each machine. They come from `spec.kubeadm.patches` and from the machine's own patch folder. If both have a file of the same
+ * Returns the kubeadm patches of each machine. They come from `spec.kubeadm.patches` and from the machine's patch directory. If both have a file of the same
  * name, the machine's file wins. A machine gets only patches for components that it runs.
  */
 export async function readPatches(
@@ -105,7 +105,7 @@ function notOfCluster(file: PatchFile, stacked: boolean): string | null {
   return 'is for an etcd on control planes, and spec.etcd.topology is external';
 }
 
-/** Finds a component that listens beyond the loopback address. A socket of `spec.monitoring` would take its port at the next boot, and it could not start. */
+/** Finds a component that listens beyond loopback. At the next boot a `spec.monitoring` socket would take its port, and the component could not start. */
 function takesMetricsPort(file: PatchFile): string | null {
   if (targetOf(file) !== 'kube-controller-manager' && targetOf(file) !== 'kube-scheduler') return null;
   const flag = /^[^#\n]*(--bind-address=(?!127\.0\.0\.1)[\w.:$()]+)/m.exec(file.content)?.[1];

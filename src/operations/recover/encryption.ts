@@ -20,8 +20,8 @@ export function encryptionFilesOn({ desired, facts }: View): readonly { on: Host
 }
 
 /**
- * Reads the encryption keys from the control planes. The latest state counts, because a pass begins only when the one before is complete. Retired keys come from
- * what is left of the old vault; without it, each backup has its own.
+ * Reads the encryption keys from the control planes. The latest state is used, because a pass begins only after the previous one. Retired keys come from
+ * the remains of the old vault. If that is lost, each backup still contains the keys that it needs.
  */
 export async function recoverEncryption(
   view: View,

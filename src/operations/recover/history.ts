@@ -3,7 +3,7 @@ import { type History, keyIds, type PastRotation, withTheft } from '../../ports/
 import { historyOn } from '../../state/history.ts';
 import type { RecoveredVault, VaultRemains } from '../../vault/recover.ts';
 
-/** Returns the new vault with the history that the machines and the old vault have. It keeps every theft. */
+/** Returns the new vault with the key history from the machines and the old vault. All records of stolen keys are kept. */
 export function withHistory(vault: RecoveredVault, view: View, remains: VaultRemains): RecoveredVault {
   const own = remains.identity?.clusterUid === vault.identity.clusterUid ? remains.identity.history : undefined;
   const copies = [own, ...vault.inventory.hosts.map(({ name }) => historyOn(view, name))].flatMap((one) => one ?? []);
@@ -14,9 +14,9 @@ export function withHistory(vault: RecoveredVault, view: View, remains: VaultRem
     ...[...vault.clusterKeys].flatMap(([name, pair]) => keyIds(name, pair.public)),
   ];
   const rotations = latest.rotations
-    // The new vault has its own record of a rotation that goes on.
+    // The new vault has its own record of a rotation that is still in progress.
     .filter(({ begunAt }) => begunAt !== vault.keyRotation?.begunAt)
-    // Any other one ends with the keys that the machines sign with.
+    // Any other rotation is recorded as ended. The keys that the machines now sign with show whether it was completed or undone.
     .map(({ back, ...rotation }): PastRotation => {
       const isUndone =
         rotation.from.some((id) => present.includes(id)) ||

@@ -164,7 +164,7 @@ function etcdOf(view: View, records: ReadonlyMap<HostId, HostRecord>): ClusterId
     [...records].flatMap(([host, { etcdClusterId: id }]) => (id === undefined || ended.has(id) ? [] : [[host, id]])),
   );
   const [first, other] = new Set(ids.values());
-  // Control planes with API servers prove that their external etcd has run. A restore makes it again, under a new id.
+  // Control planes with API servers prove that their external etcd once ran. A restore recreates that etcd with a new id.
   if (first === undefined && hasLostEtcd(view)) return { phase: 'handed-over', clusterId: '0' };
   if (first === undefined) return refusal('recover.not-founded', 'no machine has the ID of a running etcd cluster');
   if (other !== undefined) {
@@ -230,7 +230,7 @@ function inventoryOf(
   };
 }
 
-/** Whether a rotation may be in progress: a machine trusts two keys in the place of one, or has the mark that comes before the second key. */
+/** Whether a rotation may be in progress: a machine trusts two keys instead of one, or has the marker file that is written before the second key. */
 function isRotating(view: View): boolean {
   const { desired, facts } = view;
   if (desired.machines.some(({ id }) => markOn(view, id) !== null)) return true;

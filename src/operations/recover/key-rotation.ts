@@ -28,13 +28,13 @@ export interface BothKeys {
   other: Held;
 }
 
-/** A rotation of Kubernetes' keys that the control planes show in the pass `issue`. */
+/** A rotation of Kubernetes' keys that is in the pass `issue`, according to the files on the control planes. */
 export interface FoundRotation {
   begunAt: string;
   back?: true;
   stolen?: true;
   keys: ReadonlyMap<ClusterKeyName, BothKeys>;
-  /** The certificate with which the old Kubernetes CA cross-signs the new one; the old CA if it has to be made again; null if neither is to be had. */
+  /** The new Kubernetes CA's certificate, cross-signed by the old CA. If it must be recreated, the old CA instead. Null if neither is available. */
   cross: string | Held | null;
 }
 
@@ -72,7 +72,7 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
   return { begunAt: mark.begunAt, ...back, ...stolen, keys: new Map(keys), cross };
 }
 
-/** An API server with a certificate of the new CA has the cross-signed certificate. */
+/** Reads the cross-signed certificate from an API server whose certificate the new CA has issued. */
 function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly string[]): FoundRotation['cross'] {
   const next = isBack ? other : signs;
   const issued = served.find((text) => chainsTo(text, next.public));

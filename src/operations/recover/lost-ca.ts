@@ -20,7 +20,7 @@ export interface LentClient {
   on: HostId;
   certificate: string;
   keyPath: string;
-  /** When the first certificate of the CA expires, in ISO 8601. */
+  /** The earliest expiry time of the certificates that the CA has issued, in ISO 8601. */
   notAfter: string;
 }
 
@@ -64,7 +64,7 @@ export function endsTooSoon(view: View, now: Date): boolean {
   return Date.parse(firstEnd(view) ?? '') - now.getTime() < LEAST_MS;
 }
 
-/** Returns when the first certificate of etcd's CA expires or has expired, in ISO 8601. */
+/** Returns the earliest expiry time of the certificates that etcd's CA has issued, in ISO 8601. */
 export function firstEnd({ desired, facts }: View): string | undefined {
   const used = [
     ...[...desired.hosts.values()].flatMap(({ id, certificates }) => certificates.map((spec) => ({ id, spec }))),

@@ -73,7 +73,7 @@ export function isCaLost({ keys }: Recovery, remains: VaultRemains): boolean {
 
 const LOST = 'no machine has the key of etcd’s CA';
 
-/** Returns the finding that says how a new CA takes the place of the lost one. */
+/** Returns the finding that explains how a new CA replaces the lost one. */
 export function caReplaced({ desired }: View, lent: LentClient | null): Finding {
   if (lent !== null)
     return finding('recover.ca-replaced', 'warning', `${LOST}: keelson makes a new CA, which the members have to get`, {
@@ -86,7 +86,7 @@ export function caReplaced({ desired }: View, lent: LentClient | null): Finding 
   });
 }
 
-/** Returns the finding for a lost CA that cluster.yaml names. keelson does not put a CA of its own in that one's place. */
+/** Returns the finding for a lost CA that cluster.yaml names. keelson does not replace the user's CA with a generated one. */
 export function ownCaLost(view: View): Finding {
   const first = firstEnd(view);
   const until = first === undefined ? '' : `, and the first one ends on ${first.slice(0, 10)}`;

@@ -88,7 +88,7 @@ export async function makeNewVault(
   });
   if (!judged.ok) throw refused(judged.refusals);
   const { recovery } = judged;
-  // No single key of the old vault fits members that have certificates of several CAs.
+  // If the members have certificates from several CAs, the old vault's etcd CA cannot match all of them, so it is not used.
   const remains = isSplit(recovery) ? { ...left, etcdCa: null } : left;
   const isLost = isCaLost(recovery, remains);
   const replaces = isLost && subject.config.spec.pki.ca === undefined;

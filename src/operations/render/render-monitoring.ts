@@ -84,11 +84,11 @@ function jobsOf(config: ClusterConfig): readonly ScrapeJob[] {
   return jobs.filter(({ targets }) => targets.length > 0);
 }
 
-/** Returns the age at which the last backup is late, in seconds: the schedule's longest gap, and half of it for the backup itself, at most two hours. */
+/** Returns the age in seconds at which the last backup is overdue: the schedule's longest interval, plus a margin of half of it (at most two hours). */
 function lateAfter({ spec }: ClusterConfig): number | null {
   const schedule = parseSchedule(spec.backup?.schedule ?? '');
   if (schedule === null) return null;
-  // The walk begins at a fixed day, so that the file is the same whenever it is written.
+  // The search starts from a fixed date, so that the file is the same whenever it is written.
   let [at, longest] = [lastDue(schedule, new Date('2030-01-01')).getTime(), 0];
   for (const end = at - 400 * 86_400_000; at > end; ) {
     const before = lastDue(schedule, new Date(at - 1)).getTime();

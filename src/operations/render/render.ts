@@ -34,7 +34,7 @@ import { renderedNode } from './render-node.ts';
 export interface RenderedFile {
   /** A machine of the configuration, or `the operator`. */
   host: string;
-  /** The file's path on that machine. The operator's files are in the vault's directory. */
+  /** The file's path on that machine. The files of `the operator` (this computer) are in the vault's directory. */
   path: string;
   mode: string;
   /** The path below the report's directory; null for a file that cannot be created here. */
@@ -71,7 +71,7 @@ export async function renderCluster(options: RenderClusterOptions, signal: Abort
 
 export type Rendered = Omit<FileSpec, 'content'> & { content: string | null; note?: string };
 
-/** Writes every file of every machine to a directory on the operator's computer. Connects to no machine, and creates no private key. */
+/** Writes every file of every machine to a directory on this computer. Connects to no machine, and creates no private key. */
 export async function renderFiles(options: RenderOptions, signal: AbortSignal): Promise<RenderReport> {
   const { desired, directory, force } = options;
   await checkFolder(directory, force);

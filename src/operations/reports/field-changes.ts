@@ -9,7 +9,7 @@ import type { Vault } from '../../ports/vault.ts';
 
 /** A field of cluster.yaml that has changed since the last apply. */
 export interface FieldChange {
-  /** The field's place. An entry of a list stands as `[NAME]`: `['spec', 'hosts', '[cp-0]', 'address']`. */
+  /** The field's path. A list entry is written as `[NAME]`: `['spec', 'hosts', '[cp-0]', 'address']`. */
   path: readonly string[];
   /** Absent if the field is new. */
   before?: unknown;
@@ -36,7 +36,7 @@ export function fieldChanges(before: unknown, after: unknown, path: readonly str
     return [{ path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) }];
   const names = new Set([...now.keys(), ...old.keys()]);
   const changes = [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
-  // A new section brings empty defaults with it. Elsewhere an empty list has a meaning, as in `taints: []`.
+  // In a new section, empty values are only defaults. Elsewhere an empty list has a meaning, as in `taints: []`.
   const filled = changes.filter((one) => one.path.at(-1)?.startsWith('[') || !isEmpty(one.before ?? one.after));
   return (before === undefined || after === undefined) && filled.length > 0 ? filled : changes;
 }

@@ -4,7 +4,7 @@ import { ZONE } from '../../desired/nodes.ts';
 
 export { supportedUntil } from '../../desired/kubernetes-versions.ts';
 
-/** The machines as cluster.yaml describes them. Pages draw a report's findings and steps onto them. */
+/** The machines as cluster.yaml describes them. HTML reports show findings and steps on a diagram of these machines. */
 export interface Layout {
   kubernetesVersion: string;
   machines: readonly PlacedMachine[];

@@ -5,7 +5,7 @@ import { isEnded, type StepReport, tookMs } from './run-report.ts';
 
 const SECOND = 1_000;
 
-/** Returns the assumed time of a step that disturbs a node, in milliseconds; undefined for a step that hardly counts. */
+/** Returns the assumed time of a step that disturbs a node, in milliseconds; undefined for a step whose time is negligible. */
 function assumedMs({ kind, risk, params }: PlannedStep): number | undefined {
   const { from = '', to = '', pause = '0s' } = (params ?? {}) as Readonly<Record<string, string | undefined>>;
   if (kind === 'batch-begins') return goDurationSeconds(pause) * SECOND;
@@ -17,7 +17,7 @@ function assumedMs({ kind, risk, params }: PlannedStep): number | undefined {
 
 /**
  * Estimates the time that the upgrades and reboots of a plan still need, in milliseconds; null when none is left.
- * `reported` has the steps of a run in progress: the mean of those that are done replaces the assumption for their like.
+ * `reported` has the steps of a run in progress: the mean time of finished steps replaces the assumed time of similar steps.
  */
 export function timeLeft(
   steps: readonly PlannedStep[],
@@ -28,7 +28,7 @@ export function timeLeft(
   const counted = steps.flatMap((step) => {
     const assumed = assumedMs(step);
     const report = reports.get(step.id);
-    // A step that the run lacks was already done when the run planned again under its lock.
+    // A step that is missing from the run was already done when the run planned again under its lock.
     return assumed === undefined || (report === undefined && reported.length > 0) ? [] : [{ step, assumed, report }];
   });
   let total: number | null = null;

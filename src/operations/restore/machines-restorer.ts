@@ -9,7 +9,7 @@ import { type MadePlan, makePlan, planOf, runPlan, withoutDead } from '../run/ru
 import type { Target } from '../target.ts';
 import type { PlannedRun, Restorer } from './restorer.ts';
 
-/** Returns the parts of a restore for a cluster of machines. */
+/** Returns the functions that implement a restore for a cluster of machines. */
 export function machinesRestorer(context: Context, means: Means, reopen: () => Promise<Target>): Restorer {
   const { subject, ports, identityFile, text: configuration } = context;
   const make = (intent: Intent, signal: AbortSignal) => makePlan(subject, ports, intent, signal, means.policy);

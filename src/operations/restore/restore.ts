@@ -22,7 +22,7 @@ type Job = RestoreTargetRequest &
 const never = new AbortController().signal;
 
 /**
- * Restores a backup: plans, asks for confirmation, saves the current data, and restores etcd's data. In a cluster of machines that concerns one member, so
+ * Restores a backup: plans, asks for confirmation, saves the current data, and restores etcd's data. On machines, only one member is restored, so
  * `apply` follows for all other machines. Returns the report of the last run; null when a plan was not confirmed.
  */
 export async function restore(target: Target, request: RestoreTargetRequest): Promise<RunReport | null> {
@@ -41,7 +41,7 @@ export async function restore(target: Target, request: RestoreTargetRequest): Pr
     if (job.discardOld === true) return discardOld(machines, job);
     if (job.fromMember === true)
       return restoreFile(restorer, await saveSurvivor(machines, job), { ...job, skipBackup: true });
-    // An interrupted restore has moved the old data aside. It can go back, unless etcd has run with other data since.
+    // An interrupted restore has moved the old data aside. That data can be put back, unless etcd has run with other data since.
     const back = job.undo === true ? await reading(machines.planOldData('put-back', signals.cancel)) : null;
     if (back !== null && planOf(back.report.result).steps.length > 0) {
       const consequence = 'The cluster continues with the data that it had when the restore stopped it.';

@@ -5,7 +5,7 @@ import type { Plan } from '../../plan/types.ts';
 import type { LastControlPlane } from '../target.ts';
 import type { Ran, RunRequest } from './run.ts';
 
-/** Runs a plan, with a question before the step after which no rollback is possible. */
+/** Runs a plan, and asks for confirmation before the step after which no rollback is possible. */
 export async function askingBeforeLast(
   { plan, view }: { plan: Plan; view: View },
   ask: LastControlPlane | undefined,

@@ -1,12 +1,12 @@
 import type { View } from '../../facts/types.ts';
 import { type EncryptionPass, encryptionLacks, hasOwnKeys, passOf } from '../../state/encryption.ts';
 
-/** How API servers encrypt objects by `spec.encryption`. */
+/** How API servers encrypt objects according to `spec.encryption`. */
 export interface EncryptionReport {
   /** The name of the key that encrypts; null while nothing is encrypted. */
   key: string | null;
   resources: readonly string[];
-  /** The work that the present pass still needs. */
+  /** The work that the current pass still needs. */
   missing: readonly string[];
   /** Absent when no rotation of the key is in progress. */
   rotation?: { pass: EncryptionPass; begunAt: string };

@@ -34,9 +34,9 @@ export interface RotationReport {
     undoing: boolean;
     begunAt: string;
     missing: readonly string[];
-    /** The clients that the next passes may break, and that keelson does not manage. They are listed when the present pass is complete. */
+    /** The clients that the next passes may break, and that keelson does not manage. They are listed when the current pass is complete. */
     leftBehind: readonly Finding[];
-    /** The command that goes on with the rotation. */
+    /** The command that continues the rotation. */
     next: string;
   };
   /** Absent when `spec.encryption` has given the API servers no key. */

@@ -102,7 +102,7 @@ function resultOf(pod: KubeObject): TestPod | null {
   return podIP !== undefined && containerStatuses.some(isUp) ? { is: 'started', uid: pod.metadata.uid ?? '' } : null;
 }
 
-/** Deletes the pods of this test, and the ended pods of tests that were killed. A pod that stays ends by itself, and the next test deletes it. */
+/** Deletes this test's pods, and finished pods that killed tests have left. A pod that is not deleted exits by itself, and the next test deletes it. */
 async function removePods(test: string, { kube }: Means, call: KubeCall): Promise<void> {
   const isDue = (pod: KubeObject): boolean =>
     pod.metadata.labels?.[TEST_LABEL] === test || (pod as PodShape).status?.phase === 'Failed';

@@ -21,7 +21,7 @@ import type { PlanRefusal } from './types.ts';
 
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
-/** Refuses a vault from before a rotation that the backup knows. The cluster would run with the replaced keys again. */
+/** Refuses a vault that is older than a key rotation recorded in the backup. The cluster would run with the replaced keys again. */
 const laterKeys: RestoreRefusal = (view, { backup }) => {
   if (!isAheadOfVault(view, backup)) return [];
   const message = `${backup.file} has keys that this copy of the vault does not know: they were rotated after the copy was made`;
@@ -84,7 +84,7 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
 
 /**
  * Refuses while the endpoint leads to a ready API server, although no known control plane works. A stacked cluster has
- * then got control planes that this copy of the vault does not know, and no file on the older ones names them.
+ * then gained control planes that are neither in this copy of the vault nor in any file on the older control planes.
  */
 const unknownControlPlanes: RestoreRefusal = (view) => {
   const { desired, facts } = view;
@@ -119,7 +119,7 @@ export const retiredKeys: RestoreRefusal = (view, { backup }) => {
     }));
 };
 
-/** The reasons why a backup does not fit the vault or cluster.yaml. They hold on the same machines and on new ones. */
+/** The reasons why a backup does not fit the vault or cluster.yaml. They apply to restores on the same machines and on new ones. */
 export const backupRefusals: readonly RestoreRefusal[] = [
   laterKeys,
   otherEncryption,
@@ -128,7 +128,7 @@ export const backupRefusals: readonly RestoreRefusal[] = [
   unknownControlPlanes,
 ];
 
-/** Warns that the cluster has stolen keys after the restore. */
+/** Warns that the restored cluster will trust keys that were stolen. */
 export function theftWarnings(view: View, { backup }: IntentOf<'restore'>): readonly Finding[] {
   const stolen = stolenAfter(view, backup);
   if (stolen.length === 0) return [];

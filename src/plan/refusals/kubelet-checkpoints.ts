@@ -24,7 +24,7 @@ const managers: readonly Manager[] = [
     none: 'none',
     contradicts: (present, wanted, { entries }) => {
       if (isStrict(present) !== isStrict(wanted)) return true;
-      // Reserved CPUs must be in the shared pool, which lacks only the exclusive CPUs of pods. A strict reservation is itself part of the checkpoint.
+      // Reserved CPUs must be in the shared pool, which has all CPUs except the exclusive CPUs of pods. A strict reservation is itself part of the checkpoint.
       return (isStrict(wanted) || entries !== undefined) && reservedCpus(present) !== reservedCpus(wanted);
     },
   },

@@ -29,10 +29,10 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
   return [...moved, ...noFormerMember(view)];
 };
 
-/** Refuses while only new or cleared machines answer. They cannot run a member yet, and keelson makes a cluster anew only if it sees that all machines are empty. */
+/** Refuses while only new or cleared machines answer. They cannot run a member yet, and keelson rebuilds a cluster only if it finds all machines empty. */
 function noFormerMember(view: View): Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
-  // A replaced machine counts as silent, but its successor answers.
+  // A replaced machine counts as unreachable, although its replacement answers.
   const silent = hosts.filter((host) => isSilent(view, host) && view.facts.hosts.get(host)?.machine.is !== 'known');
   const there = hosts.filter((host) => !silent.includes(host));
   if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];

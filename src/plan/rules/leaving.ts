@@ -61,7 +61,7 @@ export function removalProblems(view: View, host: HostId): readonly Finding[] {
 }
 
 /**
- * Returns advice for the case that the quorum needs stopped members that cluster.yaml no longer lists. They must be listed again, because `apply` starts only
+ * Returns advice for the case that the quorum needs stopped members that cluster.yaml no longer lists. They must be put back, because `apply` starts only
  * listed members.
  */
 function listAgain(view: View): { action?: string } {

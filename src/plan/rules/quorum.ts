@@ -37,7 +37,7 @@ export const quorum: SafetyRule = (step, view) => {
   )
     return [];
   if (!healthy && (etcdGoesOn(step, view) || isUnheard(view, step.on) || mayVote(view) < need)) return [];
-  // No order of restarts keeps a quorum when the CA is replaced outright.
+  // No order of restarts keeps a quorum when the CA is replaced without a transition period (`outright`).
   if (!healthy && isCutOff(view, step.on)) return [];
   const message = `“${step.title}” would leave ${stay} healthy ${stay === 1 ? 'voter' : 'voters'}; the quorum is ${need}`;
   const found = refusal('safety.quorum', message, step.on);

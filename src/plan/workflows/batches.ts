@@ -7,7 +7,7 @@ import type { Add } from '../candidate.ts';
 export interface WorkerSteps {
   /** The workers in their order. The zone of the first one is finished first. */
   hosts: readonly HostId[];
-  /** Whether a worker has yet to be disturbed. Any other one only waits for its pods, or is done. */
+  /** Whether the worker's disruptive step is still to come. If not, the worker is done, or only waits for its pods. */
   isDue: (on: HostId) => boolean;
   /** Adds the steps of one worker, and returns the key of the last one. */
   addWorker: (on: HostId, after: readonly string[]) => string;
@@ -15,7 +15,7 @@ export interface WorkerSteps {
 
 /**
  * Lists the steps that upgrade or reboot workers, zone by zone, and returns the key of each worker's last step. The next
- * worker begins as soon as the budget has room. Only `pause` and `beforeBatch` need fixed batches, which wait for their
+ * worker begins as soon as the disruption budget allows. Only `pause` and `beforeBatch` need fixed batches, which wait for their
  * slowest worker.
  */
 export function inBatches(
@@ -27,7 +27,7 @@ export function inBatches(
   const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
   const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];
   const { pause, beforeBatch } = view.desired.config.spec.upgrade ?? {};
-  // No worker begins before those of an earlier run are back.
+  // No worker begins until the workers that an earlier run has disrupted work again.
   let last = [...after, ...keys.values()];
   if (pause === undefined && beforeBatch === undefined) {
     for (const on of zones.flat()) keys.set(on, addWorker(on, last));

@@ -42,7 +42,7 @@ interface Workflow<I extends Intent> {
   readonly stages: (view: View, intent: I, policy: Policy) => readonly Stage[];
   /** Warnings that a person should read before approving the plan. */
   readonly warnings?: (view: View, intent: I) => readonly Finding[];
-  /** The reasons to refuse a plan without steps: all that is left waits for the user. */
+  /** The reasons to refuse a plan that has no steps, because all remaining work needs an action by the user. */
   readonly awaited?: (view: View, intent: I) => readonly Finding[];
 }
 

@@ -56,7 +56,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
 /**
  * Returns the reboot request, with the boot id of each selected machine. If the same request was interrupted earlier,
  * it is continued: its recorded boot ids are kept, and newly selected machines are added. A machine that requires a
- * reboot always gets its present boot id, because it may have been updated again since its last reboot.
+ * reboot always gets its current boot id, because it may have been updated again since its last reboot.
  */
 export function requestOf(view: View, intent: RebootIntent): RebootRequest {
   const of = wordsOf(intent);
@@ -67,7 +67,7 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
     if (machine !== null && (boots[host] === undefined || machine.rebootFor !== undefined))
       boots[host] = machine.bootId;
   }
-  // Another request also waits for a machine that has rebooted, and whose pods are not ready yet.
+  // A new request also waits for a machine that has already rebooted, and whose pods are not ready yet.
   for (const { id } of view.desired.machines)
     if (
       awaitsPods(view, id) &&
@@ -81,7 +81,7 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
   return { of, boots };
 }
 
-/** Warns of machines that the command skips: they have rebooted for an interrupted request, or cannot tell their need. */
+/** Warns of machines that the command skips: they have rebooted for an interrupted request, or cannot report whether they need a reboot. */
 export function rebootWarnings(view: View, intent: RebootIntent): readonly Finding[] {
   const unknown = intent.which === 'asked' ? unknownReboots(view, 'warning') : [];
   const { of, boots } = requestOf(view, intent);

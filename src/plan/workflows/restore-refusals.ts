@@ -24,7 +24,7 @@ import { applyRefusals } from './apply/refusals.ts';
 
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
-/** These refusals of `apply` are about the lost data, quorum and machines that a restore deals with, or have other advice in a restore. */
+/** These refusals of `apply` are skipped in a restore: it repairs their cause (lost data, quorum or machines), or needs different advice. */
 const CURED: readonly unknown[] = [
   unreached,
   foreignNodes,

@@ -29,7 +29,7 @@ import type { Intent } from '../types.ts';
 export type RestoreIntent = Extract<Intent, { kind: 'restore' }>;
 
 /**
- * Lists the steps of a restore. First, the backup's data is restored on one machine, beside the present data. Only after that, etcd and the API servers stop on
+ * Lists the steps of a restore. First, the backup's data is restored on one machine, beside the current data. Only then do etcd and the API servers stop on
  * all machines, and the first member starts with the restored data. `apply` then adds the other members again, as if they had lost their data.
  */
 export function restoreCandidates(

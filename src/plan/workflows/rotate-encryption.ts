@@ -6,7 +6,7 @@ import type { IntentOf } from '../types.ts';
 import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 
-/** Lists the steps for one pass of a rotation of the encryption key. Only the new key is special: `apply` takes the same passes. */
+/** Lists the steps for one pass of a rotation of the encryption key. Apart from creating the new key, these are the same passes as in `apply`. */
 export function encryptionStages(present: View, { stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const running = present.desired.encryption?.rotation;
   // A thief may have the new key of a rotation in progress, too.

@@ -56,7 +56,7 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-/** Returns the keys of the steps that a pass needs. A rotation does not depend on steps that may wait, but must not change the vault while it is copied. */
+/** Returns the keys of the steps that a pass needs. A rotation does not depend on optional steps (`mayWait`), but waits until the vault is copied. */
 export function keysOf(candidates: readonly Candidate[]): readonly string[] {
   return candidates
     .filter((one) => traitsOf(one).mayWait !== true || one.kind === vaultCopied.kind)

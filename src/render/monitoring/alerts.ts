@@ -140,7 +140,7 @@ const ofKeelson: readonly Alert[] = [
   {
     job: 'keelson',
     alert: 'KeelsonCertificateExpiring',
-    // The second condition keeps short-lived certificates quiet until their renewal is overdue.
+    // The second condition suppresses the alert for short-lived certificates until their renewal is overdue.
     expr: `${ENDS} - time() < ${30 * DAY_S} and ${ENDS} - time() < (${ENDS} - keelson_certificate_start_timestamp_seconds) / 4`,
     for: '15m',
     severity: 'critical',

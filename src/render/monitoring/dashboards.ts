@@ -1,4 +1,4 @@
-/** A panel. A `stat` shows the present value of each series, and a `timeseries` its history. */
+/** A panel. A `stat` shows the current value of each series, and a `timeseries` its history. */
 type Panel = readonly [
   type: 'stat' | 'timeseries',
   title: string,

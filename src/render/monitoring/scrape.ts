@@ -9,7 +9,7 @@ export interface ScrapeTarget {
 export interface ScrapeJob {
   /** The label `job`. Kubernetes' and etcd's own dashboards expect the same names. */
   name: string;
-  /** The targets come from cluster.yaml and not from the API, so that Prometheus knows them also while the API is down. */
+  /** The targets come from cluster.yaml and not from the API, so that Prometheus knows them even while the API is down. */
   targets: readonly ScrapeTarget[];
   /** `verified` and `unverified` use TLS and the ServiceAccount's token. An unverified server makes its own certificate at each start. */
   access: 'open' | 'verified' | 'unverified';

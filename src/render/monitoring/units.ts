@@ -1,7 +1,7 @@
 import { urlHost } from '../../config/fields/address.ts';
 import { wholeShellFile } from '../../model/shell-file.ts';
 
-/** Returns a socket unit for one address of the machine. With `perConnection`, systemd starts the service anew for each connection. */
+/** Returns a socket unit for one address of the machine. With `perConnection`, systemd starts a new instance of the service for each connection. */
 export function metricsSocket(what: string, address: string, port: number, perConnection: boolean): string {
   return `# Written by keelson.
 [Unit]

@@ -51,7 +51,7 @@ export const rightsRevoked = defineStep({
       const patched = await world.kube.mergePatch(call, refOf(object), { subjects });
       if (patched.is !== 'ok' && patched.is !== 'absent') refusals.push(`${name}: ${patched.message}`);
     }
-    // A refusal is ignored here: the binding's namespace may come only with `rights-given`.
+    // A refusal is ignored here: the binding's namespace may not exist until the step `rights-given`.
     for (const { object } of view.desired.rights.filter((one) => one.object.roleRef !== undefined)) {
       const subjects = subjectsOf(instead.get(nameOf(object)));
       if (subjects.length > 0) await world.kube.apply(call, { ...object, subjects });

@@ -25,7 +25,7 @@ export function readyServers({ facts: { kube } }: View): readonly HostId[] {
   return servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([host]) => host);
 }
 
-/** Prefers ready servers, and among them those that are not on the machine `beside`. `pauses` can end the waiting. */
+/** Prefers ready servers, and among them those that are not on the machine `beside`. The signal `pauses` aborts the wait between attempts. */
 export function anyServer(world: World, view: View, beside: HostId, pauses = world.signal): AnyServer {
   const { clock, signal } = world;
   const ready = readyServers(view).toSorted((a, b) => Number(a === beside) - Number(b === beside));
@@ -41,7 +41,7 @@ export function anyServer(world: World, view: View, beside: HostId, pauses = wor
       } catch (error) {
         if (!(error instanceof KeelsonError) || !PASSING.has(error.code) || clock.monotonicMs() >= end) throw error;
         if (isFirst && turn === tried) world.note(`waiting for an API server: ${error.message}`);
-        // Requests that run side by side may all fail on one server, which must not skip the next one.
+        // Parallel requests may all fail on the same server. `turn` then advances only once, so that the next server is not skipped.
         turn = Math.max(turn, tried + 1);
         await clock.sleep(RETRY_MS, pauses);
       }

@@ -10,10 +10,10 @@ import { type Wait, waitUntil } from '../lib/wait.ts';
 import type { Drain } from './evict-pods.ts';
 
 const AT_A_TIME = 8;
-/** A look may list all pods of a namespace, so a long wait looks less often. */
+/** Each poll may list all pods of a namespace, so the interval grows during a long wait. */
 const POLL_MS = { from: 1_000, to: 5_000 };
 /**
- * How long the agents of a node must be ready without a break. A kubelet that has just started reports its Node before
+ * How long a node's DaemonSet pods must be ready without a break. A kubelet that has just started reports its Node before
  * its pods, so their status may still be the one from before.
  */
 const STEADY_MS = 3_000;
@@ -65,7 +65,7 @@ export async function awaitAgents(
   });
 }
 
-/** Waits until each workload has been as well off as before. Other nodes may disturb it again after that. */
+/** Waits until each workload has once had as many ready pods as before. Drains of other nodes may disturb it again after that. */
 export async function awaitReplacements(
   world: World,
   place: Place,
@@ -81,7 +81,7 @@ export async function awaitReplacements(
   });
 }
 
-/** Reduces the record to the workloads that lack pods now, and returns their lacks. The next drain of the node awaits them. */
+/** Keeps only the workloads that are still missing pods in the Node's record, and describes what they miss. The next drain of the node waits for them. */
 export async function keepLacking(world: World, place: Place): Promise<readonly string[]> {
   const known = await readAwaited(world, place);
   if (known === null) return [];

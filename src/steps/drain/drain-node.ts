@@ -14,11 +14,11 @@ import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
 
-// An upgrade or a reboot of a node lies between `drainNode` and `returnNode`.
+// A node is upgraded or rebooted between the calls of `drainNode` and `returnNode`.
 
 export interface DrainOptions {
   purpose: 'upgrade' | 'reboot';
-  /** Whether the pods must leave. If they stay, they are still awaited afterwards. */
+  /** Whether the pods are evicted. If not, keelson still waits afterwards until they are ready. */
   evicts: boolean;
   /** Runs last, and rejects if the machine may not be disturbed after all. A drain can take long enough for another machine to fail. */
   check?: () => Promise<void>;
@@ -35,7 +35,7 @@ export async function drainNode(
   { purpose, evicts, check }: DrainOptions,
 ): Promise<void> {
   const { name: node, role } = nodeOf(view, on);
-  // No pod can move without an API server. A worker waits for one, but the change of a control plane may be the repair.
+  // No pod can move without an API server. A worker waits for one. A control plane does not, because its own change may repair the API server.
   if (role === 'control-plane' && readyServers(view).length === 0) return check?.();
   const drain: Drain = { node, purpose, ask: anyServer(world, view, on) };
   if (role === 'worker') await takeTurn(world, view, drain);
@@ -47,7 +47,7 @@ export async function drainNode(
     await check?.();
   } catch (error) {
     world.signal.throwIfAborted();
-    // A machine that has just become unreachable gets no pods. The engine waits for it, and repeats the step.
+    // A machine that has just become unreachable is not uncordoned. The engine waits for it, and repeats the step.
     if (error instanceof KeelsonError && error.code.startsWith('host.')) throw error;
     const lacks = await reopen(world, drain).catch(() => null);
     throw lacks !== null && evicts ? takesPodsAgain(error, node, lacks) : error;
@@ -55,7 +55,7 @@ export async function drainNode(
 }
 
 /**
- * Returns a node to service after its disruption. The node is uncordoned when its agents are ready again, and is done
+ * Returns a node to service after its disruption. The node is uncordoned when its DaemonSet pods are ready again, and is done
  * when the replacements of its pods are ready, too. Rejects with `drain.worse-off` otherwise, which stops the run.
  */
 export async function returnNode(world: World, view: View, on: HostId): Promise<void> {
@@ -81,7 +81,7 @@ export function usersCommandChanges(view: View, evicts: boolean): readonly Chang
   return line === undefined ? [] : [{ summary: `run on it: ${oneLine(line)}` }];
 }
 
-/** Returns the command for a node. It never runs beside pods, except on a cluster's only node, which cannot be drained. */
+/** Returns the command `onDrainedNode` for a node. It runs only on a drained node, or on a cluster's only node, which cannot be drained. */
 function usersLine({ desired: { config, nodes, away } }: View, evicts: boolean): string | undefined {
   return evicts || nodes.length + away.length === 1 ? config.spec.upgrade?.onDrainedNode : undefined;
 }

@@ -29,7 +29,7 @@ const ENDING_POLL_MS = 1_000;
 const HELD_POLL_MS = 5_000;
 /** How long a kubelet must stay silent before the drain stops waiting for it. A busy or restarting one reports earlier. */
 const SILENT_MS = 60_000;
-/** How long keelson's own budget for CoreDNS may hold a pod. A shorter `timeouts.drain` shortens this time to half of it. */
+/** How long keelson's own budget for CoreDNS may block an eviction. A shorter `timeouts.drain` shortens this time to half of it. */
 const DNS_MS = 60_000;
 /** How long to wait until volumes are detached. The volumes of pods that stay on the node stay attached. */
 const DETACHED_MS = 60_000;
@@ -37,7 +37,7 @@ const DETACHED_MS = 60_000;
 /** How much longer than `timeouts.drain` a drain waits for pods that are within their grace period. */
 const MOST_GRACE_MS = 3_600_000;
 
-/** The errors of a drain that has run out of time, the most telling first. */
+/** The errors of a drain that has run out of time, the most informative first. */
 const LATE = ['drain.alone', 'upgrade.webhook', 'drain.budget', 'drain.late'] as const;
 
 /** The reason why a pod has not been evicted yet. */
@@ -92,7 +92,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
     const untilEndMs = end - clock.monotonicMs();
     const leftMs = Math.max(untilEndMs, Math.min(graceMs, untilEndMs + MOST_GRACE_MS));
     if (leftMs <= 0) throw late(node, drain, round);
-    // The first Ctrl-C ends the drain of a leaving node only. Any other node is finished, so that it is not left cordoned.
+    // The first Ctrl-C stops a drain only if the node is being removed. Any other node's work is finished first, so that the node is not left cordoned.
     const pause = Math.min(round.held.size > 0 ? HELD_POLL_MS : ENDING_POLL_MS, leftMs);
     await clock.sleep(pause, purpose === 'removal' ? world.idle : world.signal);
     const awaited = new Set(left.map(({ uid }) => uid));
@@ -111,7 +111,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
   );
 }
 
-/** Returns a function that tells whether the node's kubelet will never end these pods, and writes a note if so. */
+/** Returns a function that tells whether the node's kubelet will never stop these pods, and writes a note if so. */
 function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer) {
   let silentSince: number | null = null;
   return async (left: readonly PlacedPod[]): Promise<boolean> => {

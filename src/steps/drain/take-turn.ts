@@ -11,7 +11,7 @@ import type { Drain } from './evict-pods.ts';
 import { servedWebhooks } from './own-webhooks.ts';
 
 /**
- * Waits until a worker may be drained beside the others. This is decided now and not in the plan, because pods move and
+ * Waits until a worker may be drained in parallel with the others. This is decided now and not in the plan, because pods move and
  * workers fail during a run.
  */
 export async function takeTurn(world: World, view: View, { node, ask }: Drain): Promise<void> {
@@ -26,7 +26,7 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
 
 /**
  * Returns the budgets that cannot spare a pod for each node of a batch, and whose pods may be unable to run elsewhere.
- * Two drains would otherwise each win one such budget, and wait for the other one until they fail.
+ * Otherwise two drains could deadlock: each uses up one such budget, and waits for the other budget until it times out.
  */
 async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {
   const pinned = pods.filter(mayBeBound);

@@ -13,7 +13,7 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server goes on with the old file until it restarts. */
+/** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server keeps using the old file until it restarts. */
 export const encryptionFilePlaced = defineStep({
   kind: 'encryption-file-placed',
   risk: 'safe',

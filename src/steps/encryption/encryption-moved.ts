@@ -35,7 +35,7 @@ function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
   return hosts.flatMap((on) => (['files', 'node'] as const).map((fact) => ({ on, fact })));
 }
 
-/** Records in the vault that a pass begins. Whether it may begin is decided again from the facts of that moment. */
+/** Records in the vault that a pass begins. The step checks again with fresh facts that the pass may begin. */
 export const encryptionMoved = defineStep<Params, Stored>({
   kind: 'encryption-moved',
   risk: 'safe',
@@ -88,7 +88,7 @@ function differences(view: View): readonly string[] {
   ];
 }
 
-/** Proves that every API server runs with the vault's state. Objects are written again, and files removed, only after this step. */
+/** Verifies that every API server runs with the vault's encryption state. Objects are rewritten, and files removed, only after this step. */
 export const encryptionInUse = defineStep<readonly HostId[], { hosts: string }>({
   kind: 'encryption-in-use',
   traits: { onlyWaits: true },

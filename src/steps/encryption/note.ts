@@ -44,7 +44,7 @@ export async function changeNote(
   return writeNote(world, view, { ...note, ...change(note) });
 }
 
-/** Opens the note's keys that the state needs and the vault does not have. */
+/** Decrypts those keys in the note that the state needs and the vault does not have. */
 export async function keysFrom(
   { vault }: World,
   note: EncryptionNote | null | undefined,

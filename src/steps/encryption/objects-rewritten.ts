@@ -20,7 +20,7 @@ const PAGE = 200;
 /** An object has at most 1.5 MiB, so a page of this size always fits into one answer. */
 const SMALLEST_PAGE = 4;
 const AT_ONCE = 8;
-/** How often an object that was refused, or met a conflict, is tried. */
+/** The maximum number of attempts to rewrite an object after a refusal or a conflict. */
 const ROUNDS = 5;
 const PAUSE_MS = 2_000;
 const TELL_EVERY = 1_000;
@@ -28,8 +28,8 @@ const TELL_EVERY = 1_000;
 type Params = { history: 'clear' | 'keep' };
 
 /**
- * Rewrites every object that is not yet stored with the current encryption key. The step is done when a whole reading of etcd finds no
- * such object. Only that proof allows to retire a key.
+ * Rewrites every object that is not yet stored with the current encryption key. The step is done when a full scan of etcd finds no
+ * such object. Only then may a key be retired.
  */
 export const objectsRewritten = defineStep<Params, Params>({
   kind: 'objects-rewritten',
@@ -76,7 +76,7 @@ async function rewriteAll(work: Work): Promise<void> {
       const stale = page.filter(({ envelope }) => envelope !== envelopeOf(state, resource)).map(({ name }) => name);
       left.push(...stale);
       for (let from = 0; from < stale.length && round < ROUNDS; from += AT_ONCE) {
-        // The first Ctrl-C ends the step here. The next run finds in etcd what is left.
+        // The first Ctrl-C ends the step here. The next run finds the remaining objects in etcd.
         if (world.idle.aborted) await world.clock.sleep(PAUSE_MS, world.idle);
         for (const refusal of await Promise.all(stale.slice(from, from + AT_ONCE).map((name) => rewrite(work, name)))) {
           if (refusal !== null) problem = refusal;
@@ -115,7 +115,7 @@ async function* pagesOf({
     const page = memberDoes(member, reply);
     const last = page.at(-1);
     if (last === undefined) {
-      // Every cluster has ConfigMaps. Without any, keelson looks in the wrong place, and finding nothing there would prove nothing.
+      // Every cluster has ConfigMaps. If none is found, keelson is reading the wrong place in etcd, and an empty result would prove nothing.
       if (resource === 'configmaps' && after === prefix) throw nothingAt(prefix);
       return;
     }
@@ -141,8 +141,8 @@ function nothingAt(prefix: string): KeelsonError {
 }
 
 /**
- * Sends an empty patch. An API server then stores the object again if its first key did not decrypt it, and nobody's change can get lost. Returns why that has
- * failed, or null.
+ * Sends an empty patch, which cannot overwrite anybody's change. The API server then stores the object again, unless it already uses the first key. Returns why
+ * the patch failed, or null.
  */
 async function rewrite({ world, resource, through }: Work, path: string): Promise<string | null> {
   const [namespace = '', name = ''] = path.split('/');

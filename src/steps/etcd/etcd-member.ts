@@ -175,7 +175,7 @@ export const etcdMemberRun = defineStep({
   },
 });
 
-/** Waits until a restarted member answers, and the API server beside it. */
+/** Waits until a restarted member answers, and the API server on the same machine does too. */
 export async function memberBack(world: World, view: View, on: HostId): Promise<void> {
   // No member answers without a quorum, so there is nothing to wait for.
   if (waitsForPeers(view)) return;
@@ -360,7 +360,7 @@ export async function exchangeMember(
   await swapMember(world, view, on, text, [kubeadmFile(config)]);
 }
 
-/** Restarts the member with the manifest `text`. `others` are placed with it. */
+/** Restarts the member with the manifest `text`. The files in `others` are written at the same time. */
 export async function swapMember(
   world: World,
   view: View,

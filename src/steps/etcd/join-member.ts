@@ -166,7 +166,7 @@ async function promote(joining: Joining, id: string): Promise<void> {
     const now = (await membersOf(joining)).find((m) => m.id === id);
     return now?.isLearner === false ? null : promoted.message;
   };
-  // The kubelet runs the learner by now, and etcd's answer does not show that the kubelet has ended.
+  // The learner now runs under the kubelet. etcd's answer would not show that the kubelet has exited, so the kubelet is checked too.
   await until(joining, 'gets no vote', isPromoted, () => refuseEndedService(world, view, kubeletUnit));
 }
 

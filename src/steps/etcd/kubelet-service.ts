@@ -86,7 +86,7 @@ export const kubeletService = defineStep({
   },
 });
 
-/** A bootstrap with keelson's own settings saves the wait for the kubelet. Its next step waits for the kubelet's pod in any case. */
+/** Whether to wait for the kubelet. A bootstrap without custom kubelet settings skips the wait, because its next step waits for the static pod anyway. */
 function needsWait({ desired }: View): boolean {
   return isBootstrapped(desired.cluster.phase) || Object.keys(desired.config.spec.kubelet).length > 0;
 }

@@ -39,7 +39,7 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   );
 }
 
-/** Pulls the image unless the machine has it. `way` begins the advice for a failure. */
+/** Pulls the image unless the machine has it. `way` is the first part of the advice if the pull fails. */
 export async function pullMemberImage(world: World, view: View, on: HostId, image: string, way: string): Promise<void> {
   const pulled = await world.host.run(pullImages(socketPath(view.desired.criSocket), [image]), world.signal);
   if (pulled.exitCode === 0) return;

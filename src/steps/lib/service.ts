@@ -33,7 +33,7 @@ export interface Service {
 }
 
 /**
- * Describes a service that tells systemd when it is ready, so that a short wait is enough. A bootstrap saves even that wait, because nothing depends on the
+ * Describes a service that tells systemd when it is ready, so that a short wait is enough. A bootstrap skips even that wait, because nothing depends on the
  * service yet, and the next steps use it.
  */
 export function serviceOf(unit: string): Service {
@@ -145,7 +145,7 @@ async function restart(world: World, view: View, service: Service): Promise<Unit
 
 export const STARTS_MS = 60_000;
 export const POLL_MS = 500;
-/** haproxy tries for about two seconds to bind its ports, and then gives the reload up. */
+/** haproxy tries for about two seconds to bind its ports, and then abandons the reload. */
 const RELOADS_MS = 15_000;
 /** After this many exits the wait ends early, so that a rollback comes before Kubernetes marks the node as NotReady. */
 const EXITS = 3;

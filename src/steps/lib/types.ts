@@ -6,13 +6,13 @@ import type { World } from '../../ports/world.ts';
 
 export type Risk = 'safe' | 'disruptive' | 'destructive';
 
-/** One difference between the present and the wanted state. */
+/** One difference between the current and the wanted state. */
 export interface Change {
   /** For example `create /etc/keelson/host.json (0600)` or `restart kubelet`. */
   summary: string;
   /** Lines of a unified diff without its header. They never contain secrets. */
   diff?: readonly string[];
-  /** Set if the change gives or takes permissions. A plan lists these changes first. */
+  /** Set if the change grants or revokes permissions. A plan lists these changes first. */
   rights?: true;
 }
 

@@ -3,11 +3,11 @@ import { KeelsonError } from '../../model/errors.ts';
 import { waitFor } from '../../ports/wait.ts';
 import type { World } from '../../ports/world.ts';
 
-/** A limit of keelson's own, which grows on slow machines, or a duration of cluster.yaml, which holds as it is written. */
+/** A built-in timeout, which grows on slow machines, or a timeout from cluster.yaml, which is used unchanged. */
 export type Limit = { withinMs: number } | { within: string };
 
 export type Wait = Limit & {
-  /** The pause between two looks, or the range within which it grows. */
+  /** The pause between two polls, or the range within which it grows. */
   everyMs: number | { from: number; to: number };
   /** Whether the first Ctrl-C ends the wait. Set this only if no change is half done, and if the next run can resume the wait. */
   mayStop: boolean;

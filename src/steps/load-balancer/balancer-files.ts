@@ -76,7 +76,7 @@ export function balancerFiles(
     check: balancer.check,
     peers: balancer.peers,
     authPass: balancer.authPass,
-    // A cluster of an older keelson gets this with its next upgrade, when its load balancer changes anyway.
+    // A cluster created by an older keelson gets this setting at its next upgrade, when its load balancer changes anyway.
     lastAdvert: balancer.drains,
     checkScript: paths.checkScript,
     runsAs: balancer.runs.as,

@@ -86,7 +86,7 @@ export function hasKubeVip(view: View, on: HostId): boolean {
   return view.desired.loadBalancer?.kind === 'kube-vip' && factOf(view, on, 'files').text.has(paths.kubeVipManifest);
 }
 
-/** Runs `replace`, which gives the machine another admin.conf, and restarts kube-vip. After an interruption the prepared manifest says that the restart is due. */
+/** Runs `replace`, which writes a new admin.conf, and restarts kube-vip. After an interruption, the prepared manifest shows that the restart is pending. */
 export async function withKubeVipRestart(
   world: World,
   view: View,

@@ -216,7 +216,7 @@ function firstLine(text: string): string {
 
 /**
  * Whether the running program has not read the latest version of its configuration. A changed check script needs no reload, because keepalived starts the
- * script anew for each check.
+ * script again for each check.
  */
 function stale(view: View, on: HostId, program: Program, { startedAt, settledAt }: UnitFacts): boolean {
   const path = program === 'haproxy' ? paths.haproxyConfig : paths.keepalivedConfig;

@@ -43,7 +43,7 @@ export const imageRegistries = defineStep({
       ...fileChanges(files, record),
       ...obsolete,
     ];
-    // A machine that has its files gets only a warning, so that it blocks no renewal and no restore.
+    // If the files are already correct, the finding is only a warning, so that it does not block a renewal or a restore.
     const unheard = changes.length === 0 ? null : unheardRegistries(view, on, 'error');
     return unheard === null ? needed(changes) : { is: 'blocked', finding: unheard };
   },

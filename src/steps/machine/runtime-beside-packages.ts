@@ -70,7 +70,7 @@ export const runtimeBesidePackages = defineStep({
     for (const file of files) await world.host.putArtefact(artefactOf(bundleOf(view), file), world.signal);
     await placeFiles(world, view, on, [dropIn(view)]);
     await must(world, systemctl('daemon-reload'));
-    // A rollback to the package's containerd removes the bundle's programs, too, because it would find the newer shim first.
+    // A rollback to the packaged containerd also removes the bundle's binaries. Otherwise that containerd would find the newer shim first.
     const isFirst = !isThere(factOf(view, on, 'files'), paths.runtimeDropIn);
     const previous = isFirst ? [paths.runtimeDropIn, ...files.map(({ install }) => install)] : [];
     await restartService(world, view, containerdService, { previous });
@@ -118,7 +118,7 @@ function foreignFile(view: View, on: HostId): Finding | null {
   };
 }
 
-/** Lets the new containerd read the present configuration, and pulls its sandbox image. Nothing that runs has changed yet. */
+/** Tests the new containerd with the current configuration, and pulls its sandbox image. Nothing that is running is changed yet. */
 async function tryContainerd(world: World, view: View, on: HostId, file: BundleFile): Promise<void> {
   await world.host.putArtefact(
     { ...artefactOf(bundleOf(view), file), path: `${paths.runtimeTrial}/containerd` },

@@ -17,7 +17,7 @@ import { placeFiles } from '../lib/place-files.ts';
 import { previousFiles, restartService, serviceOf } from '../lib/service.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
-/** Opens the metrics of a machine's programs at the machine's own address, or closes them. No other program restarts. */
+/** Exposes the metrics of a machine's components on the machine's own address, or stops exposing them. No component restarts. */
 export const metricsPorts = defineStep({
   kind: 'metrics-ports',
   traits: { besideEtcd: true },
@@ -39,7 +39,7 @@ export const metricsPorts = defineStep({
   apply: async (_params, world, view, on) => {
     const ended = endedSockets(view, on);
     await closeSockets(world, ended);
-    // A socket's file goes last, because it is the sign that something is left.
+    // The socket's unit file is removed last, because it shows the next run that the removal is unfinished.
     const gone = ended.flatMap(({ source, servicePath, socketPath }) => [
       ...(source === 'keelson' ? [paths.metricsFolder] : []),
       servicePath,

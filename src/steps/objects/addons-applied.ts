@@ -78,7 +78,7 @@ function cacheInUse({ desired }: View): Finding {
 }
 
 /**
- * Refuses a file that expects `kubectl apply -n`, because its objects would land in `default`. A file stays as it is if such objects are there already, or may
+ * Refuses a file that expects `kubectl apply -n`, because its objects would land in `default`. The file is accepted if such objects already exist, or may
  * come with a restored backup.
  */
 function needsNamespace(view: View, addon: Addon): readonly Finding[] {

@@ -16,7 +16,7 @@ export interface ApplyOptions {
   establishMs: number;
   /** Whether to take over fields that other managers own. */
   force?: boolean;
-  /** Called when the server does not take a manifest. `again` sends it once more. The result counts in place of `answer`. */
+  /** Called when the server rejects a manifest. `again` sends it once more. The callback's result replaces `answer`. */
   retry?: (
     answer: KubeApplied,
     again: () => Promise<KubeApplied>,

@@ -13,7 +13,7 @@ const ESTABLISH_MS = 30_000;
 /** How long to wait for a webhook or an operator that was just applied. Its image has to be pulled first. */
 const START_MS = 300_000;
 
-/** Returns the manifests that the cluster does not have in this version. A Job that has deleted itself counts as applied if the last manifest is. */
+/** Returns the manifests that the cluster does not have in this version. A Job that has deleted itself counts as applied if the last manifest was applied. */
 export function unapplied(
   manifests: readonly KubeManifest[],
   applied: ReadonlyMap<string, string> | undefined,

@@ -106,7 +106,7 @@ function aboveQuota({ sent, used = {} }: KubeChangeFact): readonly string[] {
   });
 }
 
-/** A Job's pod template is immutable. The API server's refusal quotes the whole template, so the word that says so may be cut off. */
+/** A Job's pod template is immutable. The API server's refusal quotes the whole template, so the word "immutable" may be cut off. */
 function isReplaced({ sent, dryRun }: KubeChangeFact): boolean {
   if (sent.apiVersion !== 'batch/v1' || sent.kind !== 'Job' || dryRun?.is !== 'refused') return false;
   return dryRun.status === 422 && /spec\.template: Invalid value|field is immutable/.test(dryRun.message);
@@ -131,7 +131,7 @@ function effectOnPods(fact: KubeChangeFact): string | null {
   return (after?.replicas ?? 0) < (before?.replicas ?? 0) ? 'some of its pods are deleted' : null;
 }
 
-/** Says to whom a new binding gives which role. Every add-on binds its own service accounts, so these are named only with `cluster-admin`. */
+/** Describes which role a new binding grants to whom. Service accounts are named only if they get `cluster-admin`, because every add-on binds its own. */
 function grantOf(object: KubeObject): string {
   const { roleRef, subjects } = object as Shape;
   if (!object.kind.endsWith('RoleBinding') || !Array.isArray(subjects)) return '';

@@ -9,11 +9,11 @@ import { diffLines } from '../lib/diff.ts';
 /** The annotations that change with every apply. */
 const BOOKKEEPING = [APPLIED, 'deployment.kubernetes.io/revision', 'deprecated.daemonset.template.generation'];
 
-/** Returns the diff between an object and the result of a dry run. It is empty if they are equal. Of a Secret it shows only type, labels and the keys' names. */
+/** Returns the diff between an object and the result of a dry run. It is empty if they are equal. For a Secret it shows only the type, labels and key names. */
 export function objectDiff(live: KubeObject, would: KubeObject, sent: KubeObject): readonly string[] {
   const [before, after] = [textOf(live, live), textOf(would, live)];
   if (before === after) return [];
-  // An unchanged line that the manifest does not have may hold a value that somebody keeps out of files.
+  // Unchanged lines that are not in the manifest are masked, because they may hold values that somebody deliberately keeps out of files.
   const own = new Set(textOf(sent, live).split('\n').map(bare));
   return diffLines(before, after).map((line) =>
     !line.startsWith(' ') || line.endsWith(':') || own.has(bare(line)) ? line : line.replace(/\S.*/, '...'),

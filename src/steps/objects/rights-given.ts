@@ -60,7 +60,7 @@ export const rightsGiven = defineStep({
   },
 });
 
-/** A namespace counts among the permissions, because its Pod Security level says whether its editors can reach the machines. */
+/** A change of a namespace counts as a change of permissions, because its Pod Security level decides whether its editors can access the machines. */
 function markOf({ kind }: KubeObject): Pick<Change, 'rights'> {
   return kind === 'LimitRange' || kind === 'ResourceQuota' ? {} : { rights: true };
 }
@@ -124,7 +124,7 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
   );
 }
 
-/** Returns the amounts that keelson sets or removes, each with the present value if that differs. */
+/** Returns the amounts that keelson sets or removes, each with the current value if that differs. */
 function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
   const old = before === undefined ? undefined : amountsOf(before);
   // A LimitRange's list is replaced as a whole, but a quota keeps the keys of others.
@@ -140,7 +140,7 @@ function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?:
     .join(', ');
 }
 
-/** Returns each label that changes. Only the dry run knows which labels go, because others may own them too. */
+/** Returns each label that changes. Only the dry run knows which labels are removed, because others may own them too. */
 function labelsText(view: View, before: KubeObject, after: KubeObject): string {
   const dryRun = changeFactOf(view, after)?.dryRun;
   const old = before.metadata.labels ?? {};

@@ -67,7 +67,7 @@ export const machineRebooted = defineStep<{ from: string }, { from: string }>({
   },
 });
 
-/** Reboots a drained worker if `spec.upgrade.onDrainedNode` has made it ask for that, so that it is drained only once. */
+/** Reboots a drained worker if it needs a reboot after `spec.upgrade.onDrainedNode` has run, so that the worker is drained only once. */
 export async function rebootIfAsked(world: World, view: View, on: HostId): Promise<void> {
   if (view.desired.config.spec.upgrade?.onDrainedNode === undefined) return;
   const now = await lookAgain(world, view, on);

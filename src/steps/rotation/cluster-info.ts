@@ -7,7 +7,7 @@ import { changeConfigMap } from '../lib/config-map.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Writes the trusted Kubernetes CAs into the ConfigMap from which kubeadm takes them when a machine joins. Nothing else ever changes them there. */
+/** Writes the trusted Kubernetes CAs to the ConfigMap cluster-info, from which kubeadm reads them at a join. Nothing else ever updates them there. */
 export const clusterInfo = defineStep({
   kind: 'cluster-info',
   traits: { changesCluster: true, seenByApi: true },

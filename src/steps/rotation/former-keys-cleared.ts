@@ -21,7 +21,7 @@ import { defineStep } from '../lib/types.ts';
 import { deletePods, mustPatch, restartPods } from './restart-pods.ts';
 import { awaitNamespaces } from './trust-published.ts';
 
-/** Takes dropped keys out of the cluster's objects, when a backup from before the end of a rotation has brought them back. */
+/** Removes dropped keys from the cluster's objects, after the restore of a backup that was made before a rotation ended. */
 export const formerKeysCleared = defineStep({
   kind: 'former-keys-cleared',
   traits: { changesCluster: true, seenByApi: true },
@@ -65,17 +65,17 @@ export const formerKeysCleared = defineStep({
   },
 });
 
-/** Whether the objects are from before the present Kubernetes CA. */
+/** Whether the objects are older than the current Kubernetes CA. */
 function hasFormerCa(view: View): boolean {
   return (clusterOf(view)?.lastRotation ?? '') < replacedAt(view.desired, 'kubernetes-ca');
 }
 
-/** Kubelets start the backup's pods before the controller manager has published the present CA, and most programs read it only once. */
+/** Kubelets start the backup's pods before the controller manager has published the current CA, and most programs read it only once. */
 async function restartClients(world: World, view: View, call: KubeCall): Promise<void> {
   await awaitNamespaces(world, view, call);
   const published = world.clock.now().toISOString();
   const workloads = clusterOf(view)?.trust?.workloads.map(({ ref }) => ref) ?? [];
-  // The Deployments need the pod network and Services. One DaemonSet may wait for a webhook that needs another, so they go at the same time.
+  // The Deployments need the pod network and Services. One DaemonSet may wait for a webhook that needs another, so all restart together.
   const daemonSets = workloads.filter(({ kind }) => kind === 'DaemonSet');
   await Promise.all(daemonSets.map((ref) => deletePods(world, call, ref)));
   for (const ref of workloads.filter(({ kind }) => kind !== 'DaemonSet'))
@@ -96,7 +96,7 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
     );
 }
 
-/** Notes in the cluster that its objects hold no key that a rotation has dropped, up to the one of `begunAt`. */
+/** Records in the cluster that its objects contain no key that was dropped by the rotation that began at `begunAt`, or by an earlier one. */
 export async function recordCleared(world: World, view: View, begunAt = ''): Promise<void> {
   const cluster = clusterOf(view);
   if (cluster === null) return noApiServer(world, view);

@@ -21,7 +21,7 @@ const NOBODY = 'keelson-proof';
 /** A message names at most this many things. */
 const MOST_NAMED = 8;
 
-/** One question to one process. Returns what is wrong; null when the process has the keys of the pass. */
+/** A check of one process. `ask` returns the problem; null when the process has the keys of the current pass. */
 interface Question {
   on: HostId;
   who: string;
@@ -29,8 +29,8 @@ interface Question {
 }
 
 /**
- * Rejects unless every API server and kubelet has the keys that the present pass requires. Each of them is asked on a new connection, with a client of each CA.
- * API servers also show their own certificate, and the keys of which they accept tokens.
+ * Rejects unless every API server and kubelet has the keys of the current pass. Each is tested on a new connection, with a client certificate of each CA.
+ * For API servers, the serving certificate and the keys that verify tokens are checked too.
  */
 export async function keysMustBeProved(world: World, view: View): Promise<void> {
   const missing = keysLacking(view);
@@ -68,7 +68,7 @@ async function questions(world: World, desired: Desired): Promise<readonly Quest
     }
     const other = await world.vault.otherClusterKey(name);
     found.push(...(await ofClients(world, desired, name, await world.vault.clusterKey(name), true)));
-    // Nobody accepts clients of a CA that has expired, and none can be issued.
+    // An expired CA is skipped: it cannot issue client certificates, and no server would accept them.
     if (other !== null && !hasEnded(other.public, world.clock.now()))
       found.push(...(await ofClients(world, desired, name, other, desired.keyRotation?.pass !== 'drop')));
     if (name === 'kubernetes-ca') found.push(...ofServers(desired, (on) => servedOn(world, desired, on)));
@@ -80,7 +80,7 @@ function ofServers({ controlPlanes }: Desired, ask: (on: HostId) => Promise<stri
   return [...controlPlanes.keys()].map((on) => ({ on, who: 'the API server', ask: () => ask(on) }));
 }
 
-/** Returns the questions whether a client of this CA is accepted. The front proxy's client has a fixed name, and speaks for a user. */
+/** Returns the checks of whether a client of this CA is accepted. The front proxy's client has a fixed name, and acts on behalf of a user. */
 async function ofClients(
   { pki, kube, signal }: World,
   desired: Desired,

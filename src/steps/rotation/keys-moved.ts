@@ -58,7 +58,7 @@ const STOLEN =
   'no pass waits: from pass 2 on, kubeconfigs of people and pods that have not restarted refuse the API servers; from pass 3 on, programs with an old token are refused';
 
 /**
- * Records in the vault that a pass of the rotation of Kubernetes' keys begins. The previous pass must be proved first, unless the new pass undoes it. With
+ * Records in the vault that a pass of the rotation of Kubernetes' keys begins. The previous pass must be verified first, unless the new pass undoes it. With
  * `stolen` the old CA does not cross-sign the new one, and nothing waits for pods.
  */
 export const keysMoved = defineStep<Params, { to: Word; names: string; stolen: 'yes' | 'no' }>({

@@ -14,7 +14,7 @@ import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
- * Gives a node the Kubernetes CAs and the certificate that the vault says, and restarts its kubelet, which reads kubelet.conf only when it starts. The step runs
+ * Gives a node the Kubernetes CAs and the certificate from the vault, and restarts its kubelet, which reads kubelet.conf only at startup. The step runs
  * after all control planes have their keys, so that the kubelet gets tokens of the signing key for its pods.
  */
 export const kubeletKeys = defineStep({

@@ -13,7 +13,7 @@ export function stateOf(word: Word): RotationState {
   return word === 'drop-back' ? { pass: 'drop', back: true } : { pass: word };
 }
 
-/** Returns a time as it stands in the name of a CA: `20261121t101500z`. */
+/** Returns a time as it appears in the name of a CA: `20261121t101500z`. */
 export function stampOf(now: Date): string {
   return `${now.toISOString().slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase()}z`;
 }

@@ -41,7 +41,7 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
 }
 
 /**
- * Deletes all pods of a DaemonSet. A rolling update would stall at a Node of the backup whose machine is gone. The pods stay while a webhook for their
+ * Deletes all pods of a DaemonSet. A rolling update would stall at a Node of the backup whose machine is gone. The pods are kept while a webhook for their
  * replacements does not answer: that webhook may need them, for its network or its Service.
  */
 export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Promise<void> {
@@ -63,7 +63,7 @@ export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Pr
     );
 }
 
-/** Tries a new pod of the workload in a dry run. Returns which webhook does not answer for it; null if all do. */
+/** Creates a pod of the workload in a dry run. Returns the webhook that does not answer; null if all webhooks answer. */
 async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Promise<string | null> {
   const got = await kube.get(call, ref);
   const template = got.is === 'ok' ? (got.object as KubeObject & Workload).spec?.template : undefined;

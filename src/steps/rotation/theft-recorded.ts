@@ -5,7 +5,7 @@ import { needed } from '../lib/compare.ts';
 import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Records in the vault that keys are stolen, so that no interruption, restore or recovery lets anybody forget it. */
+/** Records in the vault that keys are stolen, so that this is still known after an interruption, a restore or a recovery. */
 export const theftRecorded = defineStep<readonly KeyId[], { keys: string }>({
   kind: 'theft-recorded',
   risk: 'safe',

@@ -17,7 +17,7 @@ import { mustPatch, restartPods } from './restart-pods.ts';
 const PUBLISHED = { withinMs: 300_000, everyMs: 1_000, mayStop: true };
 
 /**
- * Brings the CAs and the tokens in the cluster's objects to the present pass of a rotation. Restarts the pods of kubeadm's add-ons and of the pod network,
+ * Updates the CAs and the tokens in the cluster's objects for the current pass of a rotation. Restarts the pods of kubeadm's add-ons and of the pod network,
  * because most programs read their ca.crt only when they start.
  */
 export const trustPublished = defineStep({

@@ -174,7 +174,7 @@ function etcdOfHop(view: View, on: HostId, to: string): string {
   return stays ? `the image that belongs to ${to}, but not below ${latest}` : `the image that belongs to ${to}`;
 }
 
-/** Returns why the others cannot take over. Only what works is missed: after a restore, no API server runs. */
+/** Returns why the other machines cannot take over. Only working components need a substitute: after a restore, for example, no API server runs. */
 function whyNotNow(view: View, on: HostId): string | null {
   if (componentProblem(view, on, 'kube-apiserver') === null) return whyNeeded(view, on);
   return memberHealth(view, on) === null ? whyMemberNeeded(view, on) : null;

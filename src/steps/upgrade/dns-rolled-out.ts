@@ -22,7 +22,7 @@ interface Rollout {
  * Waits until all CoreDNS pods have been replaced, so that kube-proxy is not replaced at the same time. kube-proxy must be running to remove stopped pods from
  * the DNS Service. Otherwise DNS queries would go to stopped pods for some seconds.
  *
- * A timeout fails the upgrade only if DNS is worse off than with the Deployment `before`, because the user may have
+ * A timeout fails the upgrade only if no new pod is ready, or fewer pods are available than in the Deployment `before`, because the user may have
  * configured more replicas than the cluster can schedule.
  */
 export async function dnsRolledOut(world: World, view: View, call: KubeCall, before: KubeObject): Promise<void> {

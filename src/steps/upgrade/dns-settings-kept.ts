@@ -26,7 +26,7 @@ export async function dnsDeployment(world: World, call: KubeCall): Promise<KubeO
 }
 
 /**
- * Returns the present settings of CoreDNS as a patch for `kubeadm upgrade`. kubeadm applies the patch before it writes the
+ * Returns the current settings of CoreDNS as a patch for `kubeadm upgrade`. kubeadm applies the patch before it writes the
  * Deployment, so no interruption can lose the settings, and no pod starts without them.
  */
 export async function dnsPatches(world: World, call: KubeCall, deployment: KubeObject | null): Promise<Patches> {
@@ -34,7 +34,7 @@ export async function dnsPatches(world: World, call: KubeCall, deployment: KubeO
   return content === null ? {} : { [DNS_PATCH_FILE]: content };
 }
 
-/** Gives the Service the settings that it had before kubeadm replaced it. The patch has left them on the Deployment. */
+/** Gives the Service the settings that it had before kubeadm replaced it. The patch has saved them in an annotation of the Deployment. */
 export async function restoreDnsService(world: World, call: KubeCall): Promise<void> {
   const kept = (await read(world, call, DNS))?.metadata.annotations?.[DNS_SERVICE_KEPT];
   if (kept === undefined) return;

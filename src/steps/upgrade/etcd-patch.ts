@@ -21,7 +21,7 @@ import { bundleWith } from './present-images.ts';
 type Params = Readonly<Record<'version', string>>;
 
 /**
- * Brings a member to the patch version that etcd requires before its next minor version. Only the image changes. cluster.yaml
+ * Upgrades a member to the patch version that etcd requires before its next minor version. Only the image changes. cluster.yaml
  * never names this version, so the member keeps it only until the upgrade gives it the next one.
  */
 export const etcdPatched = defineStep<Params, Params>({
@@ -83,7 +83,7 @@ function manifestOn(view: View, on: HostId): string | undefined {
   return factOf(view, on, 'files').text.get(paths.manifest);
 }
 
-/** Returns how the machine gets the image, if it lacks it. An operator without a registry then sees a pull in the plan. */
+/** Returns the change that imports or pulls a missing image. A user without a registry then sees in the plan that a pull is needed. */
 function imageChanges(view: View, on: HostId, version: string): readonly Change[] {
   const former = manifestImage(manifestOn(view, on) ?? '');
   if (former === null) return [];
@@ -95,7 +95,7 @@ function imageChanges(view: View, on: HostId, version: string): readonly Change[
 
 function isPatched(view: View, on: HostId, version: string): boolean {
   const present = presentEtcd(view, on);
-  // A member that has lost its data begins anew before this step, with the version of the machine's kubeadm.
+  // A member that has lost its data is recreated before this step, with the version of the machine's kubeadm.
   if (present === null || compareVersions(present, version) < 0 || lossOf(view, on) !== null) return false;
   if (manifestVersion(manifestOn(view, on) ?? '') !== version) return true;
   return memberHealth(view, on) === null && !isThere(factOf(view, on, 'files'), paths.heldApiServer);

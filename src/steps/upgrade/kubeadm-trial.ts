@@ -18,7 +18,7 @@ export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop
   const node = view.desired.nodes.find(({ host }) => host === on);
   // A node that is not Ready must not stop the upgrade of the others. Its own step runs the checks before its drain.
   if (node === undefined || nodeFactOf(view, node.name)?.ready !== true || !canTry(view, hop)) return;
-  // The checks would judge a containerd that the upgrade replaces first.
+  // The checks are skipped, because they would test a containerd that the upgrade is about to replace.
   if (runsOtherContainerd(view, on)) return;
   world.note('trying kubeadm on the node');
   await runKubeadm(world, view, on, { part: 'node-preflight', version: hop.to });

@@ -12,8 +12,8 @@ import { withPresentEtcd } from './new-manifests.ts';
 
 /**
  * Returns the files that the upgrade of a control plane replaces. The differences show other edits of cluster.yaml, and
- * edits by hand that will be lost. The machine's present kubeadm has generated the texts, because a plan installs no
- * other. So they lack what only the new kubeadm writes.
+ * edits by hand that will be lost. The machine's current kubeadm has generated the texts, because a plan installs no
+ * other version. So the texts omit changes that only the new kubeadm makes.
  */
 export function manifestChanges(view: View, on: HostId, to: string): readonly Change[] {
   const { components: made, manifests } = view.facts.hosts.get(on) ?? {};
@@ -42,7 +42,7 @@ function lostFlexVolume(view: View, on: HostId, to: string): readonly Change[] {
   return [{ summary: `remove the volume ${name} from ${path}: FlexVolume drivers now need it in extraVolumes` }];
 }
 
-/** kubeadm 1.34 brings etcd 3.6, in which two of kubeadm's flags are no longer experimental. */
+/** kubeadm 1.34 uses etcd 3.6, in which two of kubeadm's flags are no longer experimental. */
 function renamedEtcdFlags(view: View, on: HostId, to: string): readonly Change[] {
   const [check, interval] = ['--experimental-initial-corrupt-check', 'watch-progress-notify-interval'];
   if (minorOf(to) < 34 || factOf(view, on, 'files').text.get(paths.manifest)?.includes(check) !== true) return [];

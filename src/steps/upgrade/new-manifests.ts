@@ -49,7 +49,7 @@ export async function newManifests(world: World, view: View, on: HostId, version
 }
 
 /**
- * Returns etcd's manifest with the member's present image, if that is a later patch version. An intermediate version of
+ * Returns etcd's manifest with the member's current image, if that is a later patch version. An intermediate version of
  * Kubernetes must not undo the patch version that etcd needs for a later hop.
  */
 function withLaterPatch(view: View, on: HostId, manifest: string): string {
@@ -63,7 +63,7 @@ const ETCD_SERVERS = /--etcd-servers=[^\s"']+/;
 
 /**
  * Returns the manifest with the external etcd members that the machine's API server uses now. Members that cluster.yaml
- * adds may not exist yet: the plan that adds them also tells the API servers.
+ * adds may not exist yet: the plan that adds them also updates the API servers.
  */
 export function withPresentEtcd(view: View, on: HostId, manifest: string): string {
   if (view.desired.config.spec.etcd.topology !== 'external') return manifest;

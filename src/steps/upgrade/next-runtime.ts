@@ -13,7 +13,7 @@ import type { Change } from '../lib/types.ts';
 import { importImages, missingImages, runtimeFiles } from '../machine/software.ts';
 import { lookAgain } from '../reboot/leave-machine.ts';
 
-// Most minor versions bring another sandbox image, which containerd's configuration names. A node gets that file while it is upgraded, so that the next plan
+// Most minor versions use a new sandbox image, which containerd's configuration names. A node gets that file while it is upgraded, so that the next plan
 // need not disturb each node again.
 
 /** Returns the change of containerd's configuration that comes with the version, if there is one. */
@@ -37,7 +37,7 @@ export async function configureRuntime(world: World, view: View, on: HostId, to:
 
 function nextConfig(view: View, on: HostId, to: string): readonly FileSpec[] {
   const { software, config } = view.desired;
-  // Another containerd may not read the bundle's configuration. It is replaced by steps of its own.
+  // A containerd other than the bundle's may not understand the bundle's configuration. Separate steps replace that containerd.
   if (software.source !== 'bundle' || to !== config.spec.kubernetesVersion || runsOtherContainerd(view, on)) return [];
   const files = factOf(view, on, 'files');
   if (!isMarked(files, paths.containerdConfig) || !isMarked(files, paths.containerdUnit)) return [];

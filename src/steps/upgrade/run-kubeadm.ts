@@ -65,7 +65,7 @@ function namesSocket(view: View, on: HostId): boolean {
   return typeof socket === 'string' && socket !== '';
 }
 
-/** Returns the patches that give the node its own settings: its present file, or else its patches of cluster.yaml. */
+/** Returns the patches that preserve the node's own settings: its current config.yaml, or else its patches from cluster.yaml. */
 function kubeletPatches(view: View, on: HostId): Patches {
   const text = presentKubeletConfig(view, on);
   if (text !== null) return { [KUBELET_PATCH_FILE]: kubeletUpgradePatch(text) };

@@ -27,7 +27,7 @@ import { pullNewImages } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
 
 /**
- * Copies the new programs to a machine, beside the present ones, and tests whether they accept the machine's present settings. So an unknown flag or feature
+ * Copies the new programs to a machine, beside the current ones, and tests whether they accept the machine's current settings. So an unknown flag or feature
  * gate is found before anything is stopped.
  */
 export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHop>({
@@ -137,7 +137,7 @@ async function prepareManifests(world: World, view: View, on: HostId, to: string
   await mustRead(world, on, `the etcd of ${to}`, tryArguments(socket, image, manifestCommand(made.etcd)));
 }
 
-/** Rejects when the member cannot become the etcd that the new kubeadm has really chosen. */
+/** Rejects when the member cannot be upgraded to the etcd version that the new kubeadm has actually chosen. */
 async function mustTakeData(world: World, view: View, on: HostId, version: string | null): Promise<void> {
   const obstacle = version === null ? null : etcdObstacle(view, on, version, etcdStop(view));
   if (obstacle !== null && isUnknown(view.desired.config.spec.kubernetesVersion))

@@ -79,7 +79,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     const isOld = present === null || !hasReached(present, hop);
     // The kubelet's flags are tested again, because somebody may have changed them since the upgrade was prepared.
     if (isOld) await kubeletMustRead(world, view, on, to);
-    // kubeadm runs before the drain, so that its failure disturbs no pod. The present kubelet also works with its files.
+    // kubeadm runs before the drain, so that its failure disturbs no pod. The current kubelet also works with the files that kubeadm writes.
     if (!isSettled(view, on, hop)) await settleNode(world, view, on, to);
     if (isOld) await drainNode(world, view, on, { purpose: 'upgrade', evicts: isDrained(view, on, to) });
     await configureRuntime(world, view, on, to);

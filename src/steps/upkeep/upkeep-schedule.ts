@@ -62,7 +62,7 @@ export const upkeepSchedule = defineStep({
         ];
       }),
     ];
-    // The settings and the successors follow from certificates and keys that an earlier step of the plan replaces.
+    // The job's settings and the successor certificates depend on certificates and keys that an earlier step of the plan replaces.
     const follows = changes.length === 0 && (awaitsCertificates(view, on) || awaitsKeyFile(view, on));
     return needed(follows ? [{ summary: 'prepare the renewal of the new certificates' }] : changes);
   },
@@ -112,7 +112,7 @@ export function awaitsCertificates(view: View, on: HostId): boolean {
   return certificatesOfVault(view.desired, on).some((spec) => leafProblems(view, on, spec).length > 0);
 }
 
-/** Whether the plan begins a pass of the encryption. The renewal's copy of kubeadm's configuration names the file of that pass. */
+/** Whether the plan begins a new encryption pass. The renewal job's copy of kubeadm's configuration refers to the EncryptionConfiguration of that pass. */
 function awaitsKeyFile(view: View, on: HostId): boolean {
   const { desired } = view;
   const hasCopy = desired.controlPlanes.has(on) && dutiesOf(desired, on).includes('renewal');

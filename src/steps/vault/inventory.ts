@@ -117,7 +117,7 @@ function wantedSettings(view: View, keep: boolean): InventorySettings | null {
   return { ...now, kubelet: before?.kubelet ?? {}, kubeProxy: before?.kubeProxy ?? {} };
 }
 
-/** Whether some workers do not get the kubelet's settings now, because they are unreachable or behind. */
+/** Whether some workers do not get the kubelet's settings now, because they are unreachable or still have another version. */
 function skipsWorkers(view: View): boolean {
   return view.desired.away.length > 0 || workersBehind(view).size > 0;
 }

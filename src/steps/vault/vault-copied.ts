@@ -14,8 +14,8 @@ import { defineStep } from '../lib/types.ts';
 import { wordOf } from '../rotation/pass-words.ts';
 
 /**
- * Gives a machine the vault's history, by which an old copy of the vault is recognised. A machine that makes backups
- * also gets the vault, sealed, which it cannot open. `after` tells two such steps of one plan apart.
+ * Copies the vault's history to a machine, so that keelson can recognise an outdated vault. A machine that makes backups
+ * also gets an encrypted copy of the vault, which it cannot decrypt. `after` tells two such steps of one plan apart.
  */
 export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 'rotation' }>({
   kind: 'vault-copied',

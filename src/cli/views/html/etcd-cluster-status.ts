@@ -10,7 +10,7 @@ import { isAboutBackups } from './status.ts';
 import { backupRow, type Dated, timeLine } from './time-line.ts';
 import type { Toned } from './tone.ts';
 
-/** Returns the page of an etcd on Kubernetes. Its report has no time of its own. */
+/** Returns the HTML report of an EtcdCluster. The time is passed as `at`, because the status has no timestamp. */
 export function setStatusPage(report: EtcdClusterStatus, at: string): string {
   const { cluster, namespace, exists, founded, quorum, members, certificates, backup, findings } = report;
   const first = findings.find(({ severity }) => severity !== 'info');

@@ -19,7 +19,7 @@ export type Html = Markup;
 /** What a template may contain. `false`, `null` and `undefined` leave nothing, and lists are joined. */
 export type Content = Html | string | number | false | null | undefined | readonly Content[];
 
-/** The one way to write markup: every value that is not markup itself is escaped. Attributes must stand in double quotes, and take no URL from a value. */
+/** The only way to create markup. Escapes every value that is not already markup. Attributes must be double-quoted, and take no URL from a value. */
 export function html(literals: TemplateStringsArray, ...values: readonly Content[]): Html {
   return new Markup(literals.map((literal, n) => literal.replace(/\n +/g, '\n') + textOf(values[n])).join(''));
 }
@@ -30,7 +30,7 @@ function textOf(value: Content): string {
   if (Array.isArray(value)) return value.map(textOf).join('');
   return (
     withoutSecrets(harmless(String(value)))
-      // These characters reorder text, so a diff could read differently from what it does.
+      // These characters reorder text, so they could make a diff appear to say something else.
       .replace(/\p{Bidi_Control}/gu, '�')
       .replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`)
   );

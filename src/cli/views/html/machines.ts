@@ -32,7 +32,7 @@ export function tileOf({ name, address, zone, roles, isMember }: PlacedMachine):
   };
 }
 
-/** If more workers of a zone are alike, they are drawn as small squares. */
+/** If a zone has more similar workers than this, they are drawn as small squares. */
 const MOST_CARDS = 4;
 
 /** Draws machines by zone. `needed` is the size of etcd's quorum. */
@@ -87,7 +87,7 @@ function crowd(same: readonly Tile[]): Html {
   </div>\n`;
 }
 
-/** Names that do not form ranges can fill a screen. They are then folded away, but a search still finds them. */
+/** Lists host names. A long list that cannot be shortened to ranges is collapsed, but the browser's search still finds the names. */
 export function nameList(hosts: readonly string[]): Html {
   const text = names(hosts);
   const line = html`<p class="quiet small">${text}</p>`;

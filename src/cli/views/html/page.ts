@@ -12,7 +12,7 @@ interface Page {
   subject: string;
   /** The time of the report, in ISO 8601. */
   at: string;
-  /** The answer in one sentence. */
+  /** The report's conclusion in one sentence. */
   verdict: Toned;
   /** What the reader must know besides the verdict. */
   remarks?: readonly string[];
@@ -20,7 +20,7 @@ interface Page {
   body: Content;
 }
 
-/** Returns a whole file. Its policy allows its own stylesheet and nothing else: no script, no request, no form. */
+/** Returns a complete HTML file. Its Content Security Policy allows only its own stylesheet: no scripts, requests or forms. */
 export function page({ kind, subject, at, verdict, remarks = [], facts: known, body }: Page): string {
   const digest = createHash('sha256').update(stylesheet.toString()).digest('base64');
   return html`<!doctype html>

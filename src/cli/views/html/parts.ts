@@ -20,7 +20,7 @@ export function section(title: string, body: Content, about?: string): Html {
   return html`<section><h2>${title}</h2>${about !== undefined && html`<p class="about">${about}</p>`}${body}</section>\n`;
 }
 
-/** One entry of a list of findings, demands or problems. */
+/** One entry of a list of findings, requirements or problems. */
 export function entry(tone: Tone, body: Content): Html {
   return html`<li>${sign(tone)}<div>${body}</div></li>\n`;
 }
@@ -52,7 +52,7 @@ export function findingsSection(title: string, findings: readonly Finding[]): Co
 
 type Column<T> = readonly [head: string, cell: (row: T) => Content];
 
-/** On a narrow screen each row becomes a block, and each cell shows the head of its column. */
+/** Returns a table. On a narrow screen each row becomes a block, and each cell shows its column heading. */
 export function table<T>(columns: readonly Column<T>[], rows: readonly T[]): Content {
   if (rows.length === 0) return null;
   const cells = (row: T) => columns.map(([head, cell]) => html`<td data-head="${head}">${cell(row) ?? '–'}</td>`);
@@ -70,7 +70,7 @@ export function facts(all: readonly Fact[]): Html {
   return html`<dl class="facts">${known.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
 
-/** Draws the voters of etcd as dots, with a stroke after as many as the quorum needs. */
+/** Draws etcd's voting members as dots, with a line that marks the quorum size. */
 export function voterDots(voters: { all: number; up: number; needed: number; unknown?: number }): Html {
   const { all, up, needed, unknown = 0 } = voters;
   const dots = Array.from({ length: Math.max(all, up) }, (_, n) => [
@@ -93,13 +93,13 @@ export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Returns the place of `value` between `from` and `to` in percent, within these bounds. */
+/** Returns the position of `value` between `from` and `to` as a percentage, clamped to that range. */
 export function share(value: number, from: number, to: number): number {
   const part = (value - from) / (to - from);
   return Number.isNaN(part) ? 0 : Math.round(Math.min(1, Math.max(0, part)) * 10_000) / 100;
 }
 
-/** Draws a bar in an SVG. Its place is in attributes, because the page's policy forbids inline styles. */
+/** Draws a bar in an SVG. Its position is set with attributes, because the Content Security Policy forbids inline styles. */
 export function bar(from: number, to: number, tone: Tone): Html {
   const least = 0.6;
   const width = Math.max(least, to - from);

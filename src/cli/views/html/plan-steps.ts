@@ -52,7 +52,7 @@ function twinsOf(twins: readonly PlannedStep[], numbers: ReadonlyMap<StepId, num
   return html`<div class="advice"><p>${twins.length} more machines get the same step, between steps ${from} and ${to}.</p>${nameList(twins.map(({ on }) => on))}</div>`;
 }
 
-/** New files that are longer are folded on a screen. Changes to existing files are always open. */
+/** New files with more lines than this are collapsed on screen. Changes to existing files are always expanded. */
 const MOST_NEW_LINES = 8;
 
 export function changeOf({ summary, diff = [] }: PlannedStep['changes'][number]): Content {

@@ -14,7 +14,7 @@ import { changeOf, RISK_TONES, stepList } from './plan-steps.ts';
 import { valueToShow } from './secrets.ts';
 import type { Toned } from './tone.ts';
 
-/** Returns the page of a plan. An etcd on Kubernetes has no `layout`. */
+/** Returns the HTML report of a plan. An etcd on Kubernetes has no `layout`. */
 export function planPage(report: PlanReport, layout: Layout | undefined): string {
   const { cluster, basis, result, unfit } = report;
   const plan = result.ok ? result.plan : null;
@@ -120,7 +120,7 @@ function workSections(plan: Plan, report: PlanReport, layout: Layout | undefined
 function staysUp(plan: Plan, { voters, hosts }: PlanReport, numbers: ReadonlyMap<StepId, number>): Content {
   const risky = plan.steps.filter(({ risk }) => risk !== 'safe');
   if (risky.length === 0) return entries([entry('good', 'No step of this plan disturbs anything that is in use.')]);
-  // A table row for each of many workers would hide those of the members.
+  // Similar steps share a row. Otherwise the rows of many workers would bury those of the etcd members.
   const alike = Map.groupBy(risky, ({ kind, quorum }) => `${kind} ${quorum?.stay}`);
   const many = new Set(
     [...alike.values()].filter((same) => areMany(new Set(same.map(({ on }) => on)).size, voters)).flat(),

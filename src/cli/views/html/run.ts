@@ -15,7 +15,7 @@ interface RunPageOptions {
   damage: readonly string[];
   /** Whether to show the notes and the output of all steps, and not only of those that went wrong. */
   verbose: boolean;
-  /** The present time. The page shows it if the journal has no start. */
+  /** The current time. The HTML report shows it if the journal has no start time. */
   at: string;
 }
 
@@ -82,7 +82,7 @@ function failure(head: Content, { code, message, action }: ErrorJson, output: st
   ]);
 }
 
-/** If more steps of one kind have ended in the same way, they share a row. A step that went wrong always has its own. */
+/** If more than this number of steps of one kind have the same result, they share a row. A step that went wrong always has its own row. */
 const MOST_ROWS = 20;
 
 function isWrong({ state }: StepReport): boolean {

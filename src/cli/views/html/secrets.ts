@@ -1,6 +1,6 @@
 import { withoutPasswords, withoutPrivateKeys } from '../../../model/text.ts';
 
-// Reports never contain the secrets that keelson keeps. They can contain those that people have written into a file or an argument, and pages are handed on.
+// Reports never contain keelson's own secrets. But they can contain secrets that users put into a file or an argument, and HTML reports get shared.
 
 const HIDDEN = '[redacted]';
 
@@ -19,7 +19,7 @@ export function withoutSecrets(text: string): string {
   return withoutPrivateKeys(withoutPasswords(text)).replace(ARGUMENT, `$1${HIDDEN}`);
 }
 
-/** Also hides settings that are named like secrets. This is for files and the output of programs: it would cut words out of sentences. */
+/** Also hides settings that are named like secrets. Use it only for files and program output, because in prose it would hide ordinary words. */
 export function withoutSecretValues(text: string): string {
   return withoutSecrets(text)
     .replace(PAIR, (pair) => pair.replace(/value: .*/g, `value: ${HIDDEN}`))

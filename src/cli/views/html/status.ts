@@ -127,7 +127,7 @@ function stateOf({ member, server, node, findings = [] }: Seen): Toned {
   if (has('error')) return { text: 'has an error', tone: 'bad' };
   if (node?.unschedulable === true) return { text: 'cordoned', tone: 'warn' };
   if (has('warning')) return { text: 'has a warning', tone: 'warn' };
-  // The report has no health of its own for a machine that is only a load balancer.
+  // The report has no health status for a machine that is only a load balancer.
   return { text: (member ?? server ?? node) === undefined ? 'no finding' : 'healthy', tone: 'good' };
 }
 

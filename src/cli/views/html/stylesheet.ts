@@ -1,6 +1,6 @@
 import { html } from './html.ts';
 
-/** The style of all pages. A tone's class sets `--tone` and `--wash`, and the element decides what it paints with them. Paper is always light. */
+/** The stylesheet of all HTML reports. A tone's class sets the colours `--tone` and `--wash` for elements to use. Printing uses the light theme. */
 export const stylesheet = html`
   :root {
     color-scheme: light;

@@ -14,13 +14,13 @@ export interface Dated {
   /** In ISO 8601; null if there is no such time. `detail` then says why. */
   at: string | null;
   is: 'end' | 'event';
-  /** By default an end is judged by how near it is. */
+  /** By default, the tone of an expiry date depends on how soon it is. */
   tone?: Tone;
 }
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
-/** Later ends, such as those of CAs, leave the scale. They would make the next months too small to see. */
+/** Dates further ahead than this, such as the expiry of CAs, are off the scale. Otherwise the next months would be too small to see. */
 const HORIZON = 800 * DAY;
 
 export function timeLine(rows: readonly Dated[], at: string): Content {
@@ -95,7 +95,7 @@ export function supportRows(versions: readonly string[]): Dated[] {
   }));
 }
 
-/** Returns the row of the last scheduled backup. `backup` is undefined without a schedule. `isFaulty` says that a finding is about backups. */
+/** Returns the row of the last scheduled backup. `backup` is undefined without a schedule. `isFaulty` means that the report has a finding about backups. */
 export function backupRow(backup: MadeBackup | null | undefined, isFaulty: boolean): Dated {
   const row = { title: 'Last backup', is: 'event' } as const;
   if (backup === undefined) return { ...row, at: null, detail: 'No backups are scheduled' };

@@ -1,6 +1,6 @@
 import { plainStyle, type Style } from '../human/style.ts';
 
-/** How a state is marked. Each tone has a sign besides its colour, for paper and for people who see colours differently. */
+/** How a state is highlighted. Each tone has a symbol as well as a colour, for printouts and for colour-blind readers. */
 export type Tone = 'good' | 'warn' | 'bad' | 'plain';
 
 export interface Toned {
@@ -10,7 +10,7 @@ export interface Toned {
 
 const WORST_FIRST = ['bad', 'warn', 'good'] as const;
 
-/** Returns a text of the terminal's views with the tone of its most serious colour, so that a page and a terminal always judge alike. */
+/** Converts a coloured terminal text to text with the tone of its most serious colour, so that the HTML report and the terminal always agree. */
 export function toned(draw: (style: Style) => string): Toned {
   const used = new Set<Tone>();
   const paint = (tone: Tone) => (text: string) => {

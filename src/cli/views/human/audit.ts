@@ -23,7 +23,7 @@ export function auditLines({ events }: AuditReport, style: Style): string[] {
   return events.length === 0 ? [] : table(columns, events, style);
 }
 
-/** Returns what the reader must know about the list: why it is empty, and what it lacks. */
+/** Returns notes about the list of events: why it is empty, and which events may be missing. */
 export function auditNotes({ events, truncated, controlPlanes }: AuditReport, request: AuditRequest): string[] {
   const isEmpty = events.length === 0 && controlPlanes.some(({ is }) => is === 'read');
   const hint =
@@ -36,7 +36,7 @@ export function auditNotes({ events, truncated, controlPlanes }: AuditReport, re
   ];
 }
 
-/** Says how far back each log reaches, and whether the question goes further back. */
+/** Returns notes on how far back each log reaches, and whether the requested period starts earlier. */
 function reachNotes(sources: readonly AuditSource[], { since, until }: AuditRequest): string[] {
   const logs = sources.flatMap((source) => (source.is === 'read' ? [source] : []));
   if (logs.length === 0) return [];

@@ -9,7 +9,7 @@ import { names } from './host-names.ts';
 
 export const UNCHANGED = 'cluster.yaml has not changed since the last apply.';
 
-/** A changed field in words. Equal changes of many machines share one. */
+/** A readable description of a changed field. Machines with the same change share one line. */
 export interface FieldLine {
   field: string;
   before: string | null;
@@ -42,7 +42,7 @@ function rolesOf(host: unknown): string | null {
   return isMap(host) ? textOf({ roles: host.roles }) : null;
 }
 
-/** Returns a value in YAML's flow style, without empty fields. An argument stands as `name=value`. */
+/** Returns a value in YAML's flow style, without empty fields. An argument is shown as `name=value`. */
 function textOf(value: unknown): string | null {
   if (value === undefined) return null;
   if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;

@@ -204,7 +204,7 @@ function alike(
     .toSorted(([a], [b]) => (order.get(a as Group) ?? 0) - (order.get(b as Group) ?? 0));
 }
 
-/** Whether machines with equal disruptive steps share one entry. The members of etcd never do, because each of their steps costs a voter. */
+/** Whether machines with identical disruptive steps share one entry. etcd members never do, because each of their steps takes a voter down. */
 export function areMany(machines: number, voters: number): boolean {
   return machines > Math.max(MOST_TWINS + 1, voters);
 }
@@ -369,7 +369,7 @@ function disturbance({ steps }: Plan, voters: number, style: Style, columns: num
   ];
 }
 
-/** Returns the number of workers that are disturbed at a time, the order of their zones, and the time for all nodes. */
+/** Returns the number of workers that are disrupted at a time, the order of their zones, and the total time for all nodes. */
 export function paceLines({ steps }: Plan): string[] {
   const budgets = steps.flatMap(({ budget }) => (budget?.name.startsWith('workers') === true ? budget : []));
   const zones = [...new Set(budgets.map(({ name }) => name.replace(/^workers(?: in zone )?/, '') || 'no zone'))];

@@ -15,7 +15,7 @@ export function verdictLines(report: StatusReport, style: Style, columns: number
   return [...head, ...nextLines(report, columns)];
 }
 
-/** Returns the version of cluster.yaml. If API servers or kubelets run others, these come first. */
+/** Returns the Kubernetes version in cluster.yaml. If API servers or kubelets run other versions, the running versions are listed first. */
 export function versionText({ kubernetesVersion: wanted, kubernetes }: StatusReport): string {
   const { servers = [], nodes = [] } = kubernetes ?? {};
   const all = [...servers.map(({ version }) => version), ...nodes.map(({ kubeletVersion }) => kubeletVersion)];

@@ -78,7 +78,7 @@ export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }
   const pending = unready(view, 'the encryption key');
   if (pending.length > 0) return pending;
   if (noteIn(view) === undefined) return [notNow('etcd does not answer', 'Run keelson status.')];
-  // An interrupted pass may have to bring an API server back.
+  // An interrupted pass may have left the API servers down, so it may continue without a ready one.
   const isDown = clusterOf(view) === null && encryption?.rotation === undefined;
   return isDown ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };

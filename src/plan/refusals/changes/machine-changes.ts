@@ -23,7 +23,7 @@ export function machineChanges(before: readonly InventoryHost[], machines: reado
   return found;
 }
 
-/** Refuses to move the load balancer from dedicated machines to other machines, or back. The old and the new holders of the virtual IP would not know each other. */
+/** Refuses to move the load balancer from dedicated machines to other machines, or back. The old and the new virtual IP holders would not be peers. */
 function balancerMoves(before: readonly InventoryHost[], machines: readonly DesiredMachine[]): Finding[] {
   const old = before.filter(({ roles }) => roles.includes('load-balancer')).map(({ name }) => name);
   const now = machines.filter(({ role }) => role === 'load-balancer').map(({ id }) => id);

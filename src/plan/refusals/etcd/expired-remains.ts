@@ -20,7 +20,7 @@ export const expiredRemains: PlanRefusal = (view) =>
   [...view.desired.controlPlanes.keys()].flatMap((host, place) => {
     const end = expiryOn(view, host);
     if (end === null || isKnownMachine(view, host)) return [];
-    // Other steps renew the certificates of a finished control plane. Only `kubeadm init` comes before them.
+    // Other steps renew the certificates of a finished control plane. Only `kubeadm init` runs before those steps.
     if (isControlPlane(view, host) && (isMade(view) || place > 0)) return [];
     const message = `kubeadm has yet to finish on ${host}, and would keep the certificates there, which expired at ${end}`;
     return [{ ...refusal('kubeadm.expired', message, host), action: actionFor(view, host) }];
@@ -35,7 +35,7 @@ function actionFor(view: View, host: HostId): string {
   return isMade(view) || view.desired.cluster.seed !== null ? renew : `${renew} ${anew}`;
 }
 
-/** Returns when the certificate of the API server or of a stacked member has expired; null if they are valid, or kubeadm has not begun on the machine. */
+/** Returns when the certificate of the API server or of a stacked member expired; null if both are valid, or kubeadm has not run on the machine. */
 function expiryOn(view: View, host: HostId): string | null {
   const { files, node } = view.facts.hosts.get(host) ?? {};
   if (files?.is !== 'known' || node?.is !== 'known' || !trustsOurs(view, host)) return null;

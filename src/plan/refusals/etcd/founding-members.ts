@@ -35,7 +35,7 @@ export const foundingMembers: PlanRefusal<IntentOf<'apply'>> = (view, intent) =>
 };
 
 /**
- * Refuses when cluster.yaml has lost so many of the first members that they are a quorum. keelson no longer asks their machines, so they may have formed a
+ * Refuses when a quorum of the initial members was removed from cluster.yaml. keelson no longer queries their machines, so they may have formed a
  * cluster although no listed machine has data.
  */
 function unlistedQuorum(view: View): Finding[] {

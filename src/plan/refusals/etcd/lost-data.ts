@@ -79,7 +79,7 @@ function withoutQuorum(view: View, losses: Losses): Finding[] {
   });
 }
 
-/** Advises to list leaving members again if they can bring the quorum back. keelson repairs nothing on leaving machines. */
+/** Advises putting leaving members back into cluster.yaml if they can restore the quorum. keelson repairs nothing on leaving machines. */
 function listAgain(view: View, { members, gone, former }: Losses): { action?: string } {
   const held = former.filter(({ host }) => holdsData(view, host) && memberHealth(view, host) !== null);
   const kept = members.length - gone.length;
@@ -97,7 +97,7 @@ function isEmpty({ facts }: View, host: HostId): boolean {
 /** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
-  // A member gets its client URLs in the list when it has started; a first member has its name from the beginning. A list without a quorum counts, too: etcd asks any member.
+  // Only client URLs prove that a member has started, since initial members are named from the start. Lists without a quorum count too: etcd asks any member.
   const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
     const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;

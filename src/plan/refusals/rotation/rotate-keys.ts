@@ -25,7 +25,7 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
   if (wrong.length > 0) return wrong;
   const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;
-  // An interrupted pass may have to bring an API server back.
+  // An interrupted pass may have left the API servers down, and must be able to repair them.
   const mends = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
   return clusterOf(view) === null && !mends ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };
@@ -41,7 +41,7 @@ export const upgradeInRotation: PlanRefusal = (view) => {
 
 const ETCD = 'Run keelson rotate etcd-ca.';
 
-/** API servers tell which tokens they accept only if their issuer is an https URL. */
+/** keelson must verify which keys the API servers accept for tokens. They publish these keys only if the service account issuer is an https URL. */
 function unprovable({ desired }: View, keys: readonly string[]): Finding[] {
   const args = desired.config.spec.controlPlane?.apiServer.extraArgs ?? [];
   const issuer = args.find(({ name }) => name === 'service-account-issuer')?.value;

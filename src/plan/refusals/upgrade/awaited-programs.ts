@@ -20,12 +20,12 @@ import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
  */
 export function awaitedPrograms(view: View, change: VersionChange): readonly Finding[] {
   const kubelets = awaitedOn(view, 'kubelet');
-  // The version is recorded without the workers, which then are behind.
+  // Workers do not block the upgrade: keelson records the new version without them, and upgrades them later.
   const isDue = isRollback(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }
 
-/** Returns a refusal that names the preinstalled programs that workers which are behind still need. */
+/** Returns a refusal that names the preinstalled programs that the user must still install on workers with an older version. */
 export function awaitedOnWorkers(view: View, held: ReadonlySet<HostId>): readonly Finding[] {
   const change = workersChangeOf(view, held);
   if (change === null || situationOf(view).goal !== 'converge') return [];

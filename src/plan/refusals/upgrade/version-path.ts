@@ -20,7 +20,7 @@ import { versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
 import { awaitedPrograms } from './awaited-programs.ts';
 
 function leavingServers(view: View): readonly string[] {
-  // A machine that was added with the new version, and is removed again, has never got a control plane.
+  // A machine that was added with the new version and then removed again has never run control plane components.
   const hasNone = (host: HostId): boolean => {
     const node = view.facts.hosts.get(host)?.node;
     return node?.is === 'known' && components.every((name) => node.value?.manifests.has(name) === false);

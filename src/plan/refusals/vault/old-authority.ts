@@ -28,7 +28,7 @@ export function oldAuthority(view: View): Finding[] {
     const isOfOthers =
       files?.is === 'known' && present.some((one) => !known.includes(one) && isInUse(files.value, one));
     const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
-    // A CA that is replaced outright takes the place of every older one.
+    // If the CA is replaced without a transition period (`outright`), the new CA supersedes all older ones.
     if (!isNewer && (!isAhead || rotation?.outright === true)) continue;
     const message = `${host} trusts other CAs of etcd than this copy of the vault says: etcd’s CA was rotated after the copy was made`;
     return [refusal('safety.vault-old', message, host)];

@@ -8,7 +8,7 @@ import { clusterKeyNames } from '../../../ports/vault.ts';
 import { markOn, type RotationMark } from '../../../state/key-files.ts';
 
 /**
- * Refuses a copy of the vault that is older than a rotation of Kubernetes' keys, or than its present pass. With such a copy, keelson would give control planes
+ * Refuses a copy of the vault that is older than a rotation of Kubernetes' keys, or than its current pass. With such a copy, keelson would give control planes
  * keys that the others no longer trust.
  */
 export function oldKeys(view: View): Finding[] {

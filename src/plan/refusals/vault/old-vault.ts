@@ -51,7 +51,7 @@ export const oldVault: PlanRefusal = (view) => {
 };
 
 /**
- * Refuses when a restore has stopped all known members, and none of them has the restored data. A restore brings the data before it stops anything, so that
+ * Refuses when a restore has stopped all known members, and none of them has the restored data. A restore writes that data before it stops anything, so that
  * data is on a machine that has joined after this copy of the vault was made.
  */
 function restoredElsewhere(view: View, present: string): Finding[] {
@@ -88,7 +88,7 @@ function servedInstead(
   });
 }
 
-/** Refuses a copy of the vault that lacks a theft which the machines know. With such a copy, nobody would be told to replace the keys. */
+/** Refuses a copy of the vault that does not record a key theft that the machines record. With such a copy, nobody would be told to replace the keys. */
 function oldHistory(view: View): Finding[] {
   const stolenOn = (host: HostId) => historyOn(view, host)?.thefts.flatMap(({ keys }) => keys) ?? [];
   const applied = inventoryIn(view)?.hosts.filter(({ replaced }) => replaced !== true) ?? [];

@@ -145,7 +145,7 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
 }
 
 /**
- * Lists the step that updates kubeadm's ConfigMap of a backup, if control planes have outlived their etcd. `kubeadm init` does not run again there, so the
+ * Lists the step that updates kubeadm's ConfigMap after a restore, if only etcd was lost. `kubeadm init` does not run again on existing control planes, so the
  * other control planes would join with the version and the settings of the backup.
  */
 function replaceRestoredSettings(view: View, after: readonly string[], add: Add): readonly string[] {

@@ -13,7 +13,7 @@ export function giveFiles(view: View, on: HostId, after: readonly string[], add:
   return setsOf(view, on).length === 0 ? after : [add(componentFiles, on, after, 'its components read them')];
 }
 
-/** Lists the steps that remove old files. `after` has the keys of the steps after which all components run with the present files. */
+/** Lists the steps that remove old files. `after` has the keys of the steps after which all components run with the current files. */
 export function removeFormerFiles(view: View, after: readonly string[], add: Add): void {
   for (const on of view.desired.controlPlanes.keys())
     if (formerSets(view, on).length > 0) add(componentFilesRemoved, on, after, 'no component reads them any more');

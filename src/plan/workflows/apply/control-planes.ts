@@ -58,7 +58,7 @@ export function joinControlPlanes(
   return { joined, hardened, carried, hardensLast };
 }
 
-/** Lists the steps that join control planes one at a time. `replaced` is true when all present control planes leave. */
+/** Lists the steps that join control planes one at a time. `replaced` is true when all existing control planes leave. */
 export function joinOneByOne(
   site: JoinSite,
   hosts: readonly HostId[],

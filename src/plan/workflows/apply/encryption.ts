@@ -26,7 +26,7 @@ export function atNextPass(view: View, rotation?: EncryptionState['rotation']): 
 
 /** The steps that come before an API server starts with the vault's state. Each step is added once. The functions return the keys to wait for. */
 export interface EncryptionKeys {
-  /** Begins the pass, and gives the keys to etcd and to all existing control planes. etcd must run after `after`. */
+  /** Begins the pass, and gives the keys to etcd and to all existing control planes. etcd must be running once the steps in `after` are done. */
   readonly begin: (after: readonly string[]) => readonly string[];
   readonly give: (on: HostId, after: readonly string[]) => readonly string[];
 }
@@ -43,7 +43,7 @@ export function encryptionKeys(view: View, ready: (on: HostId) => readonly strin
   };
   const begin: EncryptionKeys['begin'] = (after) => {
     const moved = movePass(view, state, after, add);
-    // Without etcd no pass begins, and no repair must wait for etcd.
+    // If etcd does not answer, no pass begins and this step is left out, because repairs must not wait for etcd.
     const kept =
       noteIn(view) === undefined
         ? moved
@@ -69,7 +69,7 @@ function movePass(view: View, state: EncryptionState, after: readonly string[], 
   return after;
 }
 
-/** Lists the steps that complete a pass. They come after the inventory, which forgets the control planes that have left with other keys. */
+/** Lists the steps that complete a pass. They run after the inventory step, which drops removed control planes that still had other keys. */
 export function completePass(view: View, after: readonly string[], add: Add): void {
   const { desired } = view;
   const state = stateOf(view);
@@ -84,7 +84,7 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   const why = 'API servers encrypt an object only when they write it';
   let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
   const leader = leaderOf(view);
-  // Neither of two members may pause. The note remembers them until a third one has joined.
+  // With only two members, neither may pause. The note in etcd records the pending clean-up until a third member has joined.
   const members = hasHistory && desired.members.length !== 2 ? desired.members.map(({ host }) => host) : [];
   for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
     last = add(formerValuesCleared, on, [last], 'each backup would have them');

@@ -44,7 +44,7 @@ export function applyCandidates(view: View, after: readonly string[] = [], held 
   return found;
 }
 
-/** Lists the steps of a bootstrap, which also keep an existing cluster. Returns the key of the step for the inventory. */
+/** Lists the steps of a bootstrap, which also maintain an existing cluster. Returns the key of the step for the inventory. */
 function converge(view: View, after: readonly string[], add: Add, found: readonly Candidate[]): string {
   const identified = add(clusterIdentity, OPERATOR, after, 'everything else carries it');
   const [identity = identified] = letWrite(view, [identified], add);
@@ -66,7 +66,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
       add(upgradeRemoved, host, last, 'nothing waits for it');
   const unseen = situationOf(view).api === 'silent';
-  // No step may wait for this one, because a saved plan that lacks it runs without it.
+  // No step may wait for this one, because a saved plan without this step must still run.
   if (nodes.length > 0 && !unseen) add(dnsSized, OPERATOR, last, 'DNS grows with the cluster, and outlives drains');
   const recorded = add(inventory, OPERATOR, [...last, ...access, ...kept], 'later changes are measured against it', {
     ...forgotten(view),
@@ -78,7 +78,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     add(vaultCopied, on, [recorded], 'the vault may be lost, or an old copy of it used', { after: 'inventory' }),
   );
   scheduleBackups(view, [recorded, ...copied], add);
-  // The cluster is complete without these steps, so a failure in them comes after it has been recorded.
+  // The cluster is complete without these steps, so they run after it is recorded in the inventory.
   if (!unseen) addExtras(view, [recorded], add);
   // An add-on may use a namespace of `spec.namespaces`, and its default requests.
   const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);

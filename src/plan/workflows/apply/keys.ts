@@ -10,8 +10,8 @@ import { trustPublished } from '../../../steps/rotation/trust-published.ts';
 import type { Add } from '../../candidate.ts';
 
 /**
- * Lists the steps that bring kubelets to the vault's keys during and after a rotation: those of control planes one by one, then as many workers at a time as
- * may be away. A restart that fails thus reaches only a few nodes. Returns the keys of the last steps.
+ * Lists the steps that update kubelets to the vault's keys during and after a rotation: control planes one by one, then as many workers at a time as
+ * may be unavailable. So a failed restart affects only a few nodes. Returns the keys of the last steps.
  */
 export function giveKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   if (formerKeyStillSigns(view)) return [];
@@ -29,7 +29,7 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
   return [...begin, ...given.slice(-atOnce)];
 }
 
-/** Lists the step for the cluster's objects during a rotation. For a new Kubernetes CA it waits while a worker is down, because a DaemonSet cannot restart its pod there. */
+/** Lists the step that updates the cluster's objects in a rotation. With a new Kubernetes CA it waits while a worker is down: pods cannot restart there. */
 export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   if (desired.keyRotation === undefined) return after;
@@ -37,7 +37,7 @@ export function publishKeys(view: View, after: readonly string[], add: Add): rea
   return waits ? after : [add(trustPublished, OPERATOR, after, 'pods have to trust the API servers')];
 }
 
-/** Lists the step for objects that a backup has brought back from before a rotation. No Service works until it has run. */
+/** Lists the step that updates objects restored from a backup that is older than a key rotation. No Service works until it has run. */
 export function clearFormerKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   return lastRotationOf(view) === null
     ? after

@@ -67,7 +67,7 @@ function balance(
   return placed;
 }
 
-/** Lists the steps that bring the load balancer's own settings up to date. `claimOf` gives a new machine its record first. */
+/** Lists the steps that bring the load balancer's own settings up to date. `claimOf` first writes keelson's record to a new machine. */
 export function keepBalancer(
   view: View,
   after: readonly string[],
@@ -79,7 +79,7 @@ export function keepBalancer(
 }
 
 /**
- * Returns the load balancer's machines, with those first on which it runs, and new ones last. The existing machines must list a new machine as a peer before it starts. Otherwise it would
+ * Returns the load balancer's machines: running ones first, new ones last. They must list a new machine as a peer before it starts. Otherwise it would
  * take the virtual IP while another machine still holds it.
  */
 function knownFirst(view: View, { hosts }: HaproxyKeepalived): readonly HostId[] {
@@ -103,7 +103,7 @@ function deadOnes(view: View): { dead?: string } {
 
 /**
  * Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The others must keep it as a peer. Only
- * an API server can tell that a silent control plane is dead: after a power cut it may still be booting.
+ * an API server can tell that an unreachable control plane is dead: after a power cut it may still be booting.
  */
 export function hasLeavingPeer(view: View): boolean {
   const awaitsApi = situationOf(view).api === 'silent' && standingControlPlanes(view).length > 0;

@@ -55,7 +55,7 @@ export function repairCertificates(
 /** Lists the steps for the kubelet, kubeadm and the container runtime. Returns the keys of the last steps. */
 export function bringSoftware(view: View, on: HostId, claimed: readonly string[], add: Add): readonly string[] {
   const begin = reachSources(view, on, claimed, add);
-  // A worker that is behind gets its programs with its upgrade. It needs the images before, as for kube-proxy.
+  // A worker with an older version gets its binaries during its upgrade. It needs the images earlier, for example for kube-proxy.
   if (workersBehind(view).has(on)) return bringImages(view, on, begin, add);
   if (view.desired.software.source === 'bundle') {
     const programs = add(bundlePrograms, on, begin, 'spec.software.source is bundle');
@@ -77,7 +77,7 @@ export function bringImages(view: View, on: HostId, after: readonly string[], ad
   return [add(bundleImages, on, begin, 'no registry is needed')];
 }
 
-/** Lists the steps that install the bundle's containerd on a node before its kubelet changes, if it runs another one. */
+/** Lists the steps that install the bundle's containerd on a node before its kubelet changes, if the node runs a different containerd. */
 export function renewRuntime(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
   const why = 'the new kubelet may need the new containerd';
   if (!renewsRuntime(view, on)) return after;
@@ -139,7 +139,7 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
 }
 
 /**
- * Lists the step for a node's name, and returns its key if other steps must wait for it. They need not while the host name is right and no other step writes
+ * Lists the step for a node's name, and returns its key if other steps must wait for it. They need not wait if the host name is right and no other step writes
  * the kubelet's flags. A saved plan without the step then still runs.
  */
 function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly string[] {

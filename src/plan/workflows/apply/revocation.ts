@@ -4,7 +4,7 @@ import { situationOf } from '../../../state/situation.ts';
 import { rightsRevoked } from '../../../steps/access/rights-revoked.ts';
 import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 
-/** Lists the step that revokes permissions. No step may wait for it, because a saved plan that lacks it runs without it. */
+/** Lists the step that revokes permissions. No step may wait for it, because a saved plan without this step must still run. */
 export function revokeRights(view: View, after: readonly string[], add: Add): void {
   if (situationOf(view).api === 'answers') add(rightsRevoked, OPERATOR, after, 'it waits for no machine');
 }

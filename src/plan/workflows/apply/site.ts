@@ -92,7 +92,7 @@ export function placing(view: View, keys: readonly string[], ready: JoinSite['re
   const placed = new Map<HostId, readonly string[]>();
   return (on) => {
     const before = [...keys, ...ready(on)];
-    // A kubelet that comes back starts the API server, which should find etcd's new CA already.
+    // A restarted kubelet starts the API server, so etcd's new CA must be on the machine before that.
     const client = isKnown(view, on) && isCutOff(view, on) ? keys : before;
     const steps = placed.get(on) ?? [
       add(controlPlaneKeys, on, before, 'kubeadm takes what it finds'),

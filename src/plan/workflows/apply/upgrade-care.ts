@@ -22,9 +22,9 @@ import { controlPlaneUpkeep } from './upkeep.ts';
 
 /** The work that does not wait for the upgrade of the control planes. The functions return the keys of the last steps. */
 export interface Care {
-  /** The keys of the steps after which etcd takes writes, dead machines are gone, and certificates are in place. */
+  /** The keys of the steps after which etcd accepts writes, dead machines are removed, and certificates are in place. */
   readonly cleared: readonly string[];
-  /** Lists the steps after which etcd has all its members. No member may restart before. */
+  /** Lists the steps after which etcd has all its members. No member may restart until then. */
   readonly completeEtcd: (after: readonly string[]) => readonly string[];
   /** Lists the renewals that need working control planes, and the changes of permissions. */
   readonly renew: (after: readonly string[]) => readonly string[];

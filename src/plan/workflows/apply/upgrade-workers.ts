@@ -37,7 +37,7 @@ export function upgradeWorkers(
   after: readonly string[],
   add: Add,
 ): ReadonlyMap<HostId, string> {
-  // A worker at which an earlier run has stopped comes first, so that no other one is disturbed before it works.
+  // A worker whose upgrade was interrupted comes first, so that no other worker is disturbed until this one works again.
   const rank = (on: HostId): number => (isUnfinished(view, on) || isClosed(view, on) ? 0 : 1);
   const hosts = [...prepared.keys()].filter((on) => canChange(view, on, hop)).toSorted((a, b) => rank(a) - rank(b));
   const atOnce = workersAtOnce(view);

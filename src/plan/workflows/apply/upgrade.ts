@@ -41,23 +41,23 @@ import { installPackages, prepare, removeStaged, upgradeWorkers } from './upgrad
  * Lists the steps that change the Kubernetes version of an existing cluster, apart from the nodes in `held`. Repairs and
  * renewals go first. Most other changes of cluster.yaml wait for the next plan.
  *
- * Nothing is stopped until the new programs have accepted the present settings on every machine. The engine ensures
+ * Nothing is stopped until the new programs have accepted the current settings on every machine. The engine ensures
  * this: it runs all ready safe steps first, and starts no disruptive step after a failure.
  *
  * If etcd changes its minor version, its members first get the patch version that it requires for that. Control planes are
  * upgraded one by one, and then the cluster's settings. This repeats for each intermediate minor
- * version. Then the version is recorded, so that workers are only behind if the run ends among them. In a downgrade,
+ * version. Then the version is recorded, so that a run that stops at a worker leaves only workers to upgrade. In a downgrade,
  * workers come first, because a kubelet must never be newer than an API server.
  */
 export function upgradeCluster(view: View, change: VersionChange, held: ReadonlySet<HostId>, add: Add): void {
   const care = careFirst(view, add);
   if (care === null) return;
-  // A renewal of certificates upgrades nothing, also on machines that are no nodes.
+  // A renewal of certificates upgrades nothing, not even on machines that are not nodes.
   const onlyRenews = view.desired.renewal !== undefined && view.desired.nodes.length === 0;
   const waits = onlyRenews || heldControlPlanes(view, held).length > 0;
   const way = hopsOf(view, change);
   const hop = way.at(-1) ?? change;
-  // API servers may be only one minor version apart, so the others stop at the first hop while one is held.
+  // API servers may be only one minor version apart, so while one control plane is held back, the others are upgraded by only one minor version.
   const hops = waits ? way.slice(0, 1) : way;
   const servers = inOrder(view).filter((on) => !waits || !held.has(on));
   // Machines that have yet to join are not included, because they join later with the new version.
@@ -70,7 +70,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   const keyed = encryptionKeys(view, () => [], add).begin(care.cleared);
   const filesOf = (on: HostId) => giveFiles(view, on, [...imported(on), ...keyed], add);
   const ready = servers.map((on) => prepare(on, hops, filesOf(on), add));
-  // A held worker is prepared only for the images of kube-proxy and CoreDNS on the way.
+  // A worker in `held` is prepared only to get the kube-proxy and CoreDNS images of intermediate versions.
   const toPrepare = workers.filter((on) => !held.has(on) || way.length > 1);
   const prepared = toPrepare.map((on) => [on, prepare(on, [hop], imported(on), add)] as const);
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
@@ -112,7 +112,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   for (const [on, key] of done) removeStaged(on, [...last, key], add);
 }
 
-/** Lists the steps that bring each member to the patch version that etcd requires before its next minor version. */
+/** Lists the steps that upgrade each member to the patch version that etcd requires before its next minor version. */
 function patchEtcd(view: View, after: readonly string[], add: Add): readonly string[] {
   const version = etcdStop(view);
   if (version === null) return after;
@@ -121,7 +121,7 @@ function patchEtcd(view: View, after: readonly string[], add: Add): readonly str
     .reduce((last, { host }) => [add(etcdPatched, host, last, 'one member at a time', { version })], after);
 }
 
-/** Lists restarts, with the present settings, of components that already have the new version but do not work. */
+/** Lists restarts, with the current settings, of components that already have the new version but do not work. */
 function restartComponents(view: View, hop: VersionChange, after: readonly string[], add: Add): readonly string[] {
   let last = after;
   for (const on of inOrder(view).filter((host) => isControlPlaneAt(view, host, hop)))
@@ -136,7 +136,7 @@ function hopsOf(view: View, { from, to }: VersionChange): readonly VersionChange
   return stops.slice(1).map((stop, n) => ({ from: stops[n] ?? from, to: stop }));
 }
 
-/** Lists the steps that bring the cluster's settings, and then those of the other control planes, to the version `hop.to`. */
+/** Lists the steps that update the cluster's settings, and then those of the other control planes, to the version `hop.to`. */
 function bringSettings(
   [first, ...others]: readonly HostId[],
   hop: VersionChange,
@@ -171,7 +171,7 @@ function importInTurn(
 
 /**
  * Returns the control planes in upgrade order. Machines whose API server or etcd member is down come first, because their upgrade disturbs nobody. Machines
- * with another broken component follow, because no working one may stop before. Next is a machine that an interrupted run has cordoned, so that no two are
+ * with another broken component follow, because no working one may stop until then. Next is a machine that an interrupted run has cordoned, so that no two are
  * cordoned at once. The leader of etcd comes last, so that the leadership moves only once.
  */
 function inOrder(view: View): readonly HostId[] {

@@ -29,9 +29,9 @@ export interface ControlPlaneUpkeep {
   readonly restore: (after: readonly string[]) => readonly string[];
   /** Updates all remaining components, one machine at a time. Machines whose API server is down come first. */
   readonly keep: (after: readonly string[]) => readonly string[];
-  /** Issues the certificates and kubeconfigs that are missing, and the API servers' that are due. Restarts nothing. */
+  /** Issues missing certificates and kubeconfigs, and renews API server certificates that need renewal. Restarts nothing. */
   readonly issue: (after: readonly string[]) => readonly string[];
-  /** Renews the kubeconfigs that are due, and restarts their components with the manifests that they have. */
+  /** Renews the kubeconfigs that need renewal, and restarts their components without changing the manifests. */
   readonly renew: (after: readonly string[]) => readonly string[];
 }
 
@@ -105,7 +105,7 @@ export function controlPlaneUpkeep(
 export function keepNodes(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   let previous = after;
-  // A worker that is behind gets the settings with its upgrade, because its present kubelet may reject them.
+  // A worker that is behind gets the settings with its upgrade, because its current kubelet may reject them.
   for (const { host } of desired.nodes.filter((node) => !workersBehind(view).has(node.host)))
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet is for those that have joined, too')];
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.

@@ -41,7 +41,7 @@ export function readTexts(paths: readonly string[]): ReadCommand {
   return readCommand('read-texts', script(text, paths), { outputLimit: 4 * 1024 * 1024 });
 }
 
-/** Prints `TYPE|MODE|OWNER|PATH` for everything in the directories, two levels deep, up to 2000 entries. Prints nothing for a missing folder. */
+/** Prints `TYPE|MODE|OWNER|PATH` for everything in the directories, two levels deep, up to 2000 entries. Prints nothing for a missing directory. */
 export function listDirectories(paths: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './list-directories.sh');
   return readCommand('list-directories', script(text, paths));

@@ -75,7 +75,7 @@ export function kubeadmKubeconfigs(names: readonly string[], config: string, tru
 }
 
 /**
- * The directory where kubeadm issues an API server's new certificates before they replace the old ones. In its usual folder kubeadm would keep existing
+ * The directory where kubeadm issues an API server's new certificates before they replace the old ones. In the usual directory kubeadm keeps existing
  * certificates.
  */
 export const ISSUED = '/run/keelson/issued';
@@ -83,7 +83,7 @@ export const ISSUED = '/run/keelson/issued';
 /**
  * Makes kubeadm issue new certificates for an API server. `names` are kubeadm's own names for the certificates, and the configuration's `certificatesDir` is
  * {@link ISSUED}. Key and certificate replace the old files one after the other. An API server that has read one new and one old file keeps its previous pair,
- * and reads the files again later. `chain` is added to the certificate that the server shows.
+ * and reads the files again later. `chain` is added to the certificate that the server presents.
  */
 export function kubeadmCertificates(names: readonly string[], config: string, chain = ''): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-certificates.sh');

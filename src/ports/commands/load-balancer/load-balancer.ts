@@ -53,7 +53,7 @@ export function disableServers(socket: string, backend: string, servers: readonl
 }
 
 /**
- * Makes the machine's haproxy or keepalived validate a new configuration before it replaces the present one. keepalived also checks the script that the
+ * Makes the machine's haproxy or keepalived validate a new configuration before it replaces the current one. keepalived also checks the script that the
  * configuration names.
  */
 export function checkLoadBalancer(program: 'haproxy' | 'keepalived', candidate: string): WriteCommand {

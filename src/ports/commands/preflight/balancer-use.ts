@@ -9,7 +9,7 @@ import { type ReadCommand, readCommand, script } from '../../command.ts';
  * - systemd's properties of the service
  * - `argv=WORD` for each argument of the process
  * - `set=NAME=VALUE` for each variable in the service's environment files that the command line uses
- * - `seen=PATH` for each other existing path in the arguments and variables
+ * - `seen=PATH` for every other existing path in the arguments and variables
  * - `says=PATH|FILE` for each file that contains more than comments, where FILE is such a PATH or a file in the directory PATH
  */
 export function balancerUse(configs: readonly string[]): ReadCommand {

@@ -63,7 +63,7 @@ export function removePod(socket: string, pods: WhosePods): WriteCommand {
 }
 
 /**
- * Deletes the state folders of containerd and of the kubelet, after both have been stopped. First it unmounts what containers have left mounted in the directories.
+ * Deletes the state directories of containerd and of the kubelet, after both have been stopped. First it removes the mounts that containers have left there.
  * Pass `socket` if containerd is stopped permanently: the command then also kills the kubelet's containers of that containerd.
  * - A directory that is a mount point is emptied.
  * - Any other mount below a directory makes the command fail.

@@ -3,7 +3,7 @@ import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand 
 
 /**
  * Imports a docker archive into the kubelet's namespace of containerd. `--local` (since containerd 1.7) avoids the newer transfer service, which needs 2.5
- * times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an image of empty files, which containerd calls complete.
+ * times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an image of empty files, which containerd reports as complete.
  */
 export function importImage(socket: string, archive: string): WriteCommand {
   return writeCommand(

@@ -66,7 +66,7 @@ function readingAdmission(argv: readonly string[]): readonly string[] {
 }
 
 /**
- * Makes the new kubelet validate `config`, and the flags of the machine's present kubelet except those that the new version
+ * Makes the new kubelet validate `config`, and the flags of the machine's current kubelet except those that the new version
  * no longer has. If `config` is null, the kubelet only parses the flags.
  */
 export function tryKubelet(folder: string, goneFlags: readonly string[], config: string | null = null): WriteCommand {

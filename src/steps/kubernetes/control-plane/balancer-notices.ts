@@ -5,7 +5,7 @@ import { longShutdownDelayMs } from '../../../state/shutdown-delay.ts';
 
 /**
  * Waits until a slow load balancer has noticed that the machine's API server is back, so that the next one may stop. A load
- * balancer that needs a long shutdown delay needs as long for that.
+ * balancer that needs a long shutdown delay takes just as long to notice this.
  */
 export async function balancerNotices(world: World, view: View, on: HostId): Promise<void> {
   const delayMs = longShutdownDelayMs(view, on);

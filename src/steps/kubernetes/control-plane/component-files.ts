@@ -17,8 +17,8 @@ import { type Change, defineStep } from '../../lib/types.ts';
 import { mustAccept } from './must-accept.ts';
 
 /**
- * Places the files of `controlPlane.files`, the audit policy and the login on a control plane, beside those that its components use now. If an API server runs there, a
- * second one tries the new files. So a wrong file ends the run before kubeadm's ConfigMap or any manifest names it.
+ * Writes the files of `controlPlane.files`, the audit policy and the OIDC settings to a control plane, beside those in use. If an API server runs there, a
+ * second one is started to test the new files. So a wrong file fails the run before kubeadm's ConfigMap or any manifest names it.
  */
 export const componentFiles = defineStep({
   kind: 'component-files',
@@ -45,7 +45,7 @@ export const componentFiles = defineStep({
   },
 });
 
-/** Removes earlier versions of the components' files, and files that have left cluster.yaml. */
+/** Removes earlier versions of the components' files, and files that were removed from cluster.yaml. */
 export const componentFilesRemoved = defineStep({
   kind: 'component-files-removed',
   traits: { besideEtcd: true },
@@ -103,14 +103,14 @@ async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSe
   const manifest = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts['kube-apiserver'] : null;
   const runs = (factOf(view, on, 'node')?.componentArguments.get('kube-apiserver') ?? []).length > 0;
   if (manifest === null || !runs || isMounted(files, folder)) return;
-  // An upgrade tries the files itself, with the new version.
+  // An upgrade tests the files itself, with the new version.
   if (manifestImage(manifest) !== manifestImage(files.text.get(paths.apiServerManifest) ?? '')) return;
   world.note('trying the files with a second API server');
   try {
     await mustAccept(world, view, on, 'kube-apiserver', manifest);
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
-    // A later step may place another file that is missing now. The API server is tried again before its restart.
+    // A later step may place another file that is missing now. The API server is tested again before its restart.
     if (error.message.includes('no such file') && !error.message.includes(FILES_VOLUME.mountPath)) return;
     await must(world, removePaths([folder]));
     const action =

@@ -78,7 +78,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const restarts = other || lags || (running.length > 0 && (edited || left));
     const reads = hasOtherKeys ? 'to read other keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
-    // kubeadm has generated `text` for the present pass of a rotation, and the plan may begin the next one.
+    // kubeadm has generated `text` for the current pass of a rotation, and the plan may begin the next one.
     for (const argument of changedByPass(view.desired, text))
       changes.push({ summary: `set ${argument} in ${componentManifests[component]}` });
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });

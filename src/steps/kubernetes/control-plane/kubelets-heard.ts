@@ -13,14 +13,14 @@ const LATE_MS = 12_000;
 const LOST_MS = 50_000;
 
 /**
- * Waits until the kubelets that are late have renewed their Leases, before the only API server stops. A rotation restarts
- * it several times within a minute. Without this wait, all nodes become NotReady, and Services lose their endpoints.
+ * Waits until the kubelets with overdue Leases have renewed them, before the only API server stops. A rotation restarts
+ * that server several times within a minute. Without this wait, all nodes become NotReady, and Services lose their endpoints.
  */
 export async function kubeletsHeard(world: World, view: View, on: HostId): Promise<void> {
   if (view.desired.controlPlanes.size > 1 || componentProblem(view, on, 'kube-apiserver') !== null) return;
   const now = world.clock.now().getTime() + (machineFacts(view, on)?.clockSkewMs ?? 0);
   const query = { namespace: 'kube-node-lease', limit: 5_000 };
-  // The restart goes on after the deadline, because it may be what a silent kubelet needs.
+  // The restart proceeds after the timeout, because a silent kubelet may need this restart to recover.
   await waitUntil(world, { withinMs: LATE_MS, everyMs: 500, mayStop: false, tells: true }, async () => {
     const page = await world.kube.list({ on, signal: world.signal }, LEASE, query).catch(() => null);
     const ages = (page?.is === 'ok' ? page.objects : []).map(

@@ -84,7 +84,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
-    // kubeadm keeps a certificate that it finds. One that it issues itself would be refused by clients of the old CA.
+    // kubeadm keeps an existing certificate, so keelson issues it first. Clients that trust only the old CA would refuse a certificate from kubeadm.
     if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;
@@ -107,7 +107,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
           ...(certificateKey === undefined ? {} : { certificateKey }),
         },
       });
-      // The manifest folder must exist first. If the kubelet does not find the directory at its start, it checks again only after 20 s.
+      // The manifest directory must exist first. If the kubelet does not find the directory at its start, it checks again only after 20 s.
       await must(world, makeDirectory(paths.manifestDirectory, '700'));
       const apiServer = { address: node.address, port: controlPlane?.apiServerPort ?? API_SERVER_PORT };
       const secrets = [token.token, token.secret, ...(certificateKey === undefined ? [] : [certificateKey])];
@@ -118,7 +118,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
   },
 });
 
-/** A restore removes the manifests, also of a control plane whose join was interrupted. */
+/** Writes missing manifests. A restore removes the manifests, even on a control plane whose join was interrupted. */
 async function placeMissingManifests(world: World, view: View, on: HostId): Promise<void> {
   const missing = components.filter((name) => factOf(view, on, 'node')?.manifests.has(name) !== true);
   if (missing.length === 0) return;

@@ -70,8 +70,8 @@ function isStopped(view: View, on: HostId): boolean {
 }
 
 /**
- * Returns the kubelet's files to write. A stopped kubelet also gets its new configuration before it starts, because the present configuration may have a
- * setting that makes the kubelet exit at each start. The kubelet of a worker that is behind may not understand the new one.
+ * Returns the kubelet's files to write. A stopped kubelet also gets its new configuration before it starts, because the current configuration may have a
+ * setting that makes the kubelet exit at each start. The kubelet of a worker that still has an older version may not understand the new configuration.
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
   const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;

@@ -183,8 +183,8 @@ function wantedTaints(node: Node, fact: KubeNodeFact): readonly { key: string; v
 }
 
 /**
- * Returns the changes that undo the cordon on a machine that was about to leave or to reboot, but stays as it is. A node
- * that is not back from its upgrade or reboot is left to that step, which first waits for its pods.
+ * Returns the changes that undo the cordon on a machine whose removal or reboot was abandoned. A node
+ * with an unfinished upgrade or reboot is uncordoned by that step, which first waits for its pods.
  */
 function stayChanges(view: View, on: HostId, fact: KubeNodeFact): Change[] {
   if (isNotBack(view, on) || (fact.annotations[AWAITED] !== undefined && hasRebooted(view, on))) return [];

@@ -88,7 +88,7 @@ export function waitingIn(view: View): Waiting[] {
       return [
         { node: name, why: `the kubelet of ${name} has not reported yet: its Node still describes an old machine` },
       ];
-    // A worker that is behind may need its upgrade to become Ready, and that step waits for it.
+    // A worker with an older version may need its upgrade to become Ready, and that step waits for it.
     if (joined || workersBehind(view).has(host)) return [];
     if (!node.ready)
       return [
