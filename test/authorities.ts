@@ -109,7 +109,7 @@ export const authorities: readonly Authority[] = [
     stricter: true,
   },
   {
-    name: 'with an address range that is none',
+    name: 'with an invalid address range',
     extensions: [CA, 'nameConstraints = critical,permitted;IP:10.0.0.0/255.0.255.0'],
     refused: 'cannot be read',
   },

@@ -401,7 +401,7 @@ describe('apply, when one plan is not enough', () => {
     return { outcome: 'done' };
   };
   const stale = async () => {
-    throw new KeelsonError('plan.stale', 'the machines have changed: now also needed are “start etcd”');
+    throw new KeelsonError('plan.stale', 'the machines have changed, and these steps are now needed too: “start etcd”');
   };
 
   it('shows the plan as it is now, and asks again, when more is needed once the lock is held', async () => {
@@ -414,7 +414,9 @@ describe('apply, when one plan is not enough', () => {
     const asked: string[] = [];
     const { code, err } = await keelson(['apply'], { confirm: async (question) => asked.push(question) > 0 });
     expect(code).toBe(0);
-    expect(err).toContain('Nothing was changed yet: the machines have changed: now also needed are “start etcd”.');
+    expect(err).toContain(
+      'Nothing was changed yet: the machines have changed, and these steps are now needed too: “start etcd”.',
+    );
     expect(asked).toHaveLength(2);
     expect(fake.approved).toEqual([partial, full]);
   });

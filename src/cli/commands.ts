@@ -24,7 +24,7 @@ export const globalOptions: readonly OptionSpec[] = [
   },
   {
     flags: '--kubeconfig <FILE>',
-    description: 'for an EtcdCluster: how its Kubernetes is reached (default: as kubectl does)',
+    description: 'for an EtcdCluster: the kubeconfig of its Kubernetes cluster (default: the same as for kubectl)',
     values: 'files',
   },
   { flags: '--context <NAME>', description: 'for an EtcdCluster: the context of the kubeconfig' },
@@ -36,7 +36,7 @@ export const globalOptions: readonly OptionSpec[] = [
   },
   { flags: '-v, --verbose', description: 'more details; with errors, the output of what failed' },
   { flags: '--no-color', description: 'no colours (as NO_COLOR; FORCE_COLOR forces them)' },
-  { flags: '-y, --yes', description: 'answer yes to every question; needed off a terminal' },
+  { flags: '-y, --yes', description: 'answer yes to every question; required without a terminal' },
   {
     flags: '--timeout <DURATION>',
     description: 'give up after this time, at the next safe boundary: 90s, 10m, 1h30m',
@@ -92,7 +92,7 @@ function choice(verb: string): readonly OptionSpec[] {
 
 const until: OptionSpec = {
   flags: '--until <TIME>',
-  description: 'begin nothing after this local time, such as 05:00; nodes in progress are finished',
+  description: 'start no further node after this local time, such as 05:00; nodes in progress are finished',
   parse: timeOfDayOption,
 };
 
@@ -114,11 +114,11 @@ export const commands: readonly CommandSpec[] = [
     name: 'init',
     summary: 'Write a first cluster.yaml',
     details:
-      'From flags, or from questions at a terminal. An existing file is never overwritten without --force. -o json tells the path that was written.',
+      'From flags, or from questions at a terminal. An existing file is never overwritten without --force. -o json prints the path that was written.',
     options: [
       {
         flags: '--kind <KIND>',
-        description: 'a Cluster of machines, or an EtcdCluster on Kubernetes, which needs no other answer',
+        description: 'a Cluster of machines, or an EtcdCluster on Kubernetes, for which no further questions are asked',
         choices: ['Cluster', 'EtcdCluster'],
         fallback: 'Cluster',
       },
@@ -142,7 +142,7 @@ export const commands: readonly CommandSpec[] = [
       {
         flags: '--virtual-ip <ADDRESS>',
         description:
-          'unused address of their subnet, at which the API outlives a control plane: haproxy and keepalived hold it on one of them',
+          'unused address in the machines’ subnet; haproxy and keepalived serve the API there, also when a control plane fails',
       },
       {
         flags: '--load-balancer <NAME=ADDRESS>',
@@ -159,7 +159,7 @@ export const commands: readonly CommandSpec[] = [
         description: 'where etcd runs (default: external with --host, else stacked on the control planes)',
         choices: ['external', 'stacked'],
       },
-      { flags: '--namespace <NAME>', description: 'with --kind EtcdCluster: where it is (default: default)' },
+      { flags: '--namespace <NAME>', description: 'with --kind EtcdCluster: its namespace (default: default)' },
       { flags: '--etcd-version <VERSION>', description: 'with --kind EtcdCluster: for example v3.6.8' },
       { flags: '--user <NAME>', description: 'SSH login name (default: root)' },
       {
@@ -210,7 +210,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'trust',
         summary: 'Show each machine’s host key and record it on confirmation',
         details:
-          'Compare the fingerprints with what the machines’ consoles show before you say yes. Nothing else ever accepts an unknown key. A key that differs from the recorded one is refused with exit code 5, but for machines that --replace names.',
+          'Compare the fingerprints with what the machines’ consoles show before you say yes. Nothing else ever accepts an unknown key. A key that differs from the recorded one is refused with exit code 5, except for machines that --replace names.',
         arguments: [
           {
             name: '[HOST...]',
@@ -222,20 +222,20 @@ export const commands: readonly CommandSpec[] = [
           {
             flags: '--fingerprint <HOST=FINGERPRINT>',
             description:
-              'expected fingerprint, SHA256:...; recorded without a question when it is the one shown; repeatable',
+              'expected fingerprint, SHA256:...; the key is recorded without a question if it matches; repeatable',
             parse: collect,
           },
           {
             flags: '--replace <NAME>',
             description:
-              'another machine has taken the place of the one that had this name, which is permanently lost: its key is recorded, and the next apply takes the old one out of the cluster and the new one in; repeatable',
+              'a permanently lost machine that was replaced by a new one with the same name: the new key is recorded, and the next apply removes the old machine from the cluster and adds the new one; repeatable',
             parse: collect,
             values: 'hosts',
           },
           {
             flags: '--replace-all',
             description:
-              'all machines are permanently lost, and others have come in their place: keelson restore then makes the cluster on them',
+              'all machines are permanently lost, and new ones replace them: keelson restore then rebuilds the cluster on the new machines',
           },
         ],
         examples: [
@@ -271,7 +271,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'plan',
     summary: 'Show what apply would change, host by host',
     details:
-      'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before the bootstrap it also shows the failed preflight checks, for which apply would refuse it: exit code 3. The same holds for an audit log that a disk cannot hold.',
+      'Writes nothing on any machine. A plan that is refused by a safety rule is exit code 5. Before the bootstrap it also shows the failed preflight checks, for which apply would refuse it: exit code 3. The same applies if the audit log does not fit on a disk.',
     options: [
       { flags: '--diff', description: 'show the differences of files, not only their sizes' },
       { flags: '--out <FILE>', description: 'also write the plan to a file, for keelson apply FILE', values: 'files' },
@@ -296,20 +296,20 @@ export const commands: readonly CommandSpec[] = [
     name: 'apply',
     summary: 'Create or update the cluster: show the plan, ask, run it, verify',
     details:
-      'May be interrupted and run again at any moment: it looks at the machines and goes on. The first Ctrl-C finishes the nodes in progress, and the second stops at once. --only and --except choose the nodes that get another version of Kubernetes; other changes go to all machines. With PLANFILE it plans again, and refuses when the configuration differs or a step is needed that the file does not hold; what is already done is skipped. Without one, a plan that turns out not to be enough is made again, shown and asked about. With -o json the result is one document on standard output, and events are JSON lines on standard error.',
+      'May be interrupted and run again at any moment: it inspects the machines and resumes. The first Ctrl-C finishes the nodes in progress, and the second stops at once. --only and --except choose the nodes that get another version of Kubernetes; other changes go to all machines. With PLANFILE it plans again, and refuses when the configuration differs or a step is needed that is not in the file; what is already done is skipped. Without PLANFILE, if further steps turn out to be needed, apply shows a new plan and asks again. With -o json the result is one document on standard output, and events are JSON lines on standard error.',
     arguments: [{ name: '[PLANFILE]', description: 'a plan written by keelson plan --out', values: 'files' }],
     options: [
       { flags: '--diff', description: 'show the differences of files in the plan' },
       {
         flags: '--remove <NAME>',
         description:
-          'a machine that cluster.yaml lists no longer and that is to leave the cluster; repeatable. --yes alone stands for one, where more leave each is named',
+          'confirm the removal of a machine that cluster.yaml no longer lists; repeatable. --yes is enough to remove one machine; to remove several, name each',
         parse: collect,
       },
       {
         flags: '--max-gap <DURATION>',
         description:
-          'stop before the next step once a write to etcd or to the API had to wait for longer: 5s. The summary tells the longest wait in any case',
+          'stop before the next step once a write to etcd or to the API has waited longer than this, such as 5s. The summary always shows the longest wait',
         parse: durationOption,
       },
       ...choice('upgrade'),
@@ -338,7 +338,7 @@ export const commands: readonly CommandSpec[] = [
     options: [
       {
         flags: '-w, --watch',
-        description: 'look again every 5 seconds, until Ctrl-C; the exit code is that of the last look',
+        description: 'refresh every 5 seconds, until Ctrl-C; the exit code is that of the last refresh',
       },
       html,
     ],
@@ -399,7 +399,7 @@ export const commands: readonly CommandSpec[] = [
         parse: momentOption,
       },
       { flags: '--until <TIME>', description: 'before this time', parse: momentOption },
-      { flags: '--limit <N>', description: 'so many events at most (default: 1000)', parse: countOption },
+      { flags: '--limit <N>', description: 'the maximum number of events (default: 1000)', parse: countOption },
     ],
     examples: [
       { says: 'Who has deleted something in shop', line: 'keelson audit --namespace shop --verb delete --since 2h' },
@@ -411,7 +411,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'kubeconfig',
     summary: 'Write a kubeconfig for yourself or for somebody else, or merge it into yours',
     details:
-      'Issues a client certificate from the Kubernetes CA in the vault (group kubeadm:cluster-admins, which RBAC makes administrators) and asks no machine. Nobody can take it back before it ends: keep the file to yourself, and give --validity what the work needs. A new file has mode 0600; one that it is merged into keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json tells paths and names, and never the key.',
+      'Issues a client certificate from the Kubernetes CA in the vault (group kubeadm:cluster-admins, which RBAC makes administrators) and asks no machine. The certificate cannot be revoked before it expires: keep the file to yourself, and set --validity no longer than you need. A new file has mode 0600; with --merge, an existing file keeps its owner and mode. An entry of another cluster with the same name is never replaced. -o json prints paths and names, but never the key.',
     options: [
       {
         flags: '--out <FILE>',
@@ -420,20 +420,22 @@ export const commands: readonly CommandSpec[] = [
       },
       {
         flags: '--merge',
-        description: 'into the file that kubectl would write to, of KUBECONFIG or ~/.kube/config, beside what it holds',
+        description:
+          'merge into the file that kubectl would write to (from KUBECONFIG, or ~/.kube/config), and keep its other entries',
       },
       {
         flags: '--use',
-        description: 'with --merge: make it the current context, also where one of those files has another',
+        description: 'with --merge: make it the current context, even if another context is current',
       },
       {
         flags: '--user <NAME>',
         description:
-          'the user’s name in the certificate (default: kubernetes-admin). Once cluster.yaml has spec.access or spec.namespaces, it must name the user, and decides what he may do',
+          'the user’s name in the certificate (default: kubernetes-admin). Once cluster.yaml has spec.access or spec.namespaces, cluster.yaml must name the user, and decides the user’s permissions',
       },
       {
         flags: '--login',
-        description: 'one file for everybody, without a secret: kubectl asks the login of spec.access.login',
+        description:
+          'one file for everybody, without a secret: kubectl logs in at the OIDC issuer of spec.access.login',
       },
       {
         flags: '--validity <DURATION>',
@@ -442,7 +444,7 @@ export const commands: readonly CommandSpec[] = [
       },
       {
         flags: '--super-admin',
-        description: 'group system:masters, above all RBAC: for the day on which roles themselves are broken',
+        description: 'group system:masters, which bypasses RBAC: for emergencies in which RBAC itself is broken',
       },
     ],
     examples: [
@@ -460,18 +462,18 @@ export const commands: readonly CommandSpec[] = [
     name: 'render',
     summary: 'Write every file of every host into a directory, without touching a host',
     details:
-      'Private keys are never written. What only a machine can make is named in its place, and so is a signing key that apply downloads. Of an EtcdCluster it writes the manifests and a kustomization.yaml, for kubectl apply -k and for GitOps.',
+      'Private keys are never written. Files that only a machine can generate, and a signing key that apply downloads, are listed but not written. For an EtcdCluster it writes the manifests and a kustomization.yaml, for kubectl apply -k and for GitOps.',
     arguments: [{ name: '<DIR>', description: 'an empty or new directory', values: 'folders' }],
     options: [
-      { flags: '--force', description: 'write into a directory that holds something' },
+      { flags: '--force', description: 'write into a directory that is not empty' },
       {
         flags: '--founded',
         description:
-          'of an EtcdCluster that is there: no member can start without data, and none can bootstrap a second cluster',
+          'for an EtcdCluster that is already bootstrapped: no member can start without data, and none can bootstrap a second cluster',
       },
       {
         flags: '--rbac',
-        description: 'of an EtcdCluster: also the Role with the permissions that keelson needs for it',
+        description: 'for an EtcdCluster: also write the Role with the permissions that keelson needs for it',
       },
       { flags: '--monitoring', description: 'write only the scrape configuration, alert rules and Grafana dashboards' },
     ],
@@ -491,7 +493,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'create',
         summary: 'Make a bundle from the release files and images of Kubernetes, containerd and the others',
         details:
-          'On a computer with internet, or with a mirror. Each file is checked against the checksum that its project publishes. Interrupted, the same command resumes from what is there; the directory is a bundle when bundle.json is in it. HTTPS_PROXY, HTTP_PROXY and NO_PROXY count, and NODE_EXTRA_CA_CERTS for a CA of your own.',
+          'On a computer with internet, or with a mirror. Each file is checked against the checksum that its project publishes. After an interruption, the same command resumes. The bundle is complete when bundle.json exists. HTTPS_PROXY, HTTP_PROXY and NO_PROXY are respected; use NODE_EXTRA_CA_CERTS for a CA of your own.',
         options: [
           {
             flags: '--kubernetes <VERSION>',
@@ -500,12 +502,12 @@ export const commands: readonly CommandSpec[] = [
           {
             flags: '--from <VERSION>',
             description:
-              'the version that a cluster has now: also makes a bundle for each minor version on the way, in the directory way',
+              'the version that a cluster has now: also makes a bundle for each intermediate minor version, in the subdirectory way/',
           },
           {
             flags: '--through <VERSION>',
             description:
-              'with --from, the version to take on the way instead of the newest of its minor version; repeatable',
+              'with --from, an intermediate version to use instead of the newest patch of its minor version; repeatable',
             parse: collect,
           },
           {
@@ -523,13 +525,13 @@ export const commands: readonly CommandSpec[] = [
           { flags: '--out <DIR>', description: 'directory of the bundle', values: 'folders', fallback: 'bundle' },
           {
             flags: '--image <IMAGE>',
-            description: 'a further image, as of a load balancer that runs as pods; repeatable',
+            description: 'an additional image, for example of a load balancer that runs as pods; repeatable',
             parse: collect,
           },
           {
             flags: '--mirror <HOST=URL>',
             description:
-              'where a host’s files or images are fetched instead: of dl.k8s.io, github.com, registry.k8s.io and ghcr.io; repeatable',
+              'a mirror to download from instead of dl.k8s.io, github.com, registry.k8s.io or ghcr.io; repeatable',
             parse: collect,
           },
         ],
@@ -565,7 +567,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'create',
         summary: 'Back up etcd to an encrypted file on this computer',
         details:
-          'A healthy member gives its data, if possible one that does not lead, and goes on meanwhile. The file is encrypted: only the vault’s identities open it. It appears under its name when all of it is there and its checksum is right.',
+          'The snapshot comes from a healthy member, if possible a follower, which keeps running. The file is encrypted: only the vault’s identities open it. It gets its final name only when it is complete and its checksum is right.',
         options: [
           {
             flags: '--out <FILE>',
@@ -581,7 +583,7 @@ export const commands: readonly CommandSpec[] = [
         ],
         examples: [
           { says: 'Before a risky change', line: 'keelson backup create' },
-          { says: 'The same, where the backups on a schedule go', line: 'keelson backup create --to-targets' },
+          { says: 'The same, but to the targets of the scheduled backups', line: 'keelson backup create --to-targets' },
           {
             says: 'On a schedule, always to the same file',
             line: 'keelson backup create --out /mnt/nas/lab.backup --force',
@@ -620,7 +622,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'access',
         summary: 'Give the machines access to the targets of backups',
         details:
-          'Prints the SSH key that a target has to let in, and asks for the credentials of S3, which go to the vault. Off a terminal they come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The next apply brings them to the machines.',
+          'Prints the SSH key that a target has to let in, and asks for the credentials of S3, which go to the vault. Without a terminal they come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The next apply copies them to the machines.',
         options: [
           {
             flags: '--replace',
@@ -637,7 +639,7 @@ export const commands: readonly CommandSpec[] = [
       },
       {
         name: 'verify',
-        summary: 'Open a backup, and check that it is whole',
+        summary: 'Open a backup, and check that it is intact',
         details: 'Asks no machine. Needs an identity that opens the vault.',
         arguments: [{ name: '<FILE>', description: 'the backup', values: 'files' }],
         examples: [{ says: 'The copy on another disk', line: 'keelson backup verify /mnt/nas/lab-Mon-06.backup' }],
@@ -664,7 +666,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'login',
     summary: 'Put a password for an image registry or the proxy into the vault',
     details:
-      'For the accounts in spec.registries and spec.proxy. Asks no machine; the next apply brings the password to them.',
+      'For the accounts in spec.registries and spec.proxy. Asks no machine; the next apply copies the password to the machines.',
     arguments: [
       {
         name: '[HOST]',
@@ -685,7 +687,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'restore',
     summary: 'Restore etcd from a backup',
     details:
-      'For a cluster that has lost its quorum or all its disks, or in which somebody has deleted too much. The machines themselves have to stand. The whole backup is checked first. What the cluster holds now is saved to the working directory, if a member answers. Then etcd and the API servers end everywhere, one member begins with the backup’s data, and an apply puts back the rest. Confirmed by typing the cluster’s name, or by --confirm NAME; off a terminal --yes is needed as well. If it is interrupted before it says that the data is there, give the same command again; after that, keelson apply.',
+      'For a cluster that has lost its quorum or all its disks, or in which somebody has deleted too much. The machines themselves must be running. The whole backup is checked first. The current data is saved to the working directory, if a member answers. Then etcd and the API servers are stopped on all machines, one member starts with the backup’s data, and an apply puts back the rest. Confirmed by typing the cluster’s name, or by --confirm NAME; without a terminal, --yes is needed as well. If it is interrupted before it says that the data is there, run the same command again; after that point, run keelson apply.',
     arguments: [
       {
         name: '[FILE]',
@@ -694,17 +696,17 @@ export const commands: readonly CommandSpec[] = [
       },
     ],
     options: [
-      { flags: '--confirm <NAME>', description: 'the cluster’s name; needed off a terminal' },
+      { flags: '--confirm <NAME>', description: 'the cluster’s name; required without a terminal' },
       {
         flags: '--undo',
         description:
-          'roll back to what was there before the last restore; what was written since that has ended is lost',
+          'roll back to the data from before the last restore; everything written since that restore finished is lost',
       },
       {
         flags: '--from-member',
-        description: 'without any backup: take the data of the member whose log ends last',
+        description: 'without any backup: take the data of the member with the most recent log',
       },
-      { flags: '--skip-backup', description: 'do not save first what the cluster holds now' },
+      { flags: '--skip-backup', description: 'do not back up the current data first' },
       { flags: '--discard-old', description: 'remove from the machines what earlier restores have put aside' },
       {
         flags: '--destroyed <HOST>',
@@ -730,7 +732,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'certificates',
     summary: 'List the certificates on all machines: when they expire, who uses and who renews them',
     details:
-      'The first to end comes first. keelson apply renews those that end within spec.pki.renewBefore (60 days by default).',
+      'Sorted by expiry date. keelson apply renews those that expire within spec.pki.renewBefore (60 days by default).',
     examples: [
       { says: 'All of them', line: 'keelson certificates' },
       {
@@ -744,12 +746,12 @@ export const commands: readonly CommandSpec[] = [
         name: 'renew',
         summary: 'Renew certificates now, whenever they expire',
         details:
-          'An apply that renews every leaf that keelson and kubeadm have issued, but for those of the last hour: one machine after the other, with a plan and a question before. The CAs stay, and so do the kubelets’ own certificates, which renew themselves.',
+          'Runs an apply that renews every leaf certificate from keelson and kubeadm, except those issued in the last hour. It shows a plan, asks, and then works on one machine after the other. The CAs stay, and so do the kubelets’ own certificates, which renew themselves.',
         arguments: [
           { name: '[MACHINE...]', description: 'whose certificates (default: all machines)', values: 'hosts' },
         ],
         examples: [
-          { says: 'After a key may have been seen', line: 'keelson certificates renew' },
+          { says: 'After a key may have leaked', line: 'keelson certificates renew' },
           { says: 'Only those of one machine', line: 'keelson certificates renew etcd-0' },
         ],
         load: async () => (await import('./commands/certificates.ts')).certificatesRenew,
@@ -809,7 +811,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'rotate',
     summary: 'Rotate certificate authorities and keys while the cluster works',
     details:
-      'A rotation has three passes, each with a plan and a question: all trust the new key beside the present one, the new key signs, and nobody trusts the old one any more. A pass begins when every process has proved the one before. Between passes the rotation may wait for days, and every command goes by it. It can be undone until the last pass begins. The CA of etcd is replaced first; it becomes the one in spec.pki.ca, or keelson makes it. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and lose the old one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. With vault the command encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
+      'A rotation has three passes, each with a plan and a question: all components trust both the old and the new key, the new key signs, and nobody trusts the old one any more. A pass begins only when the previous pass is verified for every process. Between passes the rotation may wait for days, and all other commands take it into account. It can be undone until the last pass begins. The CA of etcd is replaced first; the new CA is the one in spec.pki.ca, or keelson generates one. The keys of Kubernetes follow, and share their passes. The key of spec.encryption comes last: API servers read with the new key, write with it, and then drop the old one. That rotation is never undone. An etcd on Kubernetes has only etcd-ca, and needs issuer: keelson. keelson rotate vault encrypts the secrets in the vault with fresh keys, for the recipients of cluster.yaml, and asks no machine.',
     arguments: [
       {
         name: '[NAME...]',
@@ -828,7 +830,7 @@ export const commands: readonly CommandSpec[] = [
     options: [
       { flags: '--status', description: 'show how far a rotation has come, and what the next pass does' },
       { flags: '--undo', description: 'roll back to the old keys' },
-      { flags: '--stolen', description: 'somebody else has the present keys: wait for no client and no pod' },
+      { flags: '--stolen', description: 'somebody else has the current keys: do not wait for clients or pods' },
       { flags: '--dry-run', description: 'show what the next pass would do; change nothing' },
     ],
     examples: [
@@ -885,7 +887,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'unlock',
     summary: 'Release the lock of a run whose process has died',
     details:
-      'Needs the id of the run that keelson lock shows. It raises the fencing number on all machines, so that the old run can write nothing more, and ends its running commands. Refused while a machine cannot be reached, unless it is left out by --except.',
+      'Needs the id of the run that keelson lock shows. It raises the fencing number on all machines, so that the old run can write nothing more, and stops the commands that this run left running. Refused while a machine cannot be reached, unless it is left out by --except.',
     arguments: [{ name: '<ID>', description: 'id of the run that holds the lock' }],
     options: [except],
     examples: [
@@ -898,17 +900,17 @@ export const commands: readonly CommandSpec[] = [
     name: 'reset',
     summary: 'Delete the cluster, or clear a machine that has left it',
     details:
-      'All machines of the cluster, or those named when they are no longer members: a current member alone is refused (exit code 5), and so is a machine of another cluster. Confirmed by typing the cluster’s name, or by --confirm NAME.',
+      'Resets all machines of the cluster, or only the named ones, which must no longer be members. Naming a current member is refused (exit code 5), and so is a machine of another cluster. Confirmed by typing the cluster’s name, or by --confirm NAME.',
     arguments: [
       {
         name: '[HOST...]',
         description:
-          'machines that are no longer members, as NAME or NAME=ADDRESS where the vault does not know it (default: the whole cluster)',
+          'machines that are no longer members, as NAME, or as NAME=ADDRESS if the vault does not know the address (default: the whole cluster)',
         values: 'hosts',
       },
     ],
     options: [
-      { flags: '--confirm <NAME>', description: 'the cluster’s name; needed off a terminal' },
+      { flags: '--confirm <NAME>', description: 'the cluster’s name; required without a terminal' },
       {
         flags: '--except <HOST>',
         description: 'a machine that is left as it is, for example because it is permanently lost; repeatable',
@@ -918,7 +920,7 @@ export const commands: readonly CommandSpec[] = [
       { flags: '--diff', description: 'show the differences of files in the plan' },
     ],
     examples: [
-      { says: 'The whole cluster, asked for its name', line: 'keelson reset' },
+      { says: 'The whole cluster; you confirm by typing its name', line: 'keelson reset' },
       { says: 'In a script', line: 'keelson reset --confirm lab' },
     ],
     load: async () => (await import('./commands/reset.ts')).reset,
@@ -927,7 +929,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'reboot',
     summary: 'Drain and reboot machines, one at a time',
     details:
-      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each while the others do without it, workers last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it takes pods again when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command resumes, and a machine reboots twice only if it needs another reboot.',
+      'Reboots the machines that need it after an update, or the named ones. Members of etcd and control planes come first, each only when the others can work without it; workers come last. A node is cordoned, its pods are evicted as PodDisruptionBudgets allow, and it is uncordoned when the machine is back. The next machine waits until these pods are ready again. When it is interrupted, the same command resumes, and a machine reboots twice only if it needs another reboot.',
     arguments: [{ name: '[HOST...]', description: 'machines (default: those that ask for a reboot)', values: 'hosts' }],
     options: [
       { flags: '--all', description: 'every machine of the cluster' },
@@ -948,7 +950,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'explain',
     summary: 'Tell what an error, a finding or a field of cluster.yaml means',
     details:
-      'An error or a finding by its code, as it was printed; without one, or with the beginning of one, it lists codes. A field by its path, also of etcd.yaml. Works offline.',
+      'Give the code of an error or a finding, or the path of a field of cluster.yaml or etcd.yaml. Without an argument, or with the beginning of a code, it lists codes. Works offline.',
     arguments: [
       {
         name: '[CODE]',

@@ -19,7 +19,7 @@ export const foreignCommands: ReadonlyMap<string, string> = new Map([
     (name) => [name, 'keelson reboot drains and reboots machines one by one.'] as const,
   ),
   ['diff', 'keelson plan --diff shows what would change in each file.'],
-  ['logs', 'keelson runs show last -v shows what the last run said; kubectl logs has the words of pods.'],
+  ['logs', 'keelson runs show last -v shows what the last run said; kubectl logs shows the output of pods.'],
 ]);
 
 /** Hints for options of other tools. The keys have no leading dashes, because terraform uses one dash and kubectl uses two. */

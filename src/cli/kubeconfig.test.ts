@@ -62,7 +62,7 @@ it('writes a file of the cluster’s name, and tells how long it is good and wha
   expect([code, out]).toEqual([
     0,
     `lab.kubeconfig was written: context kubernetes-admin@lab, https://10.77.0.100:8443
-kubernetes-admin (kubeadm:cluster-admins) until 2027-11-21T10:15:00.000Z; nobody can take it back before.
+kubernetes-admin (kubeadm:cluster-admins) until 2027-11-21T10:15:00.000Z; the certificate cannot be revoked before then.
 next: kubectl --kubeconfig lab.kubeconfig get nodes
 `,
   ]);

@@ -13,7 +13,10 @@ export async function openOptions(session: Session, text?: string): Promise<Targ
     ...(kubeconfig === undefined ? {} : { kubeconfig }),
     ...(context === undefined ? {} : { context }),
     ...(session.io.interactive
-      ? { askPassword: (prompt: string) => session.askSecret(prompt, 'the user sudo without a password') }
+      ? {
+          askPassword: (prompt: string) =>
+            session.askSecret(prompt, 'the SSH user the right to use sudo without a password'),
+        }
       : {}),
   };
 }

@@ -12,7 +12,7 @@ export function cliReference(): string {
 <!-- Generated from src/cli/commands.ts by npm run generate. Do not edit. -->
 
 ${[
-  '`keelson COMMAND [flags]`. Data goes to standard output, progress and remarks to standard error. Nothing is ever asked off a terminal: the command then names the flag that is needed.',
+  '`keelson COMMAND [flags]`. Data goes to standard output, progress and remarks to standard error. Without a terminal, keelson never asks a question: the command then names the flag that is needed.',
   list(all),
   '## Flags of every command',
   optionTable(program.options.filter((o) => o.long !== '--version')),

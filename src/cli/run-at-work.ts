@@ -20,5 +20,5 @@ export async function tellRunAtWork(
   const { cancel } = session.interruption;
   const run = await describeRunAtWork(asked, isDead, cancel).catch(() => null);
   cancel.throwIfAborted();
-  if (run !== null) session.tell(`${run}: what is shown here is not at its end yet.`);
+  if (run !== null) session.tell(`${run}: the state shown here may still change.`);
 }

@@ -75,7 +75,9 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
 
   function ask(flags: string): Prompter {
     if (io.interactive && human) return prompter;
-    const why = io.interactive ? `with -o ${options.output} nothing is asked` : 'nothing can be asked off a terminal';
+    const why = io.interactive
+      ? `with -o ${options.output} nothing is asked`
+      : 'keelson cannot ask questions without a terminal';
     throw notAsked(why, flags);
   }
 
@@ -113,7 +115,7 @@ export function makeSession(io: Io, options: GlobalOptions, interruption: Interr
     ask,
     askSecret: async (question, instead) => {
       if (io.interactive) return waiting.without(() => prompter.password(question));
-      throw notAsked('nothing can be asked off a terminal', instead);
+      throw notAsked('keelson cannot ask questions without a terminal', instead);
     },
   };
 }

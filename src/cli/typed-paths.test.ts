@@ -143,7 +143,7 @@ describe('a vault in a directory named ~', () => {
     mkdirSync(join(home, 'lab'));
     const { out, err } = await keelson('runs', '--vault=~/lab');
     expect(out).toContain(RUN);
-    expect(err).toContain(`${join(home, 'lab')} is there as well, and is not looked at`);
+    expect(err).toContain(`${join(home, 'lab')} also exists, and is ignored`);
     bash(/ To use that one: (.*)\n/.exec(err)?.[1]);
     expect(await keelson('runs', '--vault=~/lab')).toEqual({ code: 0, out: expect.not.stringContaining(RUN), err: '' });
   });

@@ -64,7 +64,7 @@ const sshFields = {
     examples: ['~/.ssh/id_ed25519'],
   }),
   proxyJump: proxyJump.optional().meta({
-    description: 'Jump hosts on the way, as ssh -J takes them; `none` switches one from ssh_config off.',
+    description: 'Jump hosts, as ssh -J takes them; `none` disables a jump host from ssh_config.',
     examples: ['jump@bastion.example.com:22'],
   }),
   become: z
@@ -140,7 +140,7 @@ const Software = z
 
 const Kubelet = kubeletFields.meta({
   description:
-    'Any field of KubeletConfiguration (kubelet.config.k8s.io/v1beta1), merged over keelson’s own. What keelson and kubeadm decide is refused, and so are values with which the kubelet exits; the container runtime’s fields are in `spec.runtime`.',
+    'Any field of KubeletConfiguration (kubelet.config.k8s.io/v1beta1), merged over keelson’s own. Fields that keelson or kubeadm sets itself are refused, and so are values with which the kubelet exits; the container runtime’s fields are in `spec.runtime`.',
   examples: [{ failSwapOn: false, maxPods: 20 }],
 });
 
@@ -223,26 +223,26 @@ const Etcd = z
       .default([])
       .meta({
         description:
-          'Further flags of etcd, after kubeadm’s. Refused are those that keelson decides or that would undo safety.',
+          'Further flags of etcd, after kubeadm’s. Flags that keelson sets itself, and unsafe flags, are refused.',
         examples: [[{ name: 'snapshot-count', value: '10000' }]],
       }),
     maintenance: z
       .strictObject({
         schedule: backupSchedule.meta({
-          description: 'When the members begin, in UTC: five fields as cron has them, or an interval such as `12h`.',
+          description: 'When maintenance begins, in UTC: five fields as cron has them, or an interval such as `12h`.',
           examples: ['0 3 * * sun'],
         }),
         lasts: duration({ min: '10m', max: '24h' })
           .optional()
           .meta({
-            description: 'How long after that a member may still begin; `2h` unless it says otherwise.',
+            description: 'How long after the scheduled time a member may still begin its maintenance; `2h` by default.',
             examples: ['1h'],
           }),
       })
       .optional()
       .meta({
         description:
-          'When the members look after their databases by themselves: each gives back free pages where that pays. Without it only `apply` does.',
+          'A maintenance window in which each member defragments its own database, if that frees enough space. Without it, only `apply` defragments.',
         examples: [{ schedule: '0 3 * * sun' }],
       }),
     allowEvenMembers: reason.optional().meta({
@@ -263,7 +263,7 @@ const Runtime = z
       .enum(['systemd', 'cgroupfs'])
       .optional()
       .meta({
-        description: 'Must be the runtime’s. By default the runtime is asked.',
+        description: 'Must match the container runtime’s cgroup driver. By default the runtime is asked for it.',
         examples: ['systemd'],
       }),
   })
@@ -287,7 +287,7 @@ const Pki = z
     }),
     renewBefore: validity.optional().meta({
       description:
-        'How long before it expires `apply` renews a certificate: 60 days (`1440h`) unless it says otherwise, and at most a third of its validity.',
+        'How long before its expiry `apply` renews a certificate: 60 days (`1440h`) by default, and at most a third of its validity.',
       examples: ['720h'],
     }),
     autoRenew: z
@@ -295,7 +295,7 @@ const Pki = z
       .optional()
       .meta({
         description:
-          'Whether the machines renew certificates by themselves, while no operator’s computer is on. Without it only `apply` does.',
+          'Whether the machines renew certificates by themselves, even when nobody runs keelson. Without it only `apply` does.',
         examples: [true],
       }),
     signKubelets: z
@@ -344,7 +344,7 @@ const Vault = z
       .default([])
       .meta({
         description:
-          'age recipients that can open the vault. Your own identity, which is made on first use, can open it besides; once the list names it, too, the list is everybody. A change is made by the next apply.',
+          'age recipients that can open the vault. Your own identity, which is made on first use, can open it too. Once the list includes your identity, only the listed recipients can. The next apply makes a change take effect.',
         examples: [['age1365tafg53anr5cy58ejc3rsw39whmxu0mk53mn88gvlj6tyzpezqga6clm']],
       }),
   })
@@ -361,7 +361,7 @@ const Timeouts = z
     }),
     hostReturn: wait.default('5m').meta({
       description:
-        'How long a machine that went away during a run, or that is too slow to confirm the lock, is waited for.',
+        'How long keelson waits for a machine that became unreachable during a run, or that is too slow to confirm the lock.',
       examples: ['5m'],
     }),
     lostCommand: wait.default('2m').meta({
@@ -383,7 +383,7 @@ const Timeouts = z
       examples: ['10m'],
     }),
   })
-  .meta({ description: 'How long is waited for what.' });
+  .meta({ description: 'Time limits for keelson’s operations.' });
 
 const Concurrency = z
   .strictObject({
@@ -430,7 +430,7 @@ const Host = z.strictObject({
   }),
   address: machineAddress.meta({
     description:
-      'IPv4 or IPv6 address for SSH and for the other members; one family in a cluster. A DNS name is looked up on your computer each time that the file is read; if it leads nowhere, the address of the last apply counts.',
+      'IPv4 or IPv6 address for SSH and for the other members; one family in a cluster. A DNS name is looked up on your computer each time that the file is read; if it does not resolve, the address of the last apply is used.',
     examples: ['10.77.0.10'],
   }),
   roles: z
@@ -459,7 +459,7 @@ const Host = z.strictObject({
   }),
   patches: operatorPath.optional().meta({
     description:
-      'Directory with patches of what kubeadm makes on this machine, besides those of `spec.kubeadm.patches`: a file takes the place of another of its name.',
+      'Directory with patches of what kubeadm makes on this machine, besides those of `spec.kubeadm.patches`: a file here replaces the file of the same name there.',
     examples: ['./patches/cp-0'],
   }),
   ssh: HostSsh.prefault({}),
@@ -510,7 +510,7 @@ const Spec = z
       .array(Namespace)
       .optional()
       .meta({
-        description: 'Namespaces, who may use them, and how much. What else they hold is yours.',
+        description: 'Namespaces, who may use them, and how much. keelson leaves the other objects in them alone.',
         examples: [[{ name: 'shop', editors: ['ci-shop'], quota: { cpu: 40, memory: '160Gi' } }]],
       }),
     timeouts: Timeouts.prefault({}),
@@ -518,10 +518,10 @@ const Spec = z
     upgrade: Upgrade.optional(),
     hosts: z.array(Host).meta({
       description:
-        'The machines. Of etcd’s, or with `topology: stacked` of the control planes, an odd number, at most 7.',
+        'The machines. The number of etcd machines, or of control planes with `topology: stacked`, must be odd and at most 7.',
     }),
   })
-  .meta({ description: 'What the cluster must be.' });
+  .meta({ description: 'The desired state of the cluster.' });
 
 /** The schema of cluster.yaml as the user writes it. It does not include the cross-field rules. */
 export const ClusterFile = z

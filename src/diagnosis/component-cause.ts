@@ -113,7 +113,7 @@ export function missingImage(text: string, what: string, host: string): Cause {
   const { image, why } = pullWords(text);
   return {
     message: `${host} cannot get the image ${image === null ? `of ${what}` : `${image} (${what})`}: ${why}`,
-    action: `Let ${host} reach that registry or bring the image there (ctr -n k8s.io images import FILE), or correct spec.controlPlane.imageRepository; ${AGAIN}.`,
+    action: `Let ${host} reach that registry or import the image on that machine (ctr -n k8s.io images import FILE), or correct spec.controlPlane.imageRepository; ${AGAIN}.`,
   };
 }
 

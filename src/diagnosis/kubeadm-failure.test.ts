@@ -110,7 +110,7 @@ describe('a check that fails before kubeadm begins', () => {
       'kubeadm init on cp-0: Port-10259: Port 10259 is in use; Mem: the system RAM (900 MB) is less than the minimum 1700 MB',
     );
     expect(action).toBe(
-      'Stop the program that uses port 10259 on cp-0: ss -ltnp shows it. Give cp-0 more of what the check names. To ignore the check, add Port-10259, Mem to spec.kubeadm.ignorePreflightErrors.',
+      'Stop the program that uses port 10259 on cp-0: ss -ltnp shows it. Give cp-0 more CPUs or memory, as the check says. To ignore the check, add Port-10259, Mem to spec.kubeadm.ignorePreflightErrors.',
     );
   });
 
@@ -138,19 +138,19 @@ describe('a join', () => {
     [
       'with a stale token',
       `error: error execution phase preflight: couldn't validate the identity of the API Server: could not find a JWS signature in the cluster-info ConfigMap for token ID "abcdef"`,
-      'kubeadm join on cp-0 failed at preflight: the cluster does not know the bootstrap token of cp-0, or no longer',
+      'kubeadm join on cp-0 failed at preflight: the cluster does not know the bootstrap token of cp-0, or has already removed it',
       /each join gets a token of its own/,
     ],
     [
       'with an expired certificate key',
       'error: error execution phase control-plane-prepare/download-certs: error downloading certs: error downloading the secret: Secret "kubeadm-certs" was not found in the "kube-system" Namespace. This Secret might have expired. Please, run `kubeadm init phase upload-certs --upload-certs` on a control plane to generate a new one',
       'kubeadm join on cp-0 failed at control-plane-prepare/download-certs: the keys that were uploaded for cp-0 are gone: their certificate key has expired',
-      /each join gets keys that are uploaded for it/,
+      /keelson uploads the keys again for each join/,
     ],
     [
       'with a token that went after it was signed',
       'error: error execution phase preflight: unable to fetch the kubeadm-config ConfigMap: failed to get config map: Unauthorized',
-      'kubeadm join on cp-0 failed at preflight: the cluster does not know the bootstrap token of cp-0, or no longer',
+      'kubeadm join on cp-0 failed at preflight: the cluster does not know the bootstrap token of cp-0, or has already removed it',
       /each join gets a token of its own/,
     ],
     [
@@ -174,7 +174,7 @@ describe('a join', () => {
     [
       'that is led to another cluster',
       `error: error execution phase preflight: couldn't validate the identity of the API Server: cluster CA found in cluster-info ConfigMap is invalid: none of the public keys "sha256:00" are pinned`,
-      'kubeadm join on cp-0 failed at preflight: what answers cp-0 at the cluster’s endpoint has another Kubernetes CA than the vault: it is another cluster',
+      'kubeadm join on cp-0 failed at preflight: the server that cp-0 reaches at the cluster’s endpoint has a different Kubernetes CA from the vault: it belongs to another cluster',
       /virtual IP lead/,
     ],
   ])('%s is told so', (_when, output, message, action) => {
@@ -218,7 +218,7 @@ it('is read as well where nothing stands in front of the error, as before 1.34',
     `kubeadm init on cp-0 ended with exit code 1: ${phase}`,
   );
   expect(told(`error execution phase kubelet-start: Unauthorized\n${trace}\n`, null, 'join').message).toBe(
-    'kubeadm join on cp-0 failed at kubelet-start: the cluster does not know the bootstrap token of cp-0, or no longer',
+    'kubeadm join on cp-0 failed at kubelet-start: the cluster does not know the bootstrap token of cp-0, or has already removed it',
   );
 });
 

@@ -20,15 +20,15 @@ const KNOWN: readonly { form: RegExp; cause: (host: HostId, found: string) => Ca
     // `Unauthorized` means that the token has expired, although its signature is still in the cluster-info ConfigMap.
     form: /could not find a JWS signature in the cluster-info ConfigMap for token ID "(\w+)"|token id "\w+" is invalid for this cluster or it has expired|^(?:error: )?error execution phase .*: Unauthorized$/m,
     cause: (host) => ({
-      message: `the cluster does not know the bootstrap token of ${host}, or no longer`,
+      message: `the cluster does not know the bootstrap token of ${host}, or has already removed it`,
       action:
-        'Run the same command again: each join gets a token of its own. If that fails too, check that akube-controller-manager runs, which signs tokens and removes expired ones, and compare the control planes’ clocks with this computer’s.',
+        'Run the same command again: each join gets a token of its own. If that fails too, check that a kube-controller-manager is running (it signs tokens and removes expired ones), and compare the control planes’ clocks with this computer’s.',
     }),
   },
   {
     form: /failed to verify JWS signature/,
     cause: (host) => ({
-      message: `what answers ${host} at the cluster’s endpoint does not know its bootstrap token`,
+      message: `the server that ${host} reaches at the cluster’s endpoint does not know the bootstrap token`,
       action:
         'Check that spec.controlPlane.endpoint leads to the API servers of this cluster, then run the same command again.',
     }),
@@ -38,7 +38,7 @@ const KNOWN: readonly { form: RegExp; cause: (host: HostId, found: string) => Ca
     cause: (host) => ({
       message: `the keys that were uploaded for ${host} are gone: their certificate key has expired`,
       action:
-        'Run the same command again: each join gets keys that are uploaded for it. If that fails too, compare the clocks of the control planes: one that is ahead removes them at once.',
+        'Run the same command again: keelson uploads the keys again for each join. If that fails too, compare the clocks of the control planes: a control plane whose clock is ahead removes the keys at once.',
     }),
   },
   {
@@ -46,7 +46,7 @@ const KNOWN: readonly { form: RegExp; cause: (host: HostId, found: string) => Ca
     cause: (host) => ({
       message: `the bootstrap token of ${host} may not fetch the uploaded keys`,
       action:
-        'Run the same command again: keys, and who may fetch them, are uploaded for each join. If that fails too, check that nobody removes the Role kubeadm:kubeadm-certs of kube-system.',
+        'Run the same command again: each join uploads the keys again, with the RBAC rules to fetch them. If that fails too, check that nobody removes the Role kubeadm:kubeadm-certs of kube-system.',
     }),
   },
   {
@@ -60,7 +60,7 @@ const KNOWN: readonly { form: RegExp; cause: (host: HostId, found: string) => Ca
   {
     form: /cluster CA found in cluster-info ConfigMap is invalid/,
     cause: (host) => ({
-      message: `what answers ${host} at the cluster’s endpoint has another Kubernetes CA than the vault: it is another cluster`,
+      message: `the server that ${host} reaches at the cluster’s endpoint has a different Kubernetes CA from the vault: it belongs to another cluster`,
       action: 'Check where spec.controlPlane.endpoint and its virtual IP lead, then run the same command again.',
     }),
   },

@@ -27,7 +27,7 @@ const ADVICE: readonly (readonly [
     /^(?:CRI|ContainerRuntimeVersion)$/,
     (host) => `To see why the container runtime does not answer, run systemctl status containerd on ${host}.`,
   ],
-  [/^(?:NumCPU|Mem)$/, (host) => `Give ${host} more of what the check names.`],
+  [/^(?:NumCPU|Mem)$/, (host) => `Give ${host} more CPUs or memory, as the check says.`],
   [
     /^Swap$/,
     (host) =>
@@ -53,7 +53,7 @@ const ADVICE: readonly (readonly [
     () => 'Let admission policies and quotas accept a Job in kube-system, and check that a node can run its pod.',
   ],
   [/^Service-/, (host) => `Enable that service on ${host}.`],
-  [/^Firewalld$/, (host) => `Open the ports named in the firewall of ${host}.`],
+  [/^Firewalld$/, (host) => `In the firewall of ${host}, open the ports that the check names.`],
 ];
 
 /** Returns the failed checks. The check of the Corefile lists the unknown plugins on a second line. */

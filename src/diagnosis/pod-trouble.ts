@@ -146,7 +146,7 @@ function missing(node: string, { name, image = '' }: ContainerStatus, message: s
   const { why } = pullWords(text(message));
   return {
     why: `${node} cannot get the image ${image} (${name}): ${why}`,
-    action: `Let ${node} reach that registry or bring the image there (ctr -n k8s.io images import FILE); then run the same command again.`,
+    action: `Let ${node} reach that registry or import the image on the node (ctr -n k8s.io images import FILE); then run the same command again.`,
     lasting: true,
   };
 }

@@ -39,7 +39,7 @@ const KNOWN: readonly { form: RegExp; cause: (place: Place, found: string) => Ca
   {
     form: /^407 |response from proxy|response 407|HTTP code 407/,
     cause: ({ host, manager }) => ({
-      message: `the proxy that ${manager} goes through refuses it`,
+      message: `the proxy that ${manager} uses refuses the request`,
       action: `Correct ${manager}’s proxy on ${host}, its user and password too (${PLACES[manager].shown}), ${AGAIN}`,
     }),
   },
@@ -75,7 +75,7 @@ const KNOWN: readonly { form: RegExp; cause: (place: Place, found: string) => Ca
     form: /^(40[13] .*?)(?: \[|$)/,
     cause: ({ host, manager }, answer) => ({
       message: `it answers ${answer}`,
-      action: `Check that it lets ${host} in: by its address, or ${PLACES[manager].login}, ${AGAIN}`,
+      action: `Check that the repository allows access from ${host}: by its address, or ${PLACES[manager].login}, ${AGAIN}`,
     }),
   },
   {
@@ -116,21 +116,21 @@ const KNOWN: readonly { form: RegExp; cause: (place: Place, found: string) => Ca
   {
     form: /Clearsigned file|Signed file|parser error/,
     cause: ({ host }) => ({
-      message: 'something else answers in its place, such as a proxy’s login page',
-      action: `Look at what ${host} gets from there, ${AGAIN}`,
+      message: 'the answer is not from the repository: it may be a proxy’s login page',
+      action: `Check what ${host} receives from that URL, ${AGAIN}`,
     }),
   },
   {
     form: /signed|signature|sqv|gpgv/i,
     cause: ({ key }) => ({
-      message: 'its signature is missing or does not hold',
+      message: 'its signature is missing or invalid',
       action: `Check that the key in ${key} is current and has not expired, ${AGAIN}`,
     }),
   },
   {
     form: /unexpected size|Hash Sum mismatch|checksum doesn't match/,
     cause: () => ({
-      message: 'its files do not match: the repository is being updated, or a cache in between is old',
+      message: 'its files do not match: the repository is being updated, or a caching proxy has stale files',
       action: 'Run the same command again in a few minutes.',
     }),
   },

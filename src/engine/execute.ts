@@ -49,7 +49,7 @@ export async function executePlan<V>(plan: Plan, deps: EngineDeps<V>, signals: R
   const steps = bindSteps(plan, ctx);
 
   const onStop = () =>
-    abort(new KeelsonError('interrupted', 'stopped at once; what the running steps did is not known'));
+    abort(new KeelsonError('interrupted', 'stopped at once; the result of the running steps is unknown'));
   if (signals.stop.aborted) onStop();
   signals.stop.addEventListener('abort', onStop, { once: true });
   try {

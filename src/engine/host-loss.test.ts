@@ -103,7 +103,7 @@ describe('a machine that is lost during a step', () => {
     const { world, run } = begin({ a: {} });
     world.fate = () => 'lost';
     const outcome = await run();
-    expect(outcome.error).toMatchObject({ code: 'step.host-lost', message: 'h1 went away again and again' });
+    expect(outcome.error).toMatchObject({ code: 'step.host-lost', message: 'h1 became unreachable too many times' });
     expect(ends(outcome)).toEqual({ a: 'unknown' });
     expect(world.writes()).toHaveLength(4);
   });

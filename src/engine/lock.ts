@@ -327,7 +327,7 @@ function heldBy(holder: LockHolder): KeelsonError {
 }
 
 function unreadableHolder(host: HostId): KeelsonError {
-  return new KeelsonError('lock.held', `the lock on ${host} is held, but its file does not say by whom`, {
+  return new KeelsonError('lock.held', `the lock on ${host} is held, but the lock file does not name the holder`, {
     host,
     action: 'Look at /var/lib/keelson/lock on that machine; its first line is the ID for keelson unlock.',
   });

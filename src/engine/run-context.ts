@@ -113,7 +113,7 @@ async function noShell(): Promise<never> {
 
 function operatorHost(): WriteHost {
   async function refuse(): Promise<never> {
-    throw new KeelsonError('internal', 'a step of the operator asked for a machine');
+    throw new KeelsonError('internal', 'a step that runs on this computer asked for a machine');
   }
   return { id: OPERATOR, runAll: refuse, run: refuse, putFiles: refuse, putArtefact: refuse };
 }

@@ -93,7 +93,7 @@ function unreachableHosts(hosts: readonly HostId[]): KeelsonError {
     'lock.host-unreachable',
     `these machines cannot be reached, so the run that holds the lock could still write there: ${hosts.join(', ')}`,
     {
-      action: `Bring these machines back. Or add ${flags}: the next run then locks the old run out there before it does anything else.`,
+      action: `Bring these machines back. Or add ${flags}: the next run then first blocks the old run from writing to these machines.`,
     },
   );
 }

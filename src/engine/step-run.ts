@@ -63,7 +63,7 @@ export async function awaitHosts<V>(
   if (step.losses > MOST_LOSSES) {
     const [host] = hosts;
     const where = host === undefined ? {} : { host };
-    return new KeelsonError('step.host-lost', `${hosts.join(', ')} went away again and again`, where);
+    return new KeelsonError('step.host-lost', `${hosts.join(', ')} became unreachable too many times`, where);
   }
   for (const host of hosts) {
     ctx.fenced.delete(host);

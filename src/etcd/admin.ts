@@ -390,7 +390,7 @@ function callOptions(deadline: CallDeadline, needsLeader: boolean): CallOptions 
 function timedOut(endpoint: EtcdEndpoint, isReached: boolean, { timeoutMs, wayMs }: CallLimits): Failed {
   const place = placeOf(endpoint);
   if (isReached) return failed('timeout', `no answer from ${place} within ${timeoutMs} ms`);
-  return failed('unreachable', `${place} cannot be reached: no connection that leads there within ${wayMs} ms`);
+  return failed('unreachable', `${place} cannot be reached: no connection was established within ${wayMs} ms`);
 }
 
 function toStatus(reply: StatusResponse): MemberStatus {

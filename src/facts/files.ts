@@ -33,7 +33,7 @@ export const filesProbe = defineProbe<FilesFact>({
   },
   parse: ([stat, text, list, keys, plain]) => {
     if (stat === undefined || text === undefined || list === undefined || keys === undefined)
-      throw new UnreadableFact('a result is missing');
+      throw new UnreadableFact('a command that reads files on the machine returned no result');
     return {
       at: parseInspected(stat.stdout),
       text: new Map([...parseTexts(text.stdout), ...parsePlain(plain?.stdout ?? '')]),
@@ -62,7 +62,7 @@ export const recordProbe = defineProbe<RecordFact>({
     if (text === undefined) return { is: 'absent' };
     const record = parseHostRecord(text);
     return record === null
-      ? { is: 'unreadable', why: 'it is no host record of this version' }
+      ? { is: 'unreadable', why: 'it is not a host record that this version of keelson can read' }
       : { is: 'record', record };
   },
 });
@@ -113,7 +113,8 @@ export const etcdDataProbe = defineProbe<DataDirectoryFact>({
     diskSpace([desired.config.spec.etcd.dataDir]),
   ],
   parse: ([stat, list, disk], desired) => {
-    if (stat === undefined || list === undefined) throw new UnreadableFact('a result is missing');
+    if (stat === undefined || list === undefined)
+      throw new UnreadableFact('a command that reads files on the machine returned no result');
     const directory = desired.config.spec.etcd.dataDir;
     const fact = parseInspected(stat.stdout).get(directory);
     const room = fullDisk(disksIn(disk?.stdout ?? '').get(directory));

@@ -73,7 +73,7 @@ export function endpointAnswer(stdout: string): EndpointFact {
   if (is === 'refused' || is === 'silent' || is === 'not-ready' || is === 'answers' || is === 'timed-out')
     return { is };
   if (is === 'unreachable') return { is, why };
-  throw new UnreadableFact('the probe of the endpoint says nothing');
+  throw new UnreadableFact('the probe of the endpoint returned no result');
 }
 
 /** Whether nothing answers at the address. */

@@ -11,7 +11,7 @@ export const machineProbe = defineProbe<MachineFacts>({
     const values = keyValues(only(results).stdout);
     const first = (key: string): string => values.get(key)?.[0]?.trim() ?? '';
     if (first('machineId') === '' || first('clock') === '')
-      throw new UnreadableFact('the machine did not say who it is');
+      throw new UnreadableFact('the machine did not report its machine ID or its time');
     const half = (trip.receivedAt - trip.sentAt) / 2;
     const capabilities = first('capabilities');
     return {

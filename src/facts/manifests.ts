@@ -24,7 +24,7 @@ export const manifestsProbe = defineProbe<ManifestsFact>({
     const host = desired.hosts.get(on);
     // The machine has no etcd member in the configuration.
     if (host === undefined) return { running: NO_KUBEADM, founding: NO_KUBEADM };
-    if (running === undefined) throw new UnreadableFact('a result is missing');
+    if (running === undefined) throw new UnreadableFact('a command that reads files on the machine returned no result');
     return {
       running: manifestOf(running, host, 'running', known.manifests),
       founding: founding === undefined ? NO_KUBEADM : manifestOf(founding, host, 'founding', known.manifests),

@@ -74,6 +74,6 @@ function showsOne({ facts }: View, { host }: Node): boolean {
 
 async function shown(kube: NodeCertificateSources['kube'], { host }: Node, signal: AbortSignal): Promise<string> {
   const certificate = tryParseCertificate(await kube.servedCertificate({ on: host, signal }));
-  if (certificate === null) throw new Error(`the API server on ${host} shows what is no certificate`);
+  if (certificate === null) throw new Error(`the API server on ${host} presents something that is not a certificate`);
   return certificate.fingerprint256;
 }

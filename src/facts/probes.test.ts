@@ -100,7 +100,10 @@ it('lets pods of a user’s own network replace CNI plug-ins', () => {
 
 it.each([
   ['', { is: 'absent' }],
-  [`/etc/keelson/host.json|${base64('{}')}\n`, { is: 'unreadable', why: 'it is no host record of this version' }],
+  [
+    `/etc/keelson/host.json|${base64('{}')}\n`,
+    { is: 'unreadable', why: 'it is not a host record that this version of keelson can read' },
+  ],
   [
     `/etc/keelson/host.json|${base64('{"kind":"HostRecord","clusterUid":"u","clusterName":"lab","host":"etcd-0","machineId":"m"}')}\n`,
     { is: 'record', record: { clusterUid: 'u', clusterName: 'lab', host: 'etcd-0', machineId: 'm' } },

@@ -54,7 +54,7 @@ export const runtimeProbe = defineProbe<RuntimeFact>({
     const result = only(results);
     if (result.exitCode === NOT_INSTALLED) return { is: 'absent' };
     const config = readContainerdConfig(result.stdout);
-    if (config === null) throw new UnreadableFact('what containerd shows of its configuration is no TOML');
+    if (config === null) throw new UnreadableFact('the configuration that containerd prints is not valid TOML');
     const { settings: _settings, isDump: _isDump, version: _version, readsDropIns: _drops, ...shown } = config;
     return { is: 'containerd', ...shown };
   },

@@ -107,7 +107,7 @@ export async function* tarFiles(bytes: AsyncIterable<Uint8Array>): AsyncGenerato
   for (;;) {
     const block = Buffer.from(await source.exactly(blockSize));
     if (block.every((byte) => byte === 0)) return;
-    if (block.toString('latin1', 257, 262) !== 'ustar') throw new Error('it is no archive');
+    if (block.toString('latin1', 257, 262) !== 'ustar') throw new Error('it is not a tar archive');
     const path = [prefixOf(block), textAt(block, 0, longestName)].filter((part) => part !== '').join('/');
     const size = Number.parseInt(block.toString('latin1', 124, 135), 8);
     const pieces = source.pieces(size);

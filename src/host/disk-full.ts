@@ -30,7 +30,7 @@ export function metFullDisk(host: HostId, command: string, result: CommandResult
   if (result.exitCode === 0) return null;
   const line = result.stderr.split('\n').findLast((text) => NO_ROOM.test(text));
   if (line === undefined) return null;
-  return diskFull(host, `${command} on ${host} found no room: ${plainText(line.trim()).slice(0, 300)}`, {
+  return diskFull(host, `${command} on ${host} ran out of disk space: ${plainText(line.trim()).slice(0, 300)}`, {
     output: plainText(withoutPasswords(`${result.stdout}\n${result.stderr}`)),
   });
 }

@@ -15,7 +15,7 @@ export interface LoginProblem {
 const CONFIRM =
   'Confirm the use of the key where the agent asks for it, or unlock the agent. ssh-add -L lists its keys.';
 const NAME_THE_KEY =
-  'Name the right key: spec.ssh.identityFile in cluster.yaml; with a key of an agent or a smart card, its public half does.';
+  'Set spec.ssh.identityFile in cluster.yaml to the right key. If the key is in an agent or on a smart card, name its public key file.';
 const CORRECT = 'Correct spec.ssh.identityFile in cluster.yaml, or put the key there with mode 600.';
 
 /**
@@ -27,8 +27,7 @@ export async function loginProblem(
   identityFile: string | undefined,
   ssh: { program: string; args: readonly string[] },
 ): Promise<LoginProblem | null> {
-  if (said.includes(NOT_SIGNED))
-    return { text: 'nobody has confirmed the use of the key to its agent', action: CONFIRM };
+  if (said.includes(NOT_SIGNED)) return { text: 'the SSH agent got no confirmation to use the key', action: CONFIRM };
   if (/agent refused operation/.test(said)) return { text: 'the agent has refused to use the key', action: CONFIRM };
   // sshd counts each key that ssh offers, and closes the connection after six keys.
   if (/Too many authentication failures/.test(said))
@@ -59,7 +58,7 @@ async function usualKeysProblem({ program, args }: { program: string; args: read
   if (other === home || !existsSync(`${other}/.ssh`)) return null;
   return {
     text: `ssh looks for keys in ${home}/.ssh, as /etc/passwd says, and not in HOME, ${other}`,
-    action: 'Name the key in cluster.yaml: spec.ssh.identityFile: ~/.ssh/KEY is looked for in HOME.',
+    action: 'Name the key in cluster.yaml, as spec.ssh.identityFile: ~/.ssh/KEY. There, ~ means HOME.',
   };
 }
 

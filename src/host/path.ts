@@ -5,12 +5,12 @@ export function checkPath(path: string): void {
   const parts = path.split('/').slice(1);
   const plain = path.startsWith('/') && parts.every((part) => part !== '' && part !== '.' && part !== '..');
   if (!plain || /\p{Cc}/u.test(path)) {
-    throw new KeelsonError('internal', `${JSON.stringify(path)} is no path that a file can be put at`);
+    throw new KeelsonError('internal', `${JSON.stringify(path)} is not a valid path for a file`);
   }
 }
 
 export function checkMode(mode: string): void {
-  if (!/^[0-7]{3}$/.test(mode)) throw new KeelsonError('internal', `${JSON.stringify(mode)} is no mode of a file`);
+  if (!/^[0-7]{3}$/.test(mode)) throw new KeelsonError('internal', `${JSON.stringify(mode)} is not a valid file mode`);
 }
 
 /** Returns all parent directories of a path, from the root down. */

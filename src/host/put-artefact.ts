@@ -84,7 +84,7 @@ export async function putArtefact(
   if (hash !== sha256) {
     await calls.act(request('rm -f -- "$1"', [temporary]));
     if (!/^[0-9a-f]{64}$/.test(hash))
-      throw new KeelsonError('host.command-failed', `${host} cannot tell whether ${path} has arrived as it was sent`, {
+      throw new KeelsonError('host.command-failed', `${host} cannot tell whether ${path} has arrived intact`, {
         host,
         output: plainText(received.stderr),
       });

@@ -45,7 +45,11 @@ export function putFilesRequest(host: HostId, files: readonly FileSpec[]): PutFi
       checkPlaced(host, result);
       const states = /^done\|([uw]*)$/m.exec(result.stdout)?.[1] ?? '';
       if (states.length !== files.length) {
-        throw new KeelsonError('host.command-failed', `placing files on ${host} gave no account of them`, { host });
+        throw new KeelsonError(
+          'host.command-failed',
+          `the command that writes files on ${host} reported no result for them`,
+          { host },
+        );
       }
       return states.split('').map((state) => (state === 'u' ? 'unchanged' : 'written'));
     },

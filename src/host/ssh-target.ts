@@ -39,7 +39,7 @@ export function checkTarget(target: SshTarget): void {
   if (wrong)
     throw new KeelsonError(
       'internal',
-      `${target.id} has an address, user, port or key file that ssh must not be given`,
+      `${target.id} has an address, user, port or key file that is unsafe to pass to ssh`,
     );
   jumpsOf(target);
 }
@@ -50,7 +50,7 @@ export function jumpsOf(target: SshTarget): JumpHost[] {
   return target.proxyJump.split(',').map((text) => {
     const groups = JUMP.exec(text)?.groups;
     if (groups?.host === undefined)
-      throw new KeelsonError('internal', `${target.id} has a jump host that ssh must not be given`);
+      throw new KeelsonError('internal', `${target.id} has a jump host that is unsafe to pass to ssh`);
     const { user, host, port } = groups;
     return { user, host: host.replace(/^\[|\]$/g, ''), port: Number(port ?? 22) };
   });

@@ -93,7 +93,7 @@ function waitForReady(
   const onLine = ({ word, value }: { word: string; value: string }): void => {
     if (word === 'ready' && ++ready === 2) resolve(value);
   };
-  const flood = (): void => fail('it prints without end');
+  const flood = (): void => fail('it does not stop printing output');
   const out = createSplitter(start.marker, () => CHATTER_LIMIT, onLine, flood);
   const err = createSplitter(start.marker, () => CHATTER_LIMIT, onLine, flood);
 

@@ -24,7 +24,7 @@ export async function accepts(dial: Dial, { on, signal }: KubeCall, visitor: Kub
     const exchanged = await link.send({ method: 'GET', path, headers, maxBytes: MAX_BYTES }, signal);
     if (exchanged.is === 'lost') throw lostFault(on, exchanged.error);
     const status = exchanged.is === 'answer' ? exchanged.answer.status : 0;
-    if (![200, 401, 403].includes(status)) throw answerFault(on, 'does not say whether the client is known');
+    if (![200, 401, 403].includes(status)) throw answerFault(on, 'does not show whether the client was authenticated');
     return status !== 401;
   } finally {
     link.close();

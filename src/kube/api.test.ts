@@ -171,7 +171,7 @@ describe('get', () => {
     server.answer({ status: 404, body: '404 page not found\n' });
     expect(await api.get(call, node)).toEqual({
       is: 'unknown-kind',
-      message: 'the API server does not serve Node of v1',
+      message: 'the API server refused to serve Node of v1',
     });
   });
 

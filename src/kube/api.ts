@@ -288,7 +288,7 @@ function conflict(answer: Answer, body: Body): { is: 'conflict'; message: string
 
 function objectIn(on: HostId, answer: Answer, asked: KubeKind): KubeObject {
   const object = objectOf(jsonOf(answer.text), asked);
-  if (object === null) throw answerFault(on, 'is no object of the API');
+  if (object === null) throw answerFault(on, 'is not a Kubernetes object');
   return object;
 }
 
@@ -296,9 +296,9 @@ function pageIn(on: HostId, answer: Answer, kind: KubeKind): KubePage {
   const list = jsonOf(answer.text);
   // The server may send null for an empty list.
   const items = list?.items ?? [];
-  if (!isMap(list?.metadata) || !Array.isArray(items)) throw answerFault(on, 'is no list of objects');
+  if (!isMap(list?.metadata) || !Array.isArray(items)) throw answerFault(on, 'is not a list of objects');
   const objects = items.map((item) => objectOf(item, kind)).filter((object) => object !== null);
-  if (objects.length !== items.length) throw answerFault(on, 'lists what is no object of the API');
+  if (objects.length !== items.length) throw answerFault(on, 'lists an item that is not a Kubernetes object');
   const { resourceVersion, continue: next } = list.metadata;
   return {
     is: 'ok',
@@ -314,6 +314,6 @@ function pageIn(on: HostId, answer: Answer, kind: KubeKind): KubePage {
  */
 function isPending(on: HostId, answer: Answer): boolean {
   const said = jsonOf(answer.text);
-  if (said === null) throw answerFault(on, 'is no object of the API');
+  if (said === null) throw answerFault(on, 'is not a Kubernetes object');
   return said.kind !== 'Status' && isMap(said.metadata) && said.metadata.deletionTimestamp !== undefined;
 }

@@ -298,7 +298,7 @@ describe('time', () => {
     const api = open({ dial: () => late.promise, wayMs: 500 });
     await expect(api.get(call, node)).rejects.toMatchObject({
       code: 'kube.unreachable',
-      message: 'the API server on cp-0 cannot be reached: no connection that leads there within 500 ms',
+      message: 'the API server on cp-0 cannot be reached: no connection was established within 500 ms',
     });
     const stream = new Duplex({ read: () => undefined, write: () => undefined });
     late.resolve(stream);

@@ -67,7 +67,7 @@ export function closedFault(host: HostId): KeelsonError {
 
 /** Returns the error when no connection could be opened in time. Nothing was sent, so the server may not be the cause. */
 export function wayFault(host: HostId, wayMs: number): KeelsonError {
-  return unreachable(host, `no connection that leads there within ${wayMs} ms`);
+  return unreachable(host, `no connection was established within ${wayMs} ms`);
 }
 
 export function timeoutFault(host: HostId, timeoutMs: number): KeelsonError {

@@ -76,7 +76,8 @@ export function objectPath(
 
 /** Encodes a part of a path. Refuses an empty name, which would select all objects, and dots, which would change the path. */
 function segment(name: string): string {
-  if (name === '' || name === '.' || name === '..') throw new Error(`${JSON.stringify(name)} is no name of an object`);
+  if (name === '' || name === '.' || name === '..')
+    throw new Error(`${JSON.stringify(name)} is not a valid object name`);
   return encodeURIComponent(name);
 }
 

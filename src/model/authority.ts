@@ -83,7 +83,7 @@ function useProblems(pem: string, ca: ParsedCertificate, leaves: readonly LeafNa
   const missing = [...purposes].filter((purpose) => !ca.ekus.includes(purpose));
   // anyExtendedKeyUsage is not enough. etcd accepts it, but OpenSSL does not, and keelson connects to the members with OpenSSL.
   if (ca.ekus.length > 0 && missing.length > 0)
-    problems.push(`its extended key usage lacks ${missing.join(' and ')}, which etcd’s certificates are for`);
+    problems.push(`its extended key usage lacks ${missing.join(' and ')}, which etcd’s certificates need`);
   const constraints = constraintsOf(pem);
   if (constraints === null) return problems;
   const refused = new Set(leaves.flatMap((leaf) => refusedNames(constraints, leaf)));

@@ -82,7 +82,7 @@ export const errorCodes = {
   },
   'config.monitoring': {
     exit: 1,
-    when: 'spec.monitoring is missing where a command needs it, or does not fit the other settings.',
+    when: 'spec.monitoring is missing although the command needs it, or conflicts with the other settings.',
     action: 'Correct cluster.yaml as the message says.',
   },
   'config.encryption': {
@@ -647,7 +647,7 @@ export const errorCodes = {
     exit: 1,
     when: 'An object of an add-on or of the pod network exists already, and keelson has not created it.',
     action:
-      'Remove the add-on or the manifest, delete the object, or hand it over with the annotation keelson.dev/applied.',
+      'Remove the add-on or the manifest, delete the object, or let keelson manage the object by adding the annotation keelson.dev/applied.',
   },
   'kube.skipped': {
     exit: 1,
@@ -746,7 +746,7 @@ export const errorCodes = {
     exit: 1,
     when: 'The pods of an etcd on Kubernetes have no permission to write to their volumes. This happens when a volume is a directory on a node or an NFS server, because Kubernetes does not change the owner of such a directory.',
     action:
-      'Give the directory to the user that the message names, or set spec.pods.user to the owner of the directory.',
+      'Change the owner of the directory to the user that the message names, or set spec.pods.user to the owner of the directory.',
   },
   'set.authentication': {
     exit: 1,
@@ -780,7 +780,7 @@ export const errorCodes = {
     exit: 1,
     when: 'Some objects in etcd are not encrypted as cluster.yaml says, and the API server does not write them again. Usually an admission webhook refuses the write. API servers keep all their keys, so every object stays readable.',
     action:
-      'Let the API accept a change of the object that the message names, or delete it. Then run the same command again.',
+      'Make sure that the API server accepts updates to the object that the message names, or delete the object. Then run the same command again.',
   },
   'kube.secret-keys': {
     exit: 3,
@@ -844,7 +844,7 @@ export const errorCodes = {
     exit: 1,
     when: 'A node was upgraded or rebooted, and pods that were ready before are not ready again: a DaemonSet’s pod on that node, or the replacement of an evicted pod. keelson has stopped before the next node.',
     action:
-      'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To continue without them, run kubectl annotate node NODE keelson.dev/awaited- before.',
+      'Run kubectl describe pod, and repair the pods that the message names. Then run the same command again: it first waits for these pods. To continue without them, first remove the annotation: kubectl annotate node NODE keelson.dev/awaited-',
   },
   'drain.alive': {
     exit: 5,
@@ -854,7 +854,7 @@ export const errorCodes = {
   },
   'node.network': {
     exit: 1,
-    when: 'A node cannot reach the Services, the DNS or the pods of its own cluster, it cannot give pods a resolver, or the API server cannot reach its kubelet.',
+    when: 'A node cannot reach the Services, the DNS or the pods of its own cluster. Or the node cannot give its pods a DNS resolver. Or the API server cannot reach the node’s kubelet.',
     action:
       'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines, and look at the pods of kube-proxy, CoreDNS and the pod network.',
   },
@@ -865,7 +865,7 @@ export const errorCodes = {
   },
   'node.untested': {
     exit: 3,
-    when: 'The pod test says nothing about a node: the node is down or full, or an admission policy refuses the test pod.',
+    when: 'keelson could not run its test pod on a node: the node is down or full, or an admission policy refuses the test pod.',
     action:
       'If a policy refuses the pod, exempt the pods in kube-system that have the label keelson.dev/test. For other causes, run keelson status.',
   },
@@ -952,7 +952,7 @@ export const errorCodes = {
   },
   'check.runtime': {
     exit: 3,
-    when: 'The container runtime of a machine is not usable: it is missing, is not running, is not the expected runtime, or is not configured correctly for Kubernetes. As a warning: containerd works, but its project does not support it with this Kubernetes.',
+    when: 'The container runtime of a machine is not usable: it is missing, is not running, is not the expected runtime, or is not configured correctly for Kubernetes. keelson only warns if containerd works, but the containerd project does not support its version with this Kubernetes version.',
     action:
       'Install and start containerd, or change its configuration as the message says, or choose another spec.software.source. For a newer containerd, name a bundle in spec.software.containerdFrom.',
   },
@@ -969,12 +969,12 @@ export const errorCodes = {
   },
   'check.untested-version': {
     exit: 3,
-    when: 'This keelson does not know the Kubernetes version, or a field that cluster.yaml sets for it. spec.allowUntestedVersion lets you try one minor version more.',
+    when: 'This keelson does not know the Kubernetes version, or a field that cluster.yaml sets for it. spec.allowUntestedVersion lets you try one minor version beyond the tested ones.',
     action: 'Try each change on test machines first, or use a version that the message names.',
   },
   'check.setting': {
     exit: 3,
-    when: 'cluster.yaml has a flag, a feature gate or an API version that its Kubernetes version has removed, or a feature gate that it has locked to another value. As a warning, it names a setting that a later version removes, or a kubelet setting that is probably not meant.',
+    when: 'cluster.yaml has a flag, a feature gate or an API version that was removed in its Kubernetes version, or a feature gate that is locked to another value in that version. keelson only warns if a later version removes the setting, or if a kubelet setting is probably a mistake.',
     action: 'Remove or replace the setting that the message names.',
   },
   'check.images': {
@@ -990,7 +990,7 @@ export const errorCodes = {
   },
   'check.address': {
     exit: 3,
-    when: 'A machine does not have the address that cluster.yaml gives it, cannot listen on this address, or has only leased it.',
+    when: 'A machine does not have the address that cluster.yaml gives it, cannot listen on this address, or has it only as a DHCP lease.',
     action:
       'In cluster.yaml, use an address that the machine itself has. etcd does not work behind address translation (NAT).',
   },
@@ -1353,9 +1353,9 @@ export const errorCodes = {
   },
   'status.other-administrators': {
     exit: 0,
-    when: 'A user or a group has all permissions in the cluster, or can take them, although neither cluster.yaml nor a file that it lists gives them.',
+    when: 'A user or a group has all permissions in the cluster, or can escalate to them, although neither cluster.yaml nor a file listed there grants these permissions.',
     action:
-      'Name those that you want in access.admins, or list the file with their binding in spec.addons. Remove the others from their bindings with kubectl edit. keelson apply removes them only from keelson’s own bindings.',
+      'Add the users and groups that should be administrators to access.admins, or list the file with their binding in spec.addons. Remove the others from their bindings with kubectl edit. keelson apply removes them only from keelson’s own bindings.',
   },
   'status.policies-ignored': {
     exit: 0,
@@ -1393,8 +1393,8 @@ export const errorCodes = {
   },
   'status.metrics-closed': {
     exit: 3,
-    when: 'A socket of spec.monitoring has stopped, so Prometheus reports a program as down that may work.',
-    action: 'Run keelson apply, which starts it. If it stops again, systemctl status on the machine says why.',
+    when: 'A systemd socket that exposes metrics for spec.monitoring has stopped. Prometheus therefore reports a component as down, although the component may be working.',
+    action: 'Run keelson apply, which starts the socket. If it stops again, systemctl status on the machine says why.',
   },
   'status.workload': {
     exit: 3,
@@ -1430,7 +1430,7 @@ export const errorCodes = {
   },
   'status.keys-stolen': {
     exit: 3,
-    when: 'The vault records a theft, and the cluster still trusts some of the stolen keys. keelson rotate --stolen has not finished, or a backup from before it was restored.',
+    when: 'The vault records that keys were stolen, and the cluster still trusts some of them. Either keelson rotate --stolen has not finished, or somebody has restored a backup from before that rotation.',
     action: 'Run keelson rotate all --stolen.',
   },
   'status.reboot-left': {
@@ -1482,7 +1482,7 @@ export const errorCodes = {
     exit: 5,
     when: 'etcd has a voting member that cluster.yaml does not list. keelson refuses to continue, because it cannot calculate the quorum correctly.',
     action:
-      'First check that you have the newest cluster.yaml and vault folder. If an interrupted keelson apply added the member, list its machine in cluster.yaml again and run keelson apply until it succeeds; then remove the machine from cluster.yaml and run keelson apply again. If somebody added the member by hand and nobody needs it, remove it: etcdctl member remove ID.',
+      'First check that you have the newest cluster.yaml and vault directory. If an interrupted keelson apply added the member, put its machine back into cluster.yaml and run keelson apply until it succeeds; then remove the machine from cluster.yaml and run keelson apply again. If somebody added the member by hand and nobody needs it, remove it: etcdctl member remove ID.',
   },
   'safety.member-removed': {
     exit: 5,
@@ -1551,7 +1551,7 @@ export const errorCodes = {
     exit: 5,
     when: 'The list of etcd members in cluster.yaml was changed before the first keelson apply had finished. Some members have already started with the original list.',
     action:
-      'List the original members again and run keelson apply until it succeeds. Then you can change them. To start with other members instead, or if one of the machines is permanently lost, run keelson reset first.',
+      'Put the original members back into cluster.yaml and run keelson apply until it succeeds. Then you can change them. To start with other members instead, or if one of the machines is permanently lost, run keelson reset first.',
   },
   'safety.founding-quorum': {
     exit: 5,
@@ -1584,9 +1584,9 @@ export const errorCodes = {
   },
   'reset.unknown-machine': {
     exit: 0,
-    when: 'The cluster has a node or an etcd member that neither cluster.yaml nor this copy of the vault knows. keelson reset does not reach its machine.',
+    when: 'The cluster has a node or an etcd member that neither cluster.yaml nor this copy of the vault knows. keelson reset will not clean up that machine.',
     action:
-      'If a colleague has added the machine, get the newest cluster.yaml and vault before you confirm. If it was joined by hand, clear it by hand.',
+      'If a colleague has added the machine, get the newest cluster.yaml and vault before you confirm. If it was joined by hand, clean it up by hand.',
   },
   'reset.left-out': {
     exit: 0,
@@ -1667,7 +1667,7 @@ export const errorCodes = {
   },
   'change.encryption': {
     exit: 5,
-    when: 'cluster.yaml changes between spec.encryption and an encryption-provider-config of your own. API servers could not read the existing objects afterwards.',
+    when: 'cluster.yaml switches from your own encryption-provider-config to spec.encryption, or the other way round. API servers could not read the existing objects afterwards.',
     action:
       'Keep your file. Or first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument. Add spec.encryption afterwards.',
   },
@@ -1742,14 +1742,14 @@ export const errorCodes = {
   },
   'upgrade.setting': {
     exit: 5,
-    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that it has locked to another value. Or it sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. As a warning, it also names kubelets that lack values of their patches, and passes on Kubernetes’ urgent upgrade notes.',
+    when: 'The cluster uses a flag, a feature gate or an API version that was removed in the new Kubernetes version, or a feature gate that is locked to another value in that version. Or the cluster sets the feature gate AllAlpha=true, which may prevent a component of the new version from starting. keelson also uses this code for warnings: about kubelets whose configuration is missing values from their patches, and for Kubernetes’ urgent upgrade notes.',
     action: 'Remove the setting that the message names. Then run the same command again.',
   },
   'upgrade.api': {
     exit: 5,
     when: 'Clients still use an API version that was removed in the new Kubernetes version. The API servers have counted such requests since their last start.',
     action:
-      'Let the clients use a newer version of this API. Clients that only read are named in the audit log of the API servers, with the annotation k8s.io/removed-release.',
+      'Update the clients to a newer version of this API. To find read-only clients, search the audit log of the API servers for the annotation k8s.io/removed-release.',
   },
   'upgrade.etcd': {
     exit: 5,
@@ -1758,7 +1758,7 @@ export const errorCodes = {
   },
   'upgrade.certificate': {
     exit: 5,
-    when: 'Certificates on a machine have expired, or expire within a day, and the version of Kubernetes is to change.',
+    when: 'Certificates on a machine have expired, or expire within a day, and the Kubernetes version is about to change.',
     action: 'Run keelson apply, which renews the certificates before it upgrades the machine.',
   },
   'upgrade.webhook': {
@@ -1939,7 +1939,7 @@ export const errorCodes = {
   },
   'restore.stolen': {
     exit: 0,
-    when: 'This is a warning before a restore: the backup is from a time when the cluster trusted keys that the vault records as stolen.',
+    when: 'This is a warning before a restore: the backup was made while the cluster still trusted keys that are now recorded as stolen in the vault.',
     action: 'Take a later backup if there is one. Otherwise run keelson rotate all --stolen right after the restore.',
   },
   'restore.unfounded': {
@@ -1987,7 +1987,7 @@ export const errorCodes = {
     exit: 5,
     when: 'keelson vault recover cannot rebuild the vault, because no machine that answers knows the etcd cluster. The first keelson apply may have stopped before etcd was running.',
     action:
-      'Restore the vault directory from its copy. If you have a backup of the cluster, run keelson restore FILE: it has the vault of its time. Leave the machines as they are, because they may have the last copy of the keys.',
+      'Restore the vault directory from its copy. If you have a backup of the cluster, run keelson restore FILE: the backup contains the vault as it was when the backup was made. Leave the machines as they are, because they may have the last copy of the keys.',
   },
   'recover.keys-differ': {
     exit: 5,
@@ -2007,7 +2007,7 @@ export const errorCodes = {
   },
   'recover.rotation': {
     exit: 0,
-    when: 'The vault was lost during a rotation. For keys of Kubernetes the new vault trusts both, because certificates and tokens of both are in use; that rotation cannot change its direction any more. Members of etcd trust both of their CAs until a new rotation restarts them.',
+    when: 'The vault was lost during a rotation. If a Kubernetes key was being rotated, the new vault trusts both the old and the new key, because certificates and tokens from both are in use; that rotation can no longer be reversed. If the etcd CA was being rotated, the etcd members trust both CAs until a new rotation restarts them.',
     action: 'Run the keelson rotate command that the message names, and complete the rotation.',
   },
   'recover.password': {

@@ -22,7 +22,7 @@ it('says why a file cannot be read, by what the system itself says', async () =>
   expect(await reading(join(folder, 'none'))).toBe(`${folder}/none does not exist`);
   expect(await reading(folder)).toBe(`${folder} cannot be read: it is a directory`);
   expect(await reading(join(folder, 'file', 'x'))).toBe(
-    `${folder}/file/x cannot be read: a part of its path is a file and no directory`,
+    `${folder}/file/x cannot be read: a part of its path is a file, not a directory`,
   );
 });
 

@@ -79,7 +79,7 @@ function readSubtrees(trees: readonly DerNode[]): Subtrees {
   texts(EMAIL);
   texts(URI);
   const ips = bases.filter((base) => base.tag === IP).map(({ content }) => content);
-  if (!ips.every(isNetwork)) throw new Error('an address range that is none');
+  if (!ips.every(isNetwork)) throw new Error('an invalid address range');
   return {
     dns: texts(DNS),
     ips,
@@ -92,7 +92,7 @@ const [EMAIL, DNS, URI, IP] = [0x81, 0x82, 0x86, 0x87];
 function readDomain({ tag, content }: DerNode): string {
   const text = new TextDecoder('latin1').decode(content);
   const domain = tag === EMAIL ? text.slice(text.indexOf('@') + 1) : text;
-  if (domain !== '' && !/^\.?[!-\-/-~]+(?:\.[!-\-/-~]+)*$/.test(domain)) throw new Error('a domain that is none');
+  if (domain !== '' && !/^\.?[!-\-/-~]+(?:\.[!-\-/-~]+)*$/.test(domain)) throw new Error('an invalid domain');
   return text;
 }
 

@@ -191,7 +191,7 @@ function readExtensions(wrapper: DerNode | undefined): ExtensionFields {
 }
 
 function readIp(bytes: Uint8Array): string {
-  if (bytes.length !== 4 && bytes.length !== 16) throw new Error('an address of a length that no address has');
+  if (bytes.length !== 4 && bytes.length !== 16) throw new Error('an IP address with an invalid length');
   return formatIp(bytes);
 }
 

@@ -131,7 +131,7 @@ function applying({
   const saved = approved?.intent.kind === 'apply' ? approved.intent : undefined;
   const choice = { only, except };
   if (saved !== undefined && isChosen(choice))
-    throw new KeelsonError('usage', 'a saved plan has chosen its nodes already', {
+    throw new KeelsonError('usage', 'the nodes of a saved plan cannot be changed', {
       action: 'Leave out --only and --except here, and give them to keelson plan --out.',
     });
   return {
@@ -191,7 +191,7 @@ async function saveFirst(
   const saved = await reading(planned.saveFirst(signal, note));
   note(
     saved === null
-      ? 'There is no new backup: no member of etcd answers in the middle of the upgrade.'
+      ? 'No new backup was made: the upgrade has already begun, and no etcd member answers.'
       : `The data of ${name} is saved in ${saved.file}, for a rollback.`,
   );
   return true;

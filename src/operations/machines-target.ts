@@ -114,7 +114,7 @@ async function planIntent(
   const { policy, probedRun, saveBeforeUpgrade } = means;
   if (intent.kind === 'back-up' && subject.config.spec.backup === undefined)
     throw new KeelsonError('usage', 'cluster.yaml has no spec.backup, and so no targets', {
-      action: 'Without --to-targets the backup comes to this computer.',
+      action: 'Without --to-targets the backup is saved on this computer.',
     });
   const make = () => makePlan(subject, ports, intent, signal, policy);
   const made =

@@ -43,7 +43,7 @@ const COPY_NOW =
   '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole directory now, and run keelson backup create.';
 const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {
   cluster: 'Give them the files of keelson certificates client, and restart them. Then run the same command again.',
-  etcd: 'Give them what the plan has named, then run the same command again.',
+  etcd: 'Give them the files that the plan names, then run the same command again.',
 };
 
 /**
@@ -90,7 +90,7 @@ async function runPasses(
       if (blocking.length > 0) throw refused(blocking);
       request.plan?.(planned.report);
       if (!(await confirm(plan))) {
-        note(before === null ? 'Nothing was changed.' : 'The rotation waits. The same command goes on with it.');
+        note(before === null ? 'Nothing was changed.' : 'The rotation is paused. Run the same command to continue it.');
         return { report: null, isOver: false };
       }
       const held: RunReport | null = before;
@@ -149,7 +149,7 @@ async function intentsOf(
   if (present?.rotation === undefined || (await target.rotation?.()))
     return [...(await signersOf(target, request)), own];
   note?.(
-    'A rotation of the encryption key is in progress. This command goes on with it, and leaves the other keys as they are.',
+    'A rotation of the encryption key is in progress. This command continues it, and leaves the other keys as they are.',
   );
   return [own];
 }
@@ -185,9 +185,9 @@ async function theftIntents(
 }
 
 const GOES_ON =
-  'This command goes on with an earlier theft, and replaces no key twice. If keys were stolen again since, run it once more when it has ended.';
+  'This command continues the rotation after an earlier theft, and replaces no key twice. If keys were stolen again since, run it once more when it has ended.';
 const THIEF_HAS_BOTH =
-  'The thief may have the new keys of the rotation in progress, too. It is finished, and then a new one begins.';
+  'The thief may have the new keys of the rotation in progress, too. keelson finishes that rotation, and then begins a new one.';
 
 /** Returns the rotations of CAs and of the service accounts' key. An undo concerns only the one that is in progress. */
 async function signersOf(
@@ -211,7 +211,7 @@ async function signersOf(
   }
   if (asked.length === 1) return asked;
   if (running?.keys === undefined) return undo === true ? [etcd] : asked;
-  note?.('A rotation of Kubernetes’ keys is in progress. This command goes on with it, and leaves etcd’s CA as it is.');
+  note?.('A rotation of Kubernetes’ keys is in progress. This command continues it, and leaves etcd’s CA as it is.');
   return [ofKeys];
 }
 
@@ -223,7 +223,7 @@ function isLast({ intent, steps }: Plan): boolean {
 
 function waitsFor(behind: readonly Finding[]): string {
   const lines = behind.map(({ message, action }) => `  ${message}. ${action}`);
-  return ['', 'The rotation waits before its last pass. The same command goes on with it.', ...lines].join('\n');
+  return ['', 'The rotation is paused before its last pass. Run the same command to continue it.', ...lines].join('\n');
 }
 
 /** `away` has the findings about workers that do not answer. */

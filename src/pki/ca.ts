@@ -63,7 +63,7 @@ export async function loadCa(
   if (blocks.length > 1)
     throw unusable(
       [
-        `${files.certificate} holds ${blocks.length} certificates; of which no single one is the last of a chain; leave the signing CA's alone there`,
+        `${files.certificate} holds ${blocks.length} certificates, and keelson cannot tell which one ends the chain; keep only the certificate of the signing CA in the file`,
       ],
       files.certificate,
     );

@@ -168,7 +168,8 @@ function validity(now: Date, seconds: number, backdateSeconds: number): { notBef
     throw refused(`a validity of ${seconds} seconds`);
   }
   // X.509 cannot encode a date after the year 9999.
-  if (!(notAfter.getTime() < Date.UTC(10000, 0))) throw refused(`an end after the year 9999 (${seconds} seconds)`);
+  if (!(notAfter.getTime() < Date.UTC(10000, 0)))
+    throw refused(`an expiry date after the year 9999 (${seconds} seconds)`);
   return { notBefore: new Date(now.getTime() - backdateSeconds * 1000), notAfter };
 }
 

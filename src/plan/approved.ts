@@ -19,9 +19,15 @@ export function checkApproved(fresh: Plan, approved: Plan): void {
   const known = new Map(approved.steps.map((s) => [s.id, s.risk]));
   const added = fresh.steps.filter((s) => !known.has(s.id)).map((s) => `“${s.title}”`);
   if (added.length > 0)
-    throw new KeelsonError('plan.stale', `the machines have changed: now also needed are ${added.join(', ')}`);
+    throw new KeelsonError(
+      'plan.stale',
+      `the machines have changed, and these steps are now needed too: ${added.join(', ')}`,
+    );
   const riskier = fresh.steps.filter((s) => isRiskier(s.risk, known.get(s.id) ?? s.risk));
   if (riskier.length === 0) return;
   const risen = riskier.map((s) => `“${s.title}” on ${s.on} (${s.risk}, was ${known.get(s.id)})`);
-  throw new KeelsonError('plan.stale', `the machines have changed: more is at stake now with ${risen.join(', ')}`);
+  throw new KeelsonError(
+    'plan.stale',
+    `the machines have changed, and these steps are now riskier: ${risen.join(', ')}`,
+  );
 }

@@ -47,7 +47,7 @@ export function heldWarnings(view: View, intent: Intent): readonly Finding[] {
   const action =
     keyRotation === undefined
       ? 'To continue the upgrade, run keelson apply without --only and --except.'
-      : `Run ${commandOf(keyRotation)} to its end, and then keelson apply.`;
+      : `Run ${commandOf(keyRotation)} until it finishes, and then keelson apply.`;
   return [finding('status.behind', 'warning', message, { action })];
 }
 

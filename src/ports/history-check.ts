@@ -45,11 +45,15 @@ export function reconcile(stored: History | undefined, files: RotatedFiles, fold
   const problem =
     recordProblem(stored ?? NO_HISTORY, entries) ?? keyProblem(stored ?? NO_HISTORY, entries, files.halves);
   if (problem !== undefined)
-    throw new KeelsonError('vault.unreadable', `the files in ${folder} are of different times: ${problem}`, {
-      where: folder,
-      action:
-        'Take the whole directory from its newest copy. With git, look for a file that was never added. If there is no such copy, run keelson vault recover.',
-    });
+    throw new KeelsonError(
+      'vault.unreadable',
+      `the files in ${folder} come from different copies of the vault: ${problem}`,
+      {
+        where: folder,
+        action:
+          'Restore the whole directory from its newest copy. With git, look for a file that was never added. If there is no such copy, run keelson vault recover.',
+      },
+    );
   const history = records.reduce<History | undefined>((before, record) => withRotation(before, record), stored);
   return { rotation, keyRotation, history };
 }

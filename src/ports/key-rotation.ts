@@ -69,7 +69,7 @@ export function begunRecord(
 export function movedRecord(record: KeyRotationRecord | null | undefined, to: RotationState): KeyRotationRecord {
   if (record === null || record === undefined) throw conflict('No rotation of Kubernetes’ keys is in progress.');
   if (!isSameState(record, to) && !mayFollow(record, to))
-    throw conflict(`The rotation of Kubernetes’ keys is at the pass “${record.pass}”, which another one follows.`);
+    throw conflict(`The rotation of Kubernetes’ keys is at the pass “${record.pass}”, which is not the last one.`);
   return { ...record, ...to };
 }
 

@@ -38,11 +38,12 @@ export function leafProblems(view: View, on: HostId, spec: CertificateSpec): Lea
     // If the old CA still signs but its key is lost, no certificate can be renewed. The next pass of the rotation issues all certificates again.
     const canRenew = rotation?.keyLost !== true || !formerSigns(rotation);
     const ends = canRenew ? endsSoon(view, on, certificate, caCertificate, at) : null;
-    if (ends !== null) problems.push({ is: 'other', why: `it ends on ${ends}` });
+    if (ends !== null) problems.push({ is: 'other', why: `it expires on ${ends}` });
   }
   const publicKey = files.publicKeys.get(spec.keyPath);
   if (publicKey === undefined) problems.push({ is: 'damaged', why: 'its private key cannot be read' });
-  else if (!verifyPair(pem, publicKey)) problems.push({ is: 'damaged', why: 'its private key is another’s' });
+  else if (!verifyPair(pem, publicKey))
+    problems.push({ is: 'damaged', why: 'its private key belongs to another certificate' });
   // A key that other users could read may have been copied. So the key is replaced; correcting the file mode is not enough.
   const key = files.at.get(spec.keyPath);
   if (key?.is === 'file' && (key.mode !== KEY_MODE || key.owner !== 'root' || key.group !== 'root'))

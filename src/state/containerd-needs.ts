@@ -33,7 +33,7 @@ export function containerdLacks({ desired, facts }: View, on: HostId): readonly 
   if (disablesCri === true)
     found.push({
       code: 'check.runtime',
-      says: 'has its plug-in cri disabled, as Docker brings it: no kubelet can use it',
+      says: 'has its cri plug-in disabled, as in Docker’s package: no kubelet can use it',
       set: 'disabled_plugins = []',
     });
   else if (wantsFlannel && cniPlugins.length > 0 && !cniPlugins.includes(paths.cniPlugins))
@@ -45,7 +45,7 @@ export function containerdLacks({ desired, facts }: View, on: HostId): readonly 
   if (!machine.value.mayLowerOomScore && !restrictsOomScore)
     found.push({
       code: 'check.oom-score',
-      says: 'would lower oom_score_adj, which root may not there: no system pod would start',
+      says: 'would lower oom_score_adj, which root is not allowed to do on this machine: no system pod would start',
       set: `restrict_oom_score_adj = true in [${cri}]`,
     });
   if (runtime.cgroupDriver !== undefined && runtime.cgroupDriver !== cgroupDriver)

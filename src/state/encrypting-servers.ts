@@ -57,13 +57,13 @@ export function serversBehind(view: View): readonly string[] {
   return possibleServers(view).flatMap((on) => {
     if (view.desired.leaving.some(({ host }) => host === on)) return `${on} has not left the cluster yet`;
     const { files, node } = view.facts.hosts.get(on) ?? {};
-    if (files?.is !== 'known' || node?.is !== 'known') return `${on} does not tell which keys its API server has`;
+    if (files?.is !== 'known' || node?.is !== 'known') return `${on} does not report which keys its API server has`;
     const running = node.value?.componentArguments.get('kube-apiserver') ?? [];
     const digest = argumentsDigest(files.value.text.get(MANIFEST) ?? '');
     const isBehind =
       namesOtherFile(view, files.value) ||
       !hasEncryptionFile(view, files.value) ||
       running.some((one) => one !== digest);
-    return isBehind ? `the API server on ${on} does not run with the keys of this pass yet` : [];
+    return isBehind ? `the API server on ${on} has yet to load the current encryption keys` : [];
   });
 }

@@ -138,7 +138,7 @@ export function passOf(desired: Desired, state: EncryptionState): EncryptionPass
 /** Describes what is still missing in the current pass. */
 export function encryptionLacks(view: View, state: EncryptionState): readonly string[] {
   const isWaiting = writesAsWanted(view.desired, state) && !isProved(view, state);
-  return [...serversBehind(view), ...(isWaiting ? ['not all objects in etcd are known to be written again'] : [])];
+  return [...serversBehind(view), ...(isWaiting ? ['some objects in etcd may not have been rewritten yet'] : [])];
 }
 
 /** Whether the plan only restores a backup into a new external etcd. The restored data determines which keys the surviving control planes need. */

@@ -76,7 +76,10 @@ export function etcdObstacle(view: View, on: HostId, to: string, planned: string
   if (lastStop(version) === null && etcd.imageTag === undefined && isUnknown(kubernetesVersion))
     return unknownWay(version, to, kubernetesVersion);
   if (stop !== null && stop !== planned)
-    return goesFirst(stop, `etcd on ${on} is ${version}, and only ${stop} and later may become 3.${present + 1}`);
+    return goesFirst(
+      stop,
+      `etcd on ${on} is ${version}, and only ${stop} and later can be upgraded to 3.${present + 1}`,
+    );
   if (wanted === present + 1) return null;
   const next = `3.${present + 1}.0`;
   const message = `etcd on ${on} is ${version}, and goes up one minor version at a time, not to 3.${wanted} at once`;
@@ -103,7 +106,7 @@ function goesFirst(first: string, message: string): EtcdObstacle {
 
 function unknownWay(version: string, to: string, kubernetesVersion: string): EtcdObstacle {
   const message = `kubeadm ${kubernetesVersion} installs etcd ${to}, and this keelson does not know which version of 3.${minorOf(version)} may be upgraded to it`;
-  return { message, action: `Keep the present etcd with spec.etcd.imageTag: v${version}, or install a newer keelson.` };
+  return { message, action: `Keep the current etcd with spec.etcd.imageTag: v${version}, or install a newer keelson.` };
 }
 
 function cannotGoBack(on: HostId, version: string, wanted: number): EtcdObstacle {

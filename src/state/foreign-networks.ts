@@ -30,7 +30,7 @@ export function foreignNetwork(
     `${on} has ${file}: its pods would get that network instead of the one of the cluster`,
     {
       host: on,
-      action: `Move ${file} to another folder: the first file there counts.`,
+      action: `Move ${file} to another directory: only the first file in the CNI directory is used.`,
     },
   );
 }

@@ -19,7 +19,7 @@ export function keysLacking(view: View): readonly string[] {
   const away = concernsWorkers ? desired.away.map(({ id }) => `${id} does not answer, and would be left behind`) : [];
   const ofNodes = desired.nodes.flatMap(({ host, role }) => {
     const { files, node } = facts.hosts.get(host) ?? {};
-    if (files?.is !== 'known' || node?.is !== 'known') return [`${host} does not tell which keys it has`];
+    if (files?.is !== 'known' || node?.is !== 'known') return [`${host} does not report which keys it has`];
     return [...(role === 'control-plane' ? ofControlPlane(view, host) : []), ...ofKubelet(view, host)];
   });
   return [...away, ...ofNodes, ...ofObjects(view)];
@@ -46,7 +46,7 @@ function ofControlPlane(view: View, on: HostId): readonly string[] {
     ...oldKubeconfigs(view, on).map((name) => `/etc/kubernetes/${name}.conf`),
   ];
   return [
-    ...old.map((path) => `${path} on ${on} is not that of this pass`),
+    ...old.map((path) => `${path} on ${on} has not been updated for this pass`),
     ...[...components, 'kube-vip' as const]
       .filter((name) => isThere(files, nextManifest(name)))
       .map((name) => `${name} on ${on} has not restarted`),
@@ -67,7 +67,7 @@ function ofKubelet(view: View, on: HostId): readonly string[] {
 
 function ofObjects(view: View): readonly string[] {
   const lacks = trustLacks(view);
-  if (lacks === null) return ['no API server tells which CAs the cluster’s objects hold'];
+  if (lacks === null) return ['no API server reports which CAs the cluster’s objects contain'];
   return [
     ...(isClusterInfoOld(view) ? ['ConfigMap kube-public/cluster-info has other CAs'] : []),
     ...(lacks.pods ? ['some namespaces give their pods other CAs'] : []),

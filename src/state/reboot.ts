@@ -76,11 +76,11 @@ export function notBack(view: View, host: HostId): string | null {
   const server = node.role === 'control-plane' ? componentProblem(view, host, 'kube-apiserver') : null;
   if (server !== null) return `its API server is not ready: ${server}`;
   const cluster = clusterOf(view);
-  if (cluster === null) return 'no API server tells about its node';
+  if (cluster === null) return 'no API server reports the state of its node';
   const found = cluster.nodes.get(node.name);
   if (found === undefined) return `there is no Node ${node.name}`;
   // The API server shows the state from before the reboot until the kubelet reports again.
   if (found.bootId !== undefined && found.bootId !== machineFacts(view, host)?.bootId)
-    return 'its kubelet has not reported since';
+    return 'its kubelet has not reported since the reboot';
   return found.ready ? null : `its node is not Ready: ${found.why}`;
 }

@@ -69,7 +69,7 @@ export function lacking(view: View): readonly string[] {
   const endpoints = facts.etcd.is === 'known' ? facts.etcd.value.endpoints : new Map<HostId, never>();
   const ofMembers = members.flatMap(({ host }): string[] => {
     const acceptsOther = endpoints.get(host)?.acceptsOther;
-    if (acceptsOther?.is !== 'ok') return [`etcd on ${host} does not tell which CAs it trusts`];
+    if (acceptsOther?.is !== 'ok') return [`etcd on ${host} does not report which CAs it trusts`];
     if (!memberLags(view, host)) return [];
     return [
       rotation.pass === 'drop'
@@ -86,10 +86,11 @@ function lackingFiles(view: View, on: HostId): string[] {
   const { caCertificate, controlPlanes } = desired;
   const { files, node } = facts.hosts.get(on) ?? {};
   if (files?.is !== 'known' || (controlPlanes.has(on) && node?.is !== 'known') || caCertificate === null)
-    return [`${on} does not tell which certificates it has`];
+    return [`${on} does not report which certificates it has`];
   const { text } = files.value;
   const found: string[] = [];
-  if (text.get(etcdCa.certPath) !== caCertificate) found.push(`${etcdCa.certPath} on ${on} is not that of this pass`);
+  if (text.get(etcdCa.certPath) !== caCertificate)
+    found.push(`${etcdCa.certPath} on ${on} has not been updated for this pass`);
   const own = desired.nodes.find(({ host }) => host === on);
   const leaves = desired.hosts.get(on)?.certificates ?? (own === undefined ? [] : [etcdClientCertificateOf(own)]);
   const next = certificatesOfVault(desired, on).map(successorOf);

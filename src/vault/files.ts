@@ -59,7 +59,7 @@ export async function createAtomic(fs: FileSystem, path: string, content: string
       if (NO_LINKS.includes(errorCode(error)))
         throw new KeelsonError('vault.write-failed', `${dirname(path)} is on a file system without hard links`, {
           where: path,
-          action: 'Keep the vault where there are some: --vault FOLDER.',
+          action: 'Keep the vault on a file system with hard links: --vault FOLDER.',
           cause: error,
         });
       throw error;

@@ -166,7 +166,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
   }
   const opened = await unseal(sealedIdentity, age);
   if (opened.is === 'not-for-us' && !age.recipients.some((r) => sealedTo.includes(r))) {
-    const because = `${identityFile} (${age.recipients.join(', ')}) is none of the vault’s recipients (${sealedTo.join(', ')}).`;
+    const because = `${identityFile} (${age.recipients.join(', ')}) is not one of the vault’s recipients (${sealedTo.join(', ')}).`;
     return { is: 'sealed', code: 'vault.identity-wrong', because, ...clear };
   }
   if (opened.is !== 'opened') throw damaged(paths.cluster, 'it cannot be opened');
@@ -174,7 +174,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
   if (inventory !== null && inventory.clusterUid !== identity.clusterUid) {
     throw damaged(
       paths.inventory,
-      `it is of the cluster ${inventory.clusterUid}, and the vault of ${identity.clusterUid}`,
+      `it belongs to the cluster ${inventory.clusterUid}, but the vault belongs to ${identity.clusterUid}`,
     );
   }
   const openKey = (armored: string, half: string, where: string): Promise<Secret> =>
@@ -244,7 +244,7 @@ async function openRotation(
   where: string,
 ): Promise<RotationRecord> {
   const { record, clusterUid } = decodeRotation(await openSealed(armored, age, where), where);
-  if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
+  if (clusterUid !== identity.clusterUid) throw damaged(where, `it belongs to another cluster, ${clusterUid}`);
   const former = record.outright === true ? [] : [record.lent ?? record.former];
   for (const { certificate, key } of [...former, record.next])
     if (!isPair(certificate, key)) throw damaged(where, 'a key in it does not belong to its certificate');
@@ -258,7 +258,7 @@ async function openKeyRotation(
   where: string,
 ): Promise<KeyRotationRecord> {
   const { record, clusterUid } = decodeKeyRotation(await openSealed(armored, age, where), where);
-  if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
+  if (clusterUid !== identity.clusterUid) throw damaged(where, `it belongs to another cluster, ${clusterUid}`);
   const others = [...record.keys.keys()].flatMap((name) => otherIn(record, name) ?? []);
   for (const pair of [...signersIn(record).values(), ...others])
     if (!isPair(pair.public, pair.key)) throw damaged(where, 'a key in it does not belong to its public half');
@@ -268,7 +268,7 @@ async function openKeyRotation(
 /** Decrypts a file of a vault whose cluster.age has been opened. */
 async function openSealed(armored: string, age: AgeIdentity, where: string): Promise<Secret> {
   const opened = await unseal(armored, age);
-  if (opened.is !== 'opened') throw damaged(where, 'it cannot be opened, and cluster.age can');
+  if (opened.is !== 'opened') throw damaged(where, 'it cannot be decrypted, although cluster.age can');
   return opened.plaintext;
 }
 
@@ -286,7 +286,7 @@ async function openEncryption(
   const text = await readOptional(fs, path);
   if (text === null) return null;
   const { record, clusterUid } = decodeEncryption(await openSealed(text, age, path), path);
-  if (clusterUid !== identity.clusterUid) throw damaged(path, `it is of another cluster, ${clusterUid}`);
+  if (clusterUid !== identity.clusterUid) throw damaged(path, `it belongs to another cluster, ${clusterUid}`);
   return record;
 }
 
@@ -346,7 +346,7 @@ async function openPair(
   where: string,
 ): Promise<Secret> {
   const { key, clusterUid } = decodeCaKey(await openSealed(armored, age, where), where);
-  if (clusterUid !== identity.clusterUid) throw damaged(where, `it is of another cluster, ${clusterUid}`);
+  if (clusterUid !== identity.clusterUid) throw damaged(where, `it belongs to another cluster, ${clusterUid}`);
   if (!isPair(half, key)) {
     throw new KeelsonError(
       'vault.ca-mismatch',

@@ -46,7 +46,7 @@ export async function moveRotation(place: Place, vault: OpenVault, to: RotationS
   if (rotation === null) throw conflict('No rotation of etcd’s CA is in progress.');
   if (isSameState(rotation, to)) return;
   if (!mayFollow(rotation, to))
-    throw conflict(`The rotation of etcd’s CA is at the pass “${rotation.pass}”, which another one follows.`);
+    throw conflict(`The rotation of etcd’s CA is at the pass “${rotation.pass}”, which is not the last one.`);
   const { back: _back, ...rest } = rotation;
   await recordRotation(place, vault, { ...rest, ...to });
 }

@@ -138,7 +138,7 @@ export function createVault(options: VaultOptions): Vault {
       if (opened.is === 'opened') return opened.plaintext;
       throw new KeelsonError(
         'vault.unreadable',
-        `${options.identityFile} does not open what etcd keeps for this cluster`,
+        `${options.identityFile} cannot decrypt the sealed keys that etcd stores for this cluster`,
       );
     },
     storeBackupAccess: (name, text) =>
@@ -209,12 +209,12 @@ export function createVault(options: VaultOptions): Vault {
     saveInventory: (inventory, config) =>
       change(async (vault) => {
         if (inventory.clusterUid !== vault.identity.clusterUid)
-          throw conflict('The inventory is of another cluster than the vault.');
+          throw conflict('The inventory and the vault belong to different clusters.');
         if (
           vault.caCertificate === null ||
           parseCertificate(vault.caCertificate).fingerprint256 !== inventory.caFingerprint256
         ) {
-          throw conflict('The inventory names another CA than the vault’s.');
+          throw conflict('The inventory and the vault name different CAs.');
         }
         if (config !== undefined) {
           const recipients = wantedRecipients(vault.age, options.recipients);
@@ -319,7 +319,7 @@ async function create(context: Context, identity: ClusterIdentity): Promise<Vaul
 function sameCluster(found: VaultContent, identity: ClusterIdentity, folder: string): VaultCreated {
   const vault = mustBeOpen(found, folder);
   if (vault.identity.clusterUid !== identity.clusterUid) {
-    throw conflict(`The vault is of another cluster (${vault.identity.clusterUid}).`, folder);
+    throw conflict(`The vault belongs to another cluster (${vault.identity.clusterUid}).`, folder);
   }
   return { identityMade: null };
 }

@@ -233,7 +233,7 @@ describe('connections', () => {
     const [late] = duplexPair();
     const slow = admin({ dial: () => promise, wayMs: 100 });
     const reply = await slow.status({ host: hostId('m1'), address: '10.0.0.1', port: 2379 }, never);
-    const message = '10.0.0.1:2379 cannot be reached: no connection that leads there within 100 ms';
+    const message = '10.0.0.1:2379 cannot be reached: no connection was established within 100 ms';
     expect(reply).toEqual({ is: 'failed', reason: 'unreachable', message });
     resolve(late);
     await sleep(10);

@@ -115,7 +115,9 @@ describe('an installation that fails', () => {
     });
     await stop?.();
     expect(told).toMatchObject({ code: 'kubeadm.failed', host: 'worker-0', step: 'join the worker worker-0' });
-    expect(told.message).toContain('the cluster does not know the bootstrap token of worker-0, or no longer');
+    expect(told.message).toContain(
+      'the cluster does not know the bootstrap token of worker-0, or has already removed it',
+    );
     expect(told.action).toContain('Run the same command again');
     expect(told.output).toMatch(/could not find a JWS signature in the cluster-info ConfigMap|: Unauthorized/);
   });
@@ -178,7 +180,7 @@ describe('an installation that fails', () => {
   it('and what kubeadm says of old tokens and certificate keys is understood', { timeout: 60_000 }, async () => {
     const key = '0'.repeat(64);
     expect(await joinWith(['preflight'], 'abcdef.0123456789abcdef', key)).toContain(
-      'the cluster does not know the bootstrap token of worker-0, or no longer',
+      'the cluster does not know the bootstrap token of worker-0, or has already removed it',
     );
     const controlPlane = cluster.machine('cp-0');
     const { stdout } = await controlPlane.exec(['kubeadm', 'token', 'create', '--ttl', '5m']);

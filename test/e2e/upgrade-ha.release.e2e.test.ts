@@ -55,7 +55,7 @@ describe('three control planes and two workers of an older version, in use', () 
     const stop = stopOnTheWayTo(NEWEST);
     const patched = stderr.split('replacing all binaries at once')[0] ?? '';
     for (const name of stop === null ? [] : CONTROL_PLANES)
-      expect(patched).toContain(`bring etcd on ${name} to ${stop}`);
+      expect(patched).toContain(`upgrade etcd on ${name} to ${stop}`);
     for (const member of await ha.cluster.gateways(CONTROL_PLANES))
       expect((await member.status()).version).toBe(defaultEtcdVersion);
     expect(stdout).toMatch(/meanwhile DNS answered \d+ questions/);

@@ -37,7 +37,7 @@ describe('a control plane and two workers of an older version, in use', () => {
     tell(stdout);
     expect(stderr).toMatch(new RegExp(`is saved in \\S+-before-${NEWEST}-\\d{14}\\.backup`));
     const stop = stopOnTheWayTo(NEWEST);
-    if (stop !== null) expect(stderr).toContain(`bring etcd on cp-0 to ${stop}`);
+    if (stop !== null) expect(stderr).toContain(`upgrade etcd on cp-0 to ${stop}`);
     const [member] = await cluster.gateways(['cp-0']);
     expect((await member?.status())?.version).toBe(defaultEtcdVersion);
     await expectNewest(cluster);

@@ -18,14 +18,14 @@ export function evictions(input: DrainInput): readonly Finding[] {
 
 function alone(leaving: readonly LeavingPod[]): Finding[] {
   return [...Map.groupBy(leaving.filter(isAlone), ({ host }) => host)].map(([host, pods]) =>
-    finding('drain.alone', 'error', `nothing would create these pods on ${host} again: ${list(pods.map(podName))}`, {
+    finding('drain.alone', 'error', `no controller would recreate these pods of ${host}: ${list(pods.map(podName))}`, {
       host,
     }),
   );
 }
 
 const WITH_ROOM =
-  'Add a replica to the workload, or let the PodDisruptionBudget allow one eviction. If an operator opens the budget when the node is cordoned, name it in spec.upgrade.accept. Then run the same command again.';
+  'Add a replica to the workload, or let the PodDisruptionBudget allow one eviction. If a Kubernetes operator relaxes the budget when the node is cordoned, list the budget in spec.upgrade.accept. Then run the same command again.';
 const ONE_BUDGET = 'Change the selector of one of them, so that each pod has a single PodDisruptionBudget.';
 
 function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
@@ -58,7 +58,7 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     const { namespace, name, expectedPods, desiredHealthy, isManaged } = budget;
     const isForEver = expectedPods <= desiredHealthy;
     const why = isForEver
-      ? `it wants ${desiredHealthy} healthy, and there are ${expectedPods}`
+      ? `it requires ${desiredHealthy} of its ${expectedPods} pods to be healthy`
       : 'some of its pods are not ready';
     const places = list(pods.map((pod) => `${pod.name} on ${pod.host}`));
     const message = `PodDisruptionBudget ${namespace}/${name} allows no eviction, because ${why}: ${places}`;
@@ -97,7 +97,7 @@ function localData(leaving: readonly LeavingPod[]): Finding[] {
     finding(
       'drain.local-data',
       'warning',
-      `${plural(pods.length, 'pod')} ${lose} what is in emptyDir volumes: ${places}`,
+      `${plural(pods.length, 'pod')} ${lose} the data in emptyDir volumes: ${places}`,
     ),
   ];
 }

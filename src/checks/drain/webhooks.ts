@@ -31,11 +31,11 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
   if (hook.hasConditions || !backends.some(isAsked)) {
     // Nodes with pods of the same webhook are drained one at a time, so a webhook goes down only if all its pods are on one node.
     if (others.length > 0 || !leaving.some(isAsked)) return [];
-    const message = `${title} has all its pods on ${host}: while they move, no other pod is created`;
+    const message = `${title} has all its pods on ${host}: no other pod can be created until they run on another node`;
     return [finding('upgrade.webhook', 'warning', message, { host })];
   }
   if (backends.length === 1) {
-    const message = `${title} has to agree to its own new pods, and all present ones are on ${host}: once they have left, no pod is created any more`;
+    const message = `${title} must admit its own new pods, and all its current pods are on ${host}: once they are evicted, no pod can be created any more`;
     return [finding('upgrade.webhook', 'error', message, { host })];
   }
   if (others.length >= workersAtOnce(view)) return [];

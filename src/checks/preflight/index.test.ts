@@ -263,7 +263,7 @@ const cases: readonly Case[] = [
     when: 'containerd is Docker’s, and serves no kubelet',
     bad: { facts: { 'etcd-0': configured('#   Licensed\ndisabled_plugins = ["cri"]\n') } },
     says: [
-      'error etcd-0: containerd on etcd-0 has its plug-in cri disabled, as Docker brings it: no kubelet can use it',
+      'error etcd-0: containerd on etcd-0 has its cri plug-in disabled, as in Docker’s package: no kubelet can use it',
     ],
     good: { facts: { 'etcd-0': configured('#disabled_plugins = ["cri"]\ndisabled_plugins = []\n') } },
   },
@@ -638,7 +638,7 @@ const cases: readonly Case[] = [
     code: 'check.peers',
     when: 'packets of pods do not arrive',
     bad: { preflight: { 'etcd-0': { overlay: { asked: 2, silent: ['10.77.0.11'] } } } },
-    says: ['error etcd-0: etcd-1 does not reach etcd-0 on UDP port 8472, where flannel brings packets of pods'],
+    says: ['error etcd-0: etcd-1 does not reach etcd-0 on UDP port 8472, which flannel uses for pod traffic'],
     good: { preflight: { 'etcd-0': { overlay: { asked: 2, silent: [] } } } },
   },
   {
@@ -650,7 +650,7 @@ const cases: readonly Case[] = [
       },
     },
     says: [
-      'error etcd-0: etcd-0 is a machine of a Kubernetes cluster: it has /etc/kubernetes/kubelet.conf and runs kube-apiserver',
+      'error etcd-0: etcd-0 already belongs to a Kubernetes cluster: it has /etc/kubernetes/kubelet.conf and runs kube-apiserver',
     ],
     good: { preflight: { 'etcd-0': { listeners: [listener('127.0.0.1', 10250, 'kubelet')] } } },
   },

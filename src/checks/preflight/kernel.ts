@@ -21,7 +21,7 @@ export const kernel = ofEachHost('check.kernel', (subject, say) => {
   const modules = say(
     isNew && stopsFlannel ? 'error' : 'warning',
     `the kernel of ${id} cannot load ${list(missingModules)}`,
-    'Install the modules of the running kernel, on Red Hat’s family also the package kernel-modules-extra. If an update has removed them, reboot the machine.',
+    'Install the modules of the running kernel. On Red Hat-based systems, also install kernel-modules-extra. If an update has removed the modules, reboot the machine.',
   );
   return [missing.length === 0 ? null : controllers, missingModules.length === 0 ? null : modules];
 });

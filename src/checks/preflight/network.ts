@@ -193,7 +193,7 @@ function unreachable(
 function unheard(all: readonly Subject[], { id: host, preflight: { overlay } }: Subject): Finding[] {
   if (overlay === undefined || overlay === null || overlay.silent.length === 0) return [];
   const { asked, silent } = overlay;
-  const place = `${host} on UDP port ${OVERLAY_PORT}, where flannel brings packets of pods`;
+  const place = `${host} on UDP port ${OVERLAY_PORT}, which flannel uses for pod traffic`;
   if (silent.length === asked && asked > 1)
     return [finding('check.peers', 'error', `no other machine reaches ${place}`, { host })];
   return silent.map((address) => {
@@ -238,7 +238,7 @@ export const foreignNode = ofEachHost('check.foreign-node', (subject, say) => {
   const running = NODE_PROGRAMS.filter((name) => preflight.listeners?.some((l) => l.process === name));
   const signs = [...(preflight.nodeFiles ?? []).map((path) => `has ${path}`), ...running.map((name) => `runs ${name}`)];
   if (signs.length === 0) return [];
-  return [say('error', `${id} is a machine of a Kubernetes cluster: it ${list(signs)}`)];
+  return [say('error', `${id} already belongs to a Kubernetes cluster: it ${list(signs)}`)];
 });
 
 export const hostKeys: Check = {

@@ -292,7 +292,7 @@ const cases: readonly Case[] = [
     code: 'check.foreign-node',
     when: 'a machine is another cluster’s node',
     bad: bare({ preflight: { 'worker-0': { nodeFiles: ['/etc/kubernetes/kubelet.conf'] } } }),
-    says: ['error worker-0: worker-0 is a machine of a Kubernetes cluster: it has /etc/kubernetes/kubelet.conf'],
+    says: ['error worker-0: worker-0 already belongs to a Kubernetes cluster: it has /etc/kubernetes/kubelet.conf'],
     good: bare({
       vault: openVault('handed-over'),
       facts: { 'worker-0': ours },

@@ -127,7 +127,7 @@ export const cgroupVersion = ofEachKubelet('check.cgroup', (subject, say) => {
     say(
       'warning',
       `${id} uses cgroup v1, which later kubelets do not support`,
-      'The version in cluster.yaml works with it. Boot the machine with cgroup v2 before a later one.',
+      'The version in cluster.yaml works with it. Boot the machine with cgroup v2 before you upgrade to a later version.',
     ),
   ];
 });

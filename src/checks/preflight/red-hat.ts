@@ -10,7 +10,7 @@ export const firewalld = ofEachHost('check.firewalld', ({ id, view, node, prefli
   if (distrusted.length === 0) return [];
   const machines = view.desired.machines.map(({ address }) => address).filter((address) => !trusted.includes(address));
   const sources = [...distrusted, ...machines.slice(0, MOST_MACHINES)].map((one) => `--add-source=${one}`);
-  const more = machines.length > MOST_MACHINES ? ' and so for each other machine, or for their network;' : '';
+  const more = machines.length > MOST_MACHINES ? ' do the same for each other machine, or for their network;' : '';
   return [
     say(
       'warning',

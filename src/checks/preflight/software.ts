@@ -75,7 +75,12 @@ export const cgroupDriver = ofEachKubelet('check.cgroup-driver', (subject, say) 
   const wanted = config.spec.runtime.cgroupDriver;
   if (software.source === 'bundle') {
     if (wanted !== 'cgroupfs') return [];
-    return [say('error', `the kubelet on ${id} would use cgroupfs and the bundle’s containerd systemd`)];
+    return [
+      say(
+        'error',
+        `the kubelet on ${id} would use the cgroup driver cgroupfs, but the bundle’s containerd uses systemd`,
+      ),
+    ];
   }
   if (facts.runtime?.is !== 'containerd') return [];
   const { cgroupDriver: driver } = facts.runtime;

@@ -69,7 +69,7 @@ export const resolver = ofEachHost('check.resolver', (subject, say) => {
   return [
     say(
       graveIfNew(subject),
-      `${said(own.file)} on ${id} names ${said(own.address)}, where only the machine itself gets an answer: CoreDNS would ask itself`,
+      `${said(own.file)} on ${id} names ${said(own.address)}, which only the machine itself can reach: CoreDNS would forward queries to itself`,
     ),
   ];
 });

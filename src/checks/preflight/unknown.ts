@@ -15,7 +15,7 @@ const NAMES: Readonly<Record<string, string>> = {
   peers: 'the connections to the other machines',
   forwarding: 'forwarding through sshd',
   ways: 'the connections to the other nodes',
-  overlay: 'packets of pods from other nodes',
+  overlay: 'pod traffic from other nodes',
   routers: 'other VRRP groups on the network',
   usersEndpoint: 'the connection to the endpoint',
   fitness: 'its CPUs, memory and networks',

@@ -15,12 +15,14 @@ export function administrators({ view: { desired }, grants }: ProductionInput): 
     return {
       is: 'met',
       found:
-        'only those of cluster.yaml and its files, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires',
+        'only the administrators in cluster.yaml and its files, whoever can open the vault, and whoever has an administrator’s kubeconfig, which works until it expires',
     };
   const [full, inEffect] = [others.filter(allowsEverything), others.filter((grant) => !allowsEverything(grant))];
   const found = [
-    ...(full.length === 0 ? [] : [`others may do everything, too: ${named(full)}`]),
-    ...(inEffect.length === 0 ? [] : [`administrators in effect, who can take all permissions: ${named(inEffect)}`]),
+    ...(full.length === 0 ? [] : [`others have full permissions, too: ${named(full)}`]),
+    ...(inEffect.length === 0
+      ? []
+      : [`effectively administrators, because they can gain all permissions: ${named(inEffect)}`]),
   ].join('; ');
   // Many Kubernetes operators cannot work without the right to create pods in every namespace.
   if (full.length === 0 && inEffect.every(({ subject }) => subject.kind === 'ServiceAccount'))
@@ -30,6 +32,6 @@ export function administrators({ view: { desired }, grants }: ProductionInput): 
     found,
     next: others.some(grantedBy(desired.rights))
       ? 'move the editors of the whole cluster and of kube-system to the namespaces that they need, or to access.admins'
-      : 'name those that you want in access.admins, or list the file with their binding in addons; remove the others from their bindings',
+      : 'add the administrators that you want to access.admins, or list the file with their binding in addons; remove the others from their bindings',
   };
 }

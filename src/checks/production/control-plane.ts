@@ -46,7 +46,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
   {
     id: 'control-plane.load-balancer',
     part,
-    demand: 'a load balancer before the API servers',
+    demand: 'a load balancer in front of the API servers',
     judge: ({ config }) => {
       const { controlPlane } = config.spec;
       const kind = controlPlane?.loadBalancer?.kind;
@@ -59,7 +59,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
         };
       return {
         is: 'missing',
-        found: 'clients use the address of the only control plane, and cannot leave it later',
+        found: 'clients use the address of the only control plane, and this address cannot be changed later',
         next: 'an endpoint can only be given before the cluster is made: controlPlane.endpoint',
       };
     },
@@ -105,7 +105,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     demand: 'a restore that was tried',
     judge: () => ({
       is: 'yours',
-      found: 'keelson reads each backup again, but only you can try to live with one',
+      found: 'keelson verifies each backup, but only you can test a restore',
       next: 'restore the latest backup on spare machines, once a year',
     }),
   },
@@ -118,7 +118,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
         ? { is: 'met', found: 'machines renew them by themselves' }
         : {
             is: 'missing',
-            found: 'only keelson apply renews them: without one for a year the cluster stops',
+            found: 'only keelson apply renews them: if nobody runs it for a year, the cluster stops',
             next: 'pki: { autoRenew: true }',
           },
   },
@@ -135,10 +135,15 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     judge: ({ config, now }) => {
       const { kubernetesVersion } = config.spec;
       const until = supportedUntil(kubernetesVersion);
-      if (until === null) return { is: 'yours', found: `${kubernetesVersion}, whose end keelson does not know` };
+      if (until === null)
+        return { is: 'yours', found: `${kubernetesVersion}, whose end of support keelson does not know` };
       const found = `${kubernetesVersion}, supported until ${until}`;
       if (Date.parse(until) > now.getTime()) return { is: 'met', found };
-      return { is: 'missing', found, next: 'kubernetesVersion: choose a later one; keelson plan shows the way' };
+      return {
+        is: 'missing',
+        found,
+        next: 'kubernetesVersion: choose a later one; keelson plan shows the upgrade path',
+      };
     },
   },
   {
@@ -176,7 +181,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
       config.spec.hardening === undefined
         ? {
             is: 'missing',
-            found: 'kubeadm’s defaults fail checks of the CIS Benchmark that are harmless to pass',
+            found: 'kubeadm’s defaults fail some checks of the CIS Benchmark that can be fixed without harm',
             next: 'hardening: cis',
           }
         : { is: 'met', found: 'by spec.hardening; the guide cis.md lists the checks that remain' },
@@ -205,7 +210,7 @@ function zones(config: ClusterConfig): ReturnType<DemandCheck['judge']> {
     return {
       is: 'missing',
       found: 'cluster.yaml does not say where the machines are',
-      next: 'hosts: give each machine its zone, such as zone: room-1; three zones outlive the loss of one',
+      next: 'hosts: give each machine its zone, such as zone: room-1; with three zones, the cluster survives the loss of one',
     };
   const all = [...new Set([...members, ...servers])];
   const losses = (zone: string | undefined): readonly string[] => [
@@ -216,7 +221,7 @@ function zones(config: ClusterConfig): ReturnType<DemandCheck['judge']> {
   if (fatal === undefined) return { is: 'met', found: `${all.length} zones, and any one may fail` };
   return {
     is: 'missing',
-    found: `the loss of ${fatal} takes ${losses(fatal).join(' and ')}`,
+    found: `the loss of ${fatal} would take down ${losses(fatal).join(' and ')}`,
     next: 'hosts: spread members and control planes evenly over three zones',
   };
 }

@@ -174,10 +174,10 @@ describe('a running cluster', () => {
     const demands = judged(large, { use: await gatherLiveUse(kube, call), grants: await gatherGrants(kube, call) });
     const found = (id: string) => demands.find((one) => one.id === id)?.found;
     expect(found('workers.enough')).toBe(
-      'without worker-0, pods ask for 141 % of the memory that is left, and for 38 % of the CPUs',
+      'without worker-0, pods request 141 % of the remaining memory, and 38 % of the remaining CPUs',
     );
     expect(found('limits.namespaces')).toBe('no quota in shop');
-    expect(found('people.administrators')).toBe('others may do everything, too: User guest (dashboard)');
+    expect(found('people.administrators')).toBe('others have full permissions, too: User guest (dashboard)');
     expect(found('limits.dns')).toBe('CoreDNS has 1 pod for 3 nodes; 2 would be right');
   });
 
@@ -192,7 +192,7 @@ describe('a running cluster', () => {
     const fast = { room: { cpu: 32, memory: 4 }, asked: { cpu: 20, memory: 1 } };
     expect(demandOf('workers.enough', {}, fast, {})).toMatchObject({
       is: 'missing',
-      found: 'without worker-1, pods ask for 19 % of the memory that is left, and for 300 % of the CPUs',
+      found: 'without worker-1, pods request 19 % of the remaining memory, and 300 % of the remaining CPUs',
     });
   });
 

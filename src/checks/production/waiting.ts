@@ -40,7 +40,7 @@ export function unlessWaiting(id: string, verdict: Verdict, waiting: readonly Wa
   if (step === undefined) return verdict;
   return {
     is: 'missing',
-    found: `cluster.yaml has it, but this step still waits: ${step.title}`,
+    found: `cluster.yaml has it, but this step has not been applied yet: ${step.title}`,
     next: 'keelson apply',
   };
 }

@@ -31,7 +31,7 @@ export const workerDemands: readonly DemandCheck[] = [
   {
     id: 'workers.scaling',
     part,
-    demand: 'workers that come and go with the load',
+    demand: 'workers that scale with the load',
     judge: () => ({
       is: 'yours',
       found: 'keelson does not create machines',
@@ -78,7 +78,7 @@ function enough({ nodes }: LiveUse): Verdict {
       next: 'hosts: add machines with roles: [worker]',
     };
   const { name, cpu, memory } = worst;
-  const found = `without ${name}, pods ask for ${memory} % of the memory that is left, and for ${cpu} % of the CPUs`;
+  const found = `without ${name}, pods request ${memory} % of the remaining memory, and ${cpu} % of the remaining CPUs`;
   if (Math.max(cpu, memory) <= 100) return { is: 'met', found };
   return { is: 'missing', found, next: 'hosts: add a machine with roles: [worker]' };
 }

@@ -274,7 +274,7 @@ export const certificatesServed: StatusCheck = ({ view, certificates }) => {
       finding(
         'status.certificate-served',
         'error',
-        `${host} serves another certificate than ${list(files.map((f) => said(f.path)))}`,
+        `${host} serves a certificate that differs from ${list(files.map((f) => said(f.path)))}`,
         { host, ...(isOfApiServer ? { action: READ_AGAIN } : {}) },
       ),
     ),
@@ -282,4 +282,4 @@ export const certificatesServed: StatusCheck = ({ view, certificates }) => {
 };
 
 const READ_AGAIN =
-  'The API server loads a new file by itself within a minute. If it has not done this, move its manifest away and back, on one machine at a time.';
+  'The API server loads a new file by itself within a minute. If it has not done this, restart it by moving its manifest out of the directory and back, on one machine at a time.';

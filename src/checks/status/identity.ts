@@ -50,7 +50,7 @@ function strangersEtcd(view: View): Finding[] {
   const { running, data } = traces(view);
   if (running.length + data.length === 0) return [];
   const what = running.length > 0 ? `etcd runs on ${list(running)}` : `${list(data)} hold etcd’s data`;
-  const message = `${what}, but neither a vault here nor a record there says which cluster it belongs to`;
+  const message = `${what}, but neither a vault on this computer nor a record on the machines says which cluster this etcd belongs to`;
   return [finding(running.length > 0 ? 'check.foreign-etcd' : 'safety.foreign-data', 'error', message)];
 }
 
@@ -154,6 +154,6 @@ export const clusterId: StatusCheck = ({ view, cluster }) => {
   if (ours === null || !isBootstrapped(view.desired.cluster.phase)) return [];
   const strangers = cluster.clusterIds.filter((id) => id !== ours);
   if (strangers.length === 0) return [];
-  const message = `members belong to etcd cluster ${strangers.join(', ')}, but the vault has ${ours}`;
+  const message = `members belong to etcd cluster ${strangers.join(', ')}, but the vault records cluster ${ours}`;
   return [finding('safety.cluster-id', 'error', message)];
 };

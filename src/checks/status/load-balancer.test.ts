@@ -90,6 +90,6 @@ it('of the user’s own load balancer says only whether the API answers there', 
 
 it('tells of a machine that nobody has listed, and that has the address as well', () => {
   expect(report({}, {}, ['3a:99:05:71:aa:b0']).told).toEqual([
-    'error status.virtual-ip -: a machine that cluster.yaml does not list (MAC 3a:99:05:71:aa:b0) has 10.77.0.100, and so has cp-0',
+    'error status.virtual-ip -: a machine that cluster.yaml does not list (MAC 3a:99:05:71:aa:b0) has the virtual IP 10.77.0.100, which is also on cp-0',
   ]);
 });

@@ -53,7 +53,7 @@ export const loadBalancer: StatusCheck = ({ view, kubernetes, strangers }) => {
 };
 
 function strangerFinding(mac: string, { virtualIp, holders }: EndpointReport): Finding {
-  const message = `a machine that cluster.yaml does not list (MAC ${mac}) has ${virtualIp}, and so has ${list(holders)}`;
+  const message = `a machine that cluster.yaml does not list (MAC ${mac}) has the virtual IP ${virtualIp}, which is also on ${list(holders)}`;
   const action =
     'Switch that machine off, because some clients reach it instead of the right one. If it was removed from this cluster, run keelson hosts trust NAME=ADDRESS, then keelson reset NAME=ADDRESS.';
   return finding('status.virtual-ip', 'error', message, { action });

@@ -112,7 +112,7 @@ export const learners: StatusCheck = ({ cluster }) => {
     }
     const state =
       part >= READY
-        ? 'it has all data and waits for its vote'
+        ? 'it has all data and is waiting to be promoted'
         : `it has ${Math.floor(part * 100)} % of the leader’s log`;
     return [finding('status.learner', 'warning', `member ${name} is a learner without a vote: ${state}`, details)];
   });

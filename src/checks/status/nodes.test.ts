@@ -44,7 +44,8 @@ const silentServer: KubeServerFact = {
   code: 'kube.not-listening',
   message: 'nothing listens on the API server’s port',
 };
-const stillReady = 'its node is shown as Ready, as it is for most of a minute after a machine falls silent';
+const stillReady =
+  'its node is still shown as Ready, which is normal for almost a minute after a machine stops responding';
 const lostServer: KubeServerFact = { is: 'failed', code: 'kube.timeout', message: 'no answer in time' };
 
 it('why an API server is not there is told in the words of what has ended', () => {
@@ -140,7 +141,7 @@ const cases: readonly Case[] = [
     when: 'a node that is Ready has no more room',
     scene: { kube: kubeFacts({ nodes: { 'worker-0': { pressures: ['kubelet has disk pressure'] } } }) },
     says: [
-      'error status.node-pressure worker-0: node worker-0 evicts pods, and gets no new ones: kubelet has disk pressure',
+      'error status.node-pressure worker-0: node worker-0 is evicting pods, and accepts no new ones: kubelet has disk pressure',
     ],
   },
   {
@@ -254,9 +255,7 @@ const cases: readonly Case[] = [
   {
     when: 'the kubelet of a worker is stopped, and nobody has missed it yet',
     scene: { facts: { 'worker-0': { units: new Map([['kubelet.service', unit('inactive')]]) } } },
-    says: [
-      'warning status.kubelet worker-0: the kubelet on worker-0 is inactive: nothing would start a pod again there',
-    ],
+    says: ['warning status.kubelet worker-0: the kubelet on worker-0 is inactive: nothing would restart a pod there'],
     healthy: true,
   },
   {
@@ -521,7 +520,7 @@ describe('certificates of nodes', () => {
   it('that are not those that are shown are an error', () => {
     const r = report({}, { certificates: on('cp-0', { [API_SERVER_CERTIFICATE]: goodLeaf }, 'ab') });
     expect(told(r)).toEqual([
-      `error status.certificate-served cp-0: cp-0 serves another certificate than ${API_SERVER_CERTIFICATE}`,
+      `error status.certificate-served cp-0: cp-0 serves a certificate that differs from ${API_SERVER_CERTIFICATE}`,
     ]);
   });
   it('that are not served get the advice for their own server: etcd, or the API server', () => {

@@ -173,7 +173,7 @@ export const nodeNetworks = ofCluster(({ view, plan }) => {
 });
 
 export function pressureText(node: string, pressures: readonly string[]): string {
-  return `node ${node} evicts pods, and gets no new ones: ${list(pressures.map(said))}`;
+  return `node ${node} is evicting pods, and accepts no new ones: ${list(pressures.map(said))}`;
 }
 
 const STRANGE_CONTROL_PLANE =

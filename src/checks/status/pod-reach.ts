@@ -87,7 +87,7 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
 
 function pathAdvice(view: View, node: string): string {
   if (view.desired.config.spec.network.cni.kind !== 'flannel')
-    return `Check that the firewall of ${said(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy keeps nodes from CoreDNS, this is no fault.`;
+    return `Check that the firewall of ${said(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy blocks traffic from nodes to CoreDNS, you can ignore this finding.`;
   return `Check that the firewall of ${said(node)} allows UDP port 8472. A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${said(node)}`;
 }
 

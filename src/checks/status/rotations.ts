@@ -41,7 +41,7 @@ export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: 
   const { pass, back, begunAt } = rotation;
   const since = `since ${begunAt.slice(0, 10)}`;
   if (back === true) {
-    const action = 'Run keelson rotate etcd-ca --undo: it goes on with that.';
+    const action = 'Run keelson rotate etcd-ca --undo to continue the rollback.';
     return [finding('status.rotation', 'info', `the rotation of etcd’s CA is being undone ${since}`, { action })];
   }
   const former = tryParseCertificate((pass === 'trust' ? caCertificate : rotation.other) ?? '');
@@ -50,7 +50,13 @@ export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: 
   const message = `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`;
   const endsSoon = now !== null && hasEnded(rotation.other, new Date(now.getTime() + WARNS_MS));
   if (chainIn(rotation) === '' || !endsSoon) return [finding('status.rotation', 'info', message)];
-  return [finding('status.rotation', 'warning', `${message}, and etcd stops then unless the rotation has ended`)];
+  return [
+    finding(
+      'status.rotation',
+      'warning',
+      `${message}, and etcd stops working on that day unless the rotation is complete`,
+    ),
+  ];
 }
 
 function ofEncryption(view: View): Finding[] {

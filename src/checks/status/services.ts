@@ -33,7 +33,7 @@ export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host
   const wrongName = wrongNodeName(view, host);
   if (error !== undefined) {
     const message = `the kubelet on ${host} exits after each start: ${said(error)}`;
-    const action = 'Correct what the kubelet names, such as a field of spec.kubelet, then run keelson apply.';
+    const action = 'Correct what the kubelet’s error names, such as a field of spec.kubelet, then run keelson apply.';
     found.push(finding('status.kubelet', 'warning', message, { host, action }));
   } else if (wrongName !== null) {
     const message = `the host name of ${host} has changed to ${said(wrongName)}, and its kubelet takes that for the node’s name`;
@@ -42,7 +42,7 @@ export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host
   } else if (!isUp(kubelet)) {
     const state = kubelet?.crashLoops ? 'in a crash loop' : (kubelet?.active ?? 'not installed');
     const pods = view.desired.members.some((m) => m.host === host) ? 'etcd' : 'a pod';
-    const message = `the kubelet on ${host} is ${said(state)}: nothing would start ${pods} again there`;
+    const message = `the kubelet on ${host} is ${said(state)}: nothing would restart ${pods} there`;
     found.push(finding('status.kubelet', 'warning', message, { host, ...insteadOfApply(plan) }));
   }
   const containerd = units.value.get(CONTAINERD);

@@ -6,7 +6,7 @@ import type { StatusCheck } from './types.ts';
 /** Names of facts for messages. */
 const NAMES: Readonly<Record<HostFactName, string>> = {
   machine: 'the machine',
-  record: 'whose machine it is',
+  record: 'which cluster it belongs to',
   files: 'its files',
   units: 'its services',
   tools: 'its programs',
@@ -15,9 +15,9 @@ const NAMES: Readonly<Record<HostFactName, string>> = {
   manifests: 'the etcd manifest of its kubeadm',
   etcdProcess: 'etcd’s process',
   artefacts: 'the binaries of the bundle',
-  foundSoftware: 'programs in the place of those from the bundle',
+  foundSoftware: 'other binaries at the paths of the bundle’s binaries',
   etcdData: 'etcd’s data',
-  node: 'its part in Kubernetes',
+  node: 'its state as a Kubernetes node',
   components: 'the control plane manifests of its kubeadm',
   balancer: 'its addresses',
   balancerUse: 'the configuration of its haproxy and keepalived',
@@ -37,7 +37,7 @@ export const unread: StatusCheck = ({ view }) =>
       finding(
         'check.unknown',
         'warning',
-        `not known of ${host}: ${list(same.map(({ what }) => what))} (${said(because)})`,
+        `could not be read on ${host}: ${list(same.map(({ what }) => what))} (${said(because)})`,
         { host, action: `Fix the cause on ${host}, then run keelson status again.` },
       ),
     );

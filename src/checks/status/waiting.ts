@@ -18,7 +18,7 @@ export const waiting: StatusCheck = ({ waiting: objects, now }) => {
     ...(objects.claims === null ? ['volume claims'] : []),
     ...(objects.namespaces === null ? ['namespaces'] : []),
   ];
-  const notListed = `the API server did not list ${list(unread)}, so keelson cannot tell whether any of them wait`;
+  const notListed = `the API server did not list ${list(unread)}, so keelson cannot tell whether any of them are stuck`;
   return [
     ...services(late(objects.services), now),
     ...claims(late(objects.claims), now),

@@ -9,7 +9,7 @@ export const deprecated: UpgradeCheck = ({ facts, change }) => {
   if (facts.deprecated === 'not-asked') return [];
   if (facts.deprecated === 'unread') {
     const message =
-      'nobody can say whether clients use APIs that the new version no longer serves: an API server does not give its metrics';
+      'keelson cannot tell whether clients use APIs that the new version no longer serves: an API server did not return its metrics';
     return [finding('check.unknown', 'warning', message)];
   }
   const gone = facts.deprecated.filter(({ removedIn }) => minorOf(`${removedIn}.0`) <= minorOf(change.to));

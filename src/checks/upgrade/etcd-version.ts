@@ -37,7 +37,7 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
     const action =
       first === undefined
         ? obstacle.action
-        : `Write the present spec.kubernetesVersion again, with spec.etcd.imageTag: v${first}, and run keelson apply. Take the tag out together with the upgrade.`;
+        : `Set spec.kubernetesVersion back to the running version, set spec.etcd.imageTag: v${first}, and run keelson apply. Remove the tag when you upgrade Kubernetes.`;
     return [finding('upgrade.etcd', 'error', message, { host, action })];
   });
   return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];
@@ -77,7 +77,7 @@ function changesTooEarly(view: View, stop: string, from: string): readonly Findi
       : isExternal && leaving.some(isBehind)
         ? `${list(leaving)} must leave before the other members get etcd 3.${minorOf(stop) + 1}`
         : null;
-  const action = `Write spec.kubernetesVersion: ${from} again, with its software, and run keelson apply. Upgrade afterwards.`;
+  const action = `Set spec.kubernetesVersion back to ${from}, with the software of that version, and run keelson apply. Upgrade afterwards.`;
   return message === null ? [] : [finding('upgrade.etcd', 'error', message, { action })];
 }
 

@@ -20,7 +20,7 @@ export const health: UpgradeCheck = ({ view, change }) => {
   const severity = begun ? 'warning' : 'error';
   const action = begun
     ? 'Run keelson apply: the interrupted upgrade resumes, and begins with this machine.'
-    : `If the machine was only busy, run the same command again. Otherwise write spec.kubernetesVersion: ${change.from} again and run keelson apply, which repairs it. Upgrade then.`;
+    : `If the machine was only busy, run the same command again. Otherwise set spec.kubernetesVersion back to ${change.from} and run keelson apply, which repairs the machine. Upgrade afterwards.`;
   const members = view.desired.members.flatMap(({ host }) => {
     const why = isToJoin(view, host) ? null : memberHealth(view, host);
     if (why === null) return [];
@@ -75,7 +75,7 @@ function underPressure(view: View): readonly Finding[] {
     const { pressures = [] } = nodeFactOf(view, name) ?? {};
     if (pressures.length === 0) return [];
     const message = pressureText(name, pressures);
-    const action = `Free what ${host} is short of, and wait until keelson status no longer reports it: the kubelet needs five minutes. Then run the same command again.`;
+    const action = `Free the resource that ${host} is short of, and wait until keelson status no longer reports the pressure: the kubelet needs five minutes. Then run the same command again.`;
     return [finding('upgrade.unhealthy', role === 'worker' ? 'warning' : 'error', message, { host, action })];
   });
 }

@@ -74,7 +74,7 @@ function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonl
 function allAlphaIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
   const isOn = /\bAllAlpha["']?\s*[=:]\s*["']?true/i.test(text);
   if (!isOn || !kinds.includes('gate') || minorOf(to) < FIRST_WITH_GATE_DEPENDENCIES) return [];
-  const message = `${said(where)} has AllAlpha=true, with which a program of ${to} may not start: since v1.${FIRST_WITH_GATE_DEPENDENCIES} it ends if a feature gate is on, but one that it depends on is off`;
+  const message = `${said(where)} has AllAlpha=true, with which a component of ${to} may fail to start: since v1.${FIRST_WITH_GATE_DEPENDENCIES} a component exits if an enabled feature gate depends on a disabled one`;
   const action = 'Name the feature gates that you need, instead of AllAlpha.';
   return [finding('upgrade.setting', 'warning', message, { ...(host === undefined ? {} : { host }), action })];
 }

@@ -9,8 +9,8 @@ import { table } from '../views/human/table.ts';
 import { bytes, harmless, moment } from '../views/human/text.ts';
 
 const BECAUSE = {
-  'other-cluster': 'it is of another cluster with this name',
-  future: 'its time is still to come',
+  'other-cluster': 'it belongs to another cluster with this name',
+  future: 'its date is in the future',
 } as const;
 
 export const backupList: Handler = async (session) => {
@@ -96,7 +96,7 @@ export const backupAccess: Handler = async (session, _args, { replace }) => {
   await session.print(document('BackupAccess', report), () =>
     report.targets.flatMap(({ target, kind, ready, publicKey }) => {
       if (publicKey !== undefined)
-        return [`${target}: this line belongs into ~/.ssh/authorized_keys of that user`, publicKey];
+        return [`${target}: add this line to ~/.ssh/authorized_keys of that user`, publicKey];
       if (kind === 'folder') return [`${target}: needs nothing, but must be mounted on the machines of etcd`];
       return [ready ? `${target}: the vault has credentials` : `${target}: the next keelson apply makes its key`];
     }),

@@ -62,7 +62,7 @@ export function createdLines({ out, options }: Session, report: BackupReport): s
   const { file, databaseBytes, member, revision, partial } = report;
   return [
     `${file}: ${size(databaseBytes)} of etcd’s data from ${member}, revision ${revision}`,
-    ...(partial === true ? [out.yellow('etcd has no quorum: writes of its last moments may be missing.')] : []),
+    ...(partial === true ? [out.yellow('etcd has no quorum: the most recent writes may be missing.')] : []),
     'Only an identity of the vault opens it: keep that in another place than the backup.',
     `next: ${nextCommand(options, `backup verify ${quote(file)}`)}`,
   ];
@@ -101,5 +101,5 @@ export const backupOpen: Handler = async (session, [file], { to }) => {
 };
 
 export function vaultLine({ folder, createdAt }: NonNullable<Unpacked['vault']>): string {
-  return `${folder} is the vault of ${createdAt}, from the backup. If keys were stolen since then, they are back: run keelson rotate all --stolen after the restore.`;
+  return `${folder} is the vault of ${createdAt}, from the backup. If keys were stolen since then, this vault brings the stolen keys back: run keelson rotate all --stolen after the restore.`;
 }

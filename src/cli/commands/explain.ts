@@ -37,7 +37,7 @@ async function explainOne(session: Session, code: ErrorCode): Promise<void> {
       ...(paragraph.startsWith('    ') ? paragraph.split('\n') : wrap(paragraph, columns)),
     ]),
     '',
-    out.dim(exit === 0 ? 'a remark: it ends no command' : `exit code ${exit}`),
+    out.dim(exit === 0 ? 'a remark: it does not make a command fail' : `exit code ${exit}`),
   ]);
 }
 

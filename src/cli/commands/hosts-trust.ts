@@ -92,7 +92,7 @@ async function mayRecord(session: Session, fresh: readonly ScannedHost[]): Promi
   const open = fresh.filter(({ result }) => result.is === 'seen' && result.matches !== true);
   if (open.length === 0 || session.options.yes) return;
   const prompter = session.ask('--yes, or --fingerprint HOST=FINGERPRINT for each machine');
-  const question = `Have you compared? Record ${count(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
+  const question = `Have you compared the fingerprints? Record ${count(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'nothing was recorded', {
       action: 'Compare the fingerprints with those that the machines’ consoles show. Then run the same command again.',
@@ -107,7 +107,7 @@ async function mayReplace(
 ): Promise<void> {
   if (names.length === 0 || session.options.yes) return;
   const prompter = session.ask('--yes');
-  const question = `${which} ${names.join(', ')} permanently lost? What it held is given up, and the one that answers now takes its place.`;
+  const question = `${which} ${names.join(', ')} permanently lost? Its data is given up, and the machine that answers now takes its place.`;
   if (!(await prompter.confirm(question)))
     throw new KeelsonError('usage', 'nothing was recorded', {
       action:

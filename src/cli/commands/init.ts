@@ -17,7 +17,7 @@ export const init: Handler = async (session, _args, options) => {
   if (file === '-' && session.options.output !== 'human')
     throw new KeelsonError(
       'usage',
-      `with --file - standard output is cluster.yaml itself, and -o ${session.options.output} asks for a document`,
+      `--file - writes cluster.yaml to standard output, but -o ${session.options.output} would write its result there too`,
       {
         action: 'Give one of the two.',
       },

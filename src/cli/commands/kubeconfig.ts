@@ -35,7 +35,10 @@ function checkFlags({ options }: Session, { out, merge, use }: Given): void {
   if (use === true && merge !== true)
     throw refused('--use chooses the context of a file that holds several', 'Give --merge, too.');
   if (out === '-' && options.output !== 'human')
-    throw refused(`-o ${options.output} never tells the key, and --out - is the whole file`, 'Give one of the two.');
+    throw refused(
+      `-o ${options.output} never prints the key, but --out - prints the whole file`,
+      'Give one of the two.',
+    );
 }
 
 function destination(
@@ -51,7 +54,7 @@ function destination(
 function ending({ user, groups, expiresAt }: KubeconfigReport, isLogin: boolean): string {
   if (isLogin) return 'It holds no secret: everybody may have it, and logs in with kubectl’s plug-in oidc-login.';
   if (groups.length === 0) return `${user} until ${expiresAt}, and only while cluster.yaml names ${user}.`;
-  return `${user} (${groups.join(', ')}) until ${expiresAt}; nobody can take it back before.`;
+  return `${user} (${groups.join(', ')}) until ${expiresAt}; the certificate cannot be revoked before then.`;
 }
 
 function lines(report: KubeconfigReport, to: KubeconfigRequest['to'], isLogin: boolean): string[] {

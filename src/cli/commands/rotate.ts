@@ -23,7 +23,7 @@ export const rotate: Handler = async (session, [named], options) => {
     return rotateVault(session, hasMore);
   }
   if (options.undo === true && options.stolen === true)
-    throw new KeelsonError('usage', '--undo leads back to the keys that --stolen gives up', {
+    throw new KeelsonError('usage', '--undo would return to the keys that --stolen revokes', {
       action: 'Leave out one of the two.',
     });
   const wanted = {

@@ -36,7 +36,7 @@ export function inFlags({ code, path, message, action }: ConfigProblem, answers:
   if (code === 'config.control-plane-endpoint' && answers.endpoint === undefined)
     return {
       flag: '',
-      message: `several control planes need an endpoint that outlives each of them: ${ACTIONS[code]}`,
+      message: `several control planes need an endpoint that survives the failure of any one of them: ${ACTIONS[code]}`,
     };
   const what = message.replace(/spec\.hosts\[(\d+)\](?:\.\w+)?/g, (_path, index) => machineOf(Number(index), answers));
   return { flag: flagOf(path, code, answers), message: `${what}; ${ACTIONS[code] ?? action}` };
@@ -45,7 +45,7 @@ export function inFlags({ code, path, message, action }: ConfigProblem, answers:
 /** Advice for `keelson init`, by problem code. It replaces the usual advice, which mentions fields that have no flag. */
 const ACTIONS: Partial<Record<ConfigProblem['code'], string>> = {
   'config.even-members':
-    'use an odd number; for an even one, make the file with one machine less, then add the last one there, and the reason as spec.etcd.allowEvenMembers',
+    'use an odd number; for an even one, make the file with one machine less, then add the last machine to the file, and give the reason in spec.etcd.allowEvenMembers',
   'config.control-plane-endpoint':
     'give --virtual-ip with an unused address of their subnet, or --endpoint with the name or address and port of a load balancer of your own',
   'config.load-balancer-port':

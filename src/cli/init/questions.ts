@@ -86,7 +86,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     const { virtualIp } = answers;
     const question =
       virtualIp !== undefined
-        ? 'Where the API is reached: there, or at a name that leads there'
+        ? 'Endpoint of the API: the virtual IP, or a DNS name that resolves to it'
         : controlPlanes === 1
           ? 'Name and port of the API server, or nothing for the control plane’s address'
           : 'Name and port of your own load balancer';

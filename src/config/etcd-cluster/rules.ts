@@ -151,8 +151,8 @@ const cronJob: Rule = ({ spec, metadata }) => {
     found.push({
       code,
       path: ['spec', 'backup', 'schedule'],
-      message: 'limits the days of the month and of the week at once, which Kubernetes does not do',
-      action: 'limit one of them',
+      message: 'restricts both the day of the month and the day of the week, which a CronJob cannot do',
+      action: 'restrict only one of them',
     });
   return found;
 };

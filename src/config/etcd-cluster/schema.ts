@@ -32,14 +32,14 @@ const size = (description: string, example: string) =>
   byteQuantity({ min: '64Mi', max: '64Ti' }).meta({ description, examples: [example] });
 
 const storageClass = dnsDomain.optional().meta({
-  description: 'Name of the StorageClass. By default the cluster’s own.',
+  description: 'Name of the StorageClass. By default the cluster’s default StorageClass.',
   examples: ['fast-ssd'],
 });
 
 const Storage = z
   .strictObject({
     size: size(
-      'Size of each member’s volume: room for two databases, and for the log where it has no volume of its own.',
+      'Size of each member’s volume: enough for two copies of the database, and for the write-ahead log unless that has its own volume.',
       '8Gi',
     ),
     storageClass,
@@ -103,7 +103,7 @@ const Tls = z
     caValidity: duration({ min: '1h', max: '876000h' })
       .default(defaults.caValidity)
       .meta({
-        description: 'How long the CA is valid that keelson makes.',
+        description: 'Validity of the CA that keelson creates.',
         examples: ['87600h'],
       }),
     serverCertSANs: z
@@ -163,7 +163,7 @@ const Pods = z
       .strictObject({
         requests: amounts
           .optional()
-          .meta({ description: 'What a node must have to spare.', examples: [{ cpu: '500m', memory: '1Gi' }] }),
+          .meta({ description: 'Resource requests of each member.', examples: [{ cpu: '500m', memory: '1Gi' }] }),
         limits: amounts
           .optional()
           .meta({ description: 'What a member may use at most.', examples: [{ memory: '4Gi' }] }),
@@ -174,7 +174,7 @@ const Pods = z
       .optional()
       .meta({
         description:
-          'Number of the user as whom the pods run, and to whom their volumes belong; 65532 by default. OpenShift wants one of the namespace’s range.',
+          'User ID that the pods run as, and that owns their volumes; 65532 by default. OpenShift wants one of the namespace’s range.',
         examples: [1000650000],
       }),
     priorityClassName: dnsDomain.optional().meta({
@@ -193,7 +193,7 @@ const Pods = z
         z.strictObject({
           key: labelKey
             .optional()
-            .meta({ description: 'Key of the taint; every one without it.', examples: ['dedicated'] }),
+            .meta({ description: 'Key of the taint. If absent, every key matches.', examples: ['dedicated'] }),
           operator: z
             .enum(['Exists', 'Equal'])
             .optional()
@@ -202,7 +202,7 @@ const Pods = z
           effect: z
             .enum(['NoSchedule', 'PreferNoSchedule', 'NoExecute'])
             .optional()
-            .meta({ description: 'Effect of the taint; every one without it.', examples: ['NoSchedule'] }),
+            .meta({ description: 'Effect of the taint. If absent, every effect matches.', examples: ['NoSchedule'] }),
         }),
       )
       .optional()
@@ -212,7 +212,7 @@ const Pods = z
       .default('preferred')
       .meta({
         description:
-          'Whether members must be in different failure zones, as far as there are zones, or only should be. Two members never share a node.',
+          'Whether it is required or only preferred that members run in different failure zones, as far as there are zones. Two members never share a node.',
         examples: ['required'],
       }),
     labels: z
@@ -241,7 +241,7 @@ const Access = z
       }),
   })
   .meta({
-    description: 'A further Service, for clients outside: its name is that of the cluster and `-client`.',
+    description: 'A further Service, for clients outside: its name is the cluster’s name followed by `-client`.',
     examples: [{ type: 'LoadBalancer' }],
   });
 
@@ -267,7 +267,7 @@ const Spec = z
         pullSecrets: z
           .array(dnsDomain)
           .optional()
-          .meta({ description: 'Secrets that open the registry.', examples: [['registry']] }),
+          .meta({ description: 'Image pull Secrets for the registry.', examples: [['registry']] }),
       })
       .prefault({})
       .meta({ description: 'Where the image comes from.' }),
@@ -301,7 +301,7 @@ const Spec = z
       )
       .default([])
       .meta({
-        description: 'Further flags of etcd. Refused are those that keelson decides or that would undo safety.',
+        description: 'Further flags of etcd. Flags that keelson sets itself, and unsafe flags, are refused.',
         examples: [[{ name: 'snapshot-count', value: '10000' }]],
       }),
     pods: Pods.prefault({}),
@@ -319,7 +319,7 @@ const Spec = z
       examples: ['cluster.local'],
     }),
   })
-  .meta({ description: 'What the etcd must be.' });
+  .meta({ description: 'The desired state of the etcd cluster.' });
 
 /** The schema of the file as the user writes it. It does not include the cross-field rules. */
 export const EtcdClusterFile = z
@@ -332,14 +332,14 @@ export const EtcdClusterFile = z
           .regex(/^(?!\d)/, said('begins with a digit', 'begin with a letter: it is the name of a Service, too'))
           .max(MAX_NAME, said(`is longer than ${MAX_NAME} characters`, 'shorten it: Kubernetes adds to it'))
           .meta({
-            description: 'Name of the StatefulSet and of its Service; other objects begin with it.',
+            description: 'Name of the StatefulSet and of its Service; the names of other objects begin with it.',
             examples: ['etcd'],
           }),
         namespace: dnsLabel
           .default('default')
           .meta({ description: 'Namespace of all objects.', examples: ['default'] }),
       })
-      .meta({ description: 'What it is called, and where it is.' }),
+      .meta({ description: 'Name and namespace of the etcd cluster.' }),
     spec: Spec,
   })
   .meta({ title: 'keelson etcd.yaml', description: 'An etcd on Kubernetes, as keelson makes and keeps it.' });

@@ -27,18 +27,18 @@ const Login = z
       examples: ['kubernetes'],
     }),
     name: issuerTerm.optional().meta({
-      description: 'Claim of the token with the person’s name: `email` unless it says otherwise.',
+      description: 'Claim of the token with the person’s name: `email` by default.',
       examples: ['preferred_username'],
     }),
     scopes: z
       .array(issuerTerm)
       .optional()
       .meta({
-        description: 'Scopes that kubectl asks the issuer for, besides `openid`: `email` unless it says otherwise.',
+        description: 'Scopes that kubectl asks the issuer for, besides `openid`: `email` by default.',
         examples: [['email', 'groups']],
       }),
     groups: issuerTerm.optional().meta({
-      description: 'Claim of the token with the person’s groups: `groups` unless it says otherwise.',
+      description: 'Claim of the token with the person’s groups: `groups` by default.',
       examples: ['roles'],
     }),
     ca: operatorPath.optional().meta({
@@ -87,7 +87,7 @@ const Quota = z
       .meta({ description: 'Number of pods.', examples: [200] }),
   })
   .meta({
-    description: 'What the namespace may use. A container that asks for no CPU or memory counts with 100m and 128Mi.',
+    description: 'What the namespace may use. A container that requests no CPU or memory is counted as 100m and 128Mi.',
   });
 
 /** A namespace with its access permissions and its resource quota. */

@@ -41,7 +41,7 @@ export const Addons = z
   )
   .meta({
     description:
-      'What is applied when the cluster works: `metrics-server`, `node-local-dns`, `node-problem-detector`, and files of manifests, relative to this file. `{ file, namespace }` gives a namespace to the objects that state none. Objects that a GitOps tool has taken over are left alone.',
+      'Add-ons that are applied once the cluster is up: `metrics-server`, `node-local-dns`, `node-problem-detector`, and files of manifests, relative to this file. `{ file, namespace }` gives a namespace to the objects that state none. Objects that a GitOps tool has taken over are left alone.',
     examples: [['metrics-server', './gitops/flux.yaml']],
   });
 

@@ -16,8 +16,8 @@ const kept = wholeNumber(1, 10_000).optional();
 const keep = z
   .strictObject({
     last: kept.meta({ description: 'The newest ones.', examples: [8] }),
-    daily: kept.meta({ description: 'The last one of each of so many days.', examples: [7] }),
-    weekly: kept.meta({ description: 'The last one of each of so many weeks.', examples: [4] }),
+    daily: kept.meta({ description: 'Number of days for which the last backup of the day is kept.', examples: [7] }),
+    weekly: kept.meta({ description: 'Number of weeks for which the last backup of the week is kept.', examples: [4] }),
   })
   .optional()
   .meta({ description: 'The backups that stay on each target. Without it all stay.' });
@@ -44,7 +44,7 @@ const remote = {
     examples: ['lab/'],
   }),
   region: backupRegion.optional().meta({
-    description: 'With `kind: s3`: the region; `us-east-1` unless it says otherwise.',
+    description: 'With `kind: s3`: the region; `us-east-1` by default.',
     examples: ['eu-central-1'],
   }),
 };

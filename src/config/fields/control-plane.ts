@@ -33,7 +33,7 @@ const extraArgs = (of: ControlPlaneComponentName) =>
     .default([])
     .meta({
       description:
-        'Further flags, after kubeadm’s. A name may stand more than once, as with `service-account-issuer`; the first patch versions of 1.33 to 1.35 sort them by value. Refused are those that keelson or kubeadm decides.',
+        'Further flags, after kubeadm’s. A name may appear more than once, as with `service-account-issuer`; the first patch versions of 1.33 to 1.35 sort them by value. Flags that keelson or kubeadm sets itself are refused.',
       examples: [[{ name: 'profiling', value: 'false' }]],
     });
 
@@ -64,7 +64,10 @@ const extraVolumes = (of: ControlPlaneComponentName) =>
         pathType: z
           .enum(['Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate'])
           .optional()
-          .meta({ description: 'What must be there; by default anything.', examples: ['DirectoryOrCreate'] }),
+          .meta({
+            description: 'Type that the hostPath must have; by default it is not checked.',
+            examples: ['DirectoryOrCreate'],
+          }),
       }),
     )
     .default([])
@@ -94,7 +97,10 @@ const Keepalived = z
       }),
     advertInterval: wholeNumber(1, 10)
       .default(1)
-      .meta({ description: 'Seconds between two announcements of the holder.', examples: [1] }),
+      .meta({
+        description: 'Seconds between two VRRP advertisements of the machine that has the virtual IP.',
+        examples: [1],
+      }),
     multicast: z
       .boolean()
       .default(false)
@@ -110,7 +116,7 @@ const Keepalived = z
       .meta({ description: 'Failed checks after which a machine gives the address away.', examples: [2] }),
     rise: wholeNumber(1, 10)
       .default(2)
-      .meta({ description: 'Good checks after which it may have it again.', examples: [2] }),
+      .meta({ description: 'Successful checks after which a machine may take the virtual IP again.', examples: [2] }),
   })
   .prefault({})
   .meta({ description: 'Settings of keepalived, which moves the virtual IP.' });
@@ -119,7 +125,7 @@ const LoadBalancer = z
   .strictObject({
     kind: z.enum(['haproxy-keepalived', 'kube-vip', 'external']).meta({
       description:
-        'Who brings requests to a live API server: `haproxy-keepalived` keelson’s own, `kube-vip` a static pod on the control planes, `external` one that you keep, which is also meant where several control planes have no `loadBalancer`.',
+        'Kind of load balancer: `haproxy-keepalived` is set up by keelson, `kube-vip` is a static pod on the control planes, and `external` is one that you manage. With several control planes and no `loadBalancer`, `external` is assumed.',
       examples: ['haproxy-keepalived'],
     }),
     hosts: z
@@ -132,7 +138,7 @@ const LoadBalancer = z
       }),
     virtualIP: virtualAddress.optional().meta({
       description:
-        'The address that moves between them, in their subnet and used by nothing else. Needed unless `kind` is external.',
+        'The virtual IP, which moves between the load balancer’s machines: an unused address in their subnet. Needed unless `kind` is external.',
       examples: ['10.77.0.100'],
     }),
     interface: interfaceName.optional().meta({
@@ -166,7 +172,7 @@ const LoadBalancer = z
       .meta({ description: 'Images of what runs as static pods.' }),
   })
   .meta({
-    description: 'What stands before the API servers.',
+    description: 'The load balancer in front of the API servers.',
     examples: [{ kind: 'haproxy-keepalived', virtualIP: '10.77.0.100' }],
   });
 
@@ -174,7 +180,7 @@ export const ControlPlane = z
   .strictObject({
     endpoint: endpointAddress.optional().meta({
       description:
-        'Where all machines and people reach the API server: kubeadm’s controlPlaneEndpoint. A DNS name is best, because it can move. Needed with more than one control plane, and cannot be changed later. By default the only one’s address.',
+        'Where all machines and people reach the API server: kubeadm’s controlPlaneEndpoint. A DNS name is best, because it can move. Needed with more than one control plane, and cannot be changed later. By default the address of the only control plane.',
       examples: ['api.example.com:8443'],
     }),
     apiServerPort: wholeNumber(1, 65_535)
@@ -186,7 +192,7 @@ export const ControlPlane = z
       .default('upload')
       .meta({
         description:
-          'How the keys that all control planes share reach them: `upload` through an encrypted Secret in the cluster that lives as long as the join, `manual` placed by keelson. With an external etcd they are always placed, so that each control plane has a client key for etcd of its own.',
+          'How control planes get their shared keys: `upload` uses an encrypted Secret that exists only during the join; with `manual`, keelson copies the keys. With an external etcd keelson always copies them, so that each control plane has a client key for etcd of its own.',
         examples: ['manual'],
       }),
     apiServer: z

@@ -300,7 +300,7 @@ const addressOr = (action: string, neither = 'not an IPv4 or IPv6 address') =>
   });
 export const machineAddress = addressOr(
   'give the IP address at which the other machines reach this one',
-  'neither an IP address nor a name that has one address here',
+  'neither an IP address nor a name that resolves to one address on this computer',
 );
 /** A virtual IP address, which moves between machines. */
 export const virtualAddress = addressOr('give an unused IP address in the subnet of the machines');
@@ -588,7 +588,7 @@ export const issuerUrl = text(
 /** A client id or a claim name of an OpenID Connect issuer. */
 export const issuerTerm = text(
   /^[A-Za-z0-9_][A-Za-z0-9_.:@-]*(?:\/{1,2}[A-Za-z0-9_][A-Za-z0-9_.:@-]*)*$/,
-  'is not a name that an issuer gives',
+  'is not a valid OIDC client ID, claim or scope',
   'use letters, digits and _ . : / @ -',
 );
 

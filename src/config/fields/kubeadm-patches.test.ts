@@ -92,7 +92,7 @@ describe('a patch', () => {
       [
         `[0]: spec.containers[].command[] cannot be patched: ${flags}`,
         `[1]: spec.volumes[] cannot be patched: ${kept}`,
-        `[2]: the whole of it cannot be patched as a whole: ${kept}`,
+        `[2]: the manifest cannot be patched as a whole: ${kept}`,
       ],
     ],
     [

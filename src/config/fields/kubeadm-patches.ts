@@ -160,7 +160,7 @@ function reserved(target: PatchTarget, path: readonly string[]): string | null {
   const action = flags
     ? 'etcd’s flags are in spec.etcd, and its extraArgs'
     : 'keelson needs this value to create and check etcd';
-  return `${field === '' ? 'the whole of it' : field} cannot be patched${second === '' ? ' as a whole' : ''}: ${action}`;
+  return `${field === '' ? 'the manifest' : field} cannot be patched${second === '' ? ' as a whole' : ''}: ${action}`;
 }
 
 const KUBELET_HEAD = new Set(['apiVersion', 'kind']);

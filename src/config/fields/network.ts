@@ -27,7 +27,7 @@ export const Network = z
           .default('flannel')
           .meta({
             description:
-              'Who makes the pod network: `flannel` as keelson renders it, `manifest` files of yours, `none` nobody, so that nodes stay NotReady until you do. Choose before the first `apply`: one is not replaced by another.',
+              'Which pod network is installed: `flannel` from keelson, `manifest` from your own files, or `none`, with which nodes stay NotReady until you install one. Choose before the first `apply`: keelson does not replace one pod network with another.',
             examples: ['flannel'],
           }),
         manifests: z
@@ -55,7 +55,7 @@ export const Network = z
       .optional()
       .meta({
         description:
-          'The cluster gets no kube-proxy, because your pod network leads connections to Services itself, as Cilium can. Needs `cni.kind` manifest or none; choose before the first `apply`.',
+          'The cluster gets no kube-proxy, because your pod network forwards connections to Services itself, as Cilium can. Needs `cni.kind` manifest or none; choose before the first `apply`.',
         examples: [true],
       }),
   })

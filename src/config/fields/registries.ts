@@ -54,11 +54,11 @@ export const MachineProxy = z
       .optional()
       .meta({
         description:
-          'Hosts, domains and networks that are reached without it, such as an inner registry. The cluster’s own networks are always among them.',
+          'Hosts, domains and networks that are reached without the proxy, such as an internal registry. The cluster’s own networks are always among them.',
         examples: [['registry.example.com', '10.0.0.0/8']],
       }),
   })
   .meta({
-    description: 'The proxy through which the machines get images and packages. Without it they connect themselves.',
+    description: 'The proxy through which the machines get images and packages. Without it they connect directly.',
     examples: [{ url: 'http://proxy.example.com:3128' }],
   });

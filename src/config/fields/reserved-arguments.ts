@@ -62,7 +62,7 @@ export const reservedArguments: readonly ReservedArguments[] = [
   {
     of: led,
     flags: ['leader-elect', 'leader-elect-resource-*'],
-    action: 'remove it; only one of several may be active, and keelson finds it by the name of its lease',
+    action: 'remove it; only one instance may be active, and keelson finds that leader by the name of its lease',
   },
   { of: led, flags: ['master'], action: 'remove it; each asks the API server of its own machine' },
   {

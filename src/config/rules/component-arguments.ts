@@ -76,7 +76,7 @@ export const componentArguments: ConfigRule = (draft) =>
   );
 
 const ANONYMOUS =
-  'name an AuthenticationConfiguration that keeps /healthz, /livez, /readyz and the ConfigMap kube-public/cluster-info with authentication-config';
+  'set authentication-config to an AuthenticationConfiguration that keeps anonymous access to /healthz, /livez, /readyz and the ConfigMap kube-public/cluster-info';
 
 function argumentsOf(draft: ConfigDraft, of: ControlPlaneComponentName) {
   return draft.spec?.controlPlane?.[of]?.extraArgs ?? [];

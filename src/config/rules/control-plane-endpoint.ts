@@ -47,7 +47,7 @@ export const endpointLeadsSomewhere: ConfigRule = (draft) => {
   if (!controlPlanes.some(({ address }) => normalizeAddress(address ?? '') === endpoint.host)) {
     const message = `${quote(given)} is not the address of a control plane, and there is no load balancer`;
     const action =
-      'use its address or a DNS name; for a load balancer that you keep add loadBalancer: { kind: external } to spec.controlPlane';
+      'use the control plane’s address or a DNS name; for a load balancer of your own, add loadBalancer: { kind: external } to spec.controlPlane';
     return [{ code, path, message, action }];
   }
   const apiServer = valueOr(section, 'apiServerPort', defaults.ports.apiServer);

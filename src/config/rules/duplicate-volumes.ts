@@ -16,7 +16,7 @@ export const duplicateVolumes: ConfigRule = (draft) =>
       return repeated(given, ({ value }) => value).map(({ item, first }) => ({
         code: 'config.duplicate-volume' as const,
         path: item.path,
-        message: `${quote(item.value)} is also that of ${formatPath(first.path.slice(0, -1))}`,
+        message: `${quote(item.value)} is already used by ${formatPath(first.path.slice(0, -1))}`,
         action: 'choose another one, or keep one of the two volumes',
       }));
     }),

@@ -64,7 +64,7 @@ export const networkSize: ConfigRule = (draft) => {
     if (name === 'serviceSubnet') {
       if (prefix.bits >= service.min && prefix.bits <= service.max) return [];
       return at(
-        `${text} is ${prefix.bits < service.min ? 'larger' : 'smaller'} than Services’ network can be`,
+        `${text} is ${prefix.bits < service.min ? 'larger' : 'smaller'} than a Service network may be`,
         `choose one from /${service.min} to /${service.max}`,
       );
     }
@@ -77,10 +77,7 @@ export const networkSize: ConfigRule = (draft) => {
       );
     const most = Math.max(0, bits - MAX_DIFFERENCE);
     if (prefix.bits < most)
-      return at(
-        `${text} is larger than kubeadm lets it be, with a /${bits} for each node`,
-        `choose one from /${most} on`,
-      );
+      return at(`${text} is larger than kubeadm allows, with a /${bits} for each node`, `choose one from /${most} on`);
     const [nodes, room] = [nodeCount(draft), 2 ** (bits - prefix.bits)];
     if (nodes <= room) return [];
     const holds = room < 1 ? 'not even one' : `only ${room}`;

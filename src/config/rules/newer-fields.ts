@@ -35,7 +35,7 @@ export const newerFields: ConfigRule = ({ spec = {} }) => {
     for (const name of Object.keys(spec[section] ?? {})) {
       const since = firstWith((record) => record[list], name) ?? 0;
       if (since <= minorOf(nearestMinor(kubernetesVersion).release) || kubernetesVersion === '') continue;
-      const message = `${program} has it only since v1.${since}`;
+      const message = `${program} has this field only since v1.${since}`;
       problems.push({ code: 'config.unknown-key', path: ['spec', section, name], message, action: 'remove it' });
     }
   const index = etcd?.extraArgs?.findIndex((arg) => arg?.name === 'feature-gates') ?? -1;

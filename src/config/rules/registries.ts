@@ -17,7 +17,7 @@ export const registries: ConfigRule = ({ spec }) => {
     if (one.name === '*' && (one.ca !== undefined || one.user !== undefined)) {
       const field = one.user === undefined ? 'ca' : 'user';
       const action = 'move it to the entry of the host that needs it';
-      return [{ code, path: [...path, field], message: 'would go to every registry', action }];
+      return [{ code, path: [...path, field], message: 'would apply to every registry', action }];
     }
     if (one.mirrors === undefined && one.ca === undefined && one.user === undefined)
       return [

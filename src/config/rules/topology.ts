@@ -60,7 +60,7 @@ export const stackedEtcd: ConfigRule = (draft) => {
     .map((name) => ({
       code: 'config.topology' as const,
       path: ['spec', 'etcd', 'ports', name],
-      message: `is ${defaults.ports[name]} wherever kubeadm makes etcd on control planes`,
+      message: `is ${defaults.ports[name]} and cannot be changed when kubeadm runs etcd on the control planes`,
       action,
     }));
   if (draft.spec.pki?.caKeyPlacement !== 'first-host') return ports;

@@ -50,7 +50,7 @@ const trust: Candidate = { step: setTrust, params: {}, why: 'members read it whe
 const foundingEnds: Candidate = {
   step: setFounded,
   params: {},
-  why: 'a lost volume must never found a second cluster',
+  why: 'a member with a lost volume must never bootstrap a second cluster',
 };
 
 /** Returns all steps that may be needed, in order. */
@@ -60,10 +60,10 @@ function candidates(view: SetView): Candidate[] {
     ...objectSteps(view),
     ...(founded
       ? memberSteps(view)
-      : [{ step: setMembersReady, params: {}, why: 'they are one cluster then' }, foundingEnds]),
+      : [{ step: setMembersReady, params: {}, why: 'the members then form one cluster' }, foundingEnds]),
     ...(config.spec.backup === undefined
       ? []
-      : [{ step: setBackup, params: {}, why: 'data that exist once can be lost' }]),
+      : [{ step: setBackup, params: {}, why: 'data without a backup can be lost' }]),
   ];
 }
 
@@ -85,7 +85,10 @@ function objectSteps(view: SetView): Candidate[] {
     trust,
     { step: setBegunAnew, params: {}, why: 'the bootstrap has failed, and etcd.yaml was changed since' },
     // After a failed bootstrap the previous step deletes the StatefulSet, even if it already has the new settings.
-    { ...object(set, 'it makes the members'), view: failedBootstrap(view) === null ? view : withoutSet(view) },
+    {
+      ...object(set, 'it creates the pods of the members'),
+      view: failedBootstrap(view) === null ? view : withoutSet(view),
+    },
   ];
 }
 
@@ -127,13 +130,13 @@ function memberSteps(view: SetView): Candidate[] {
     // Additional members come last. Their pods are created with the new settings, which all other members have by then.
     ...pods.slice(standing).map(joins),
     { step: setUpdatesHeld, params: {}, why: 'the controller does not wait for unhealthy members' },
-    { step: setMembersReady, params: {}, why: 'the cluster is whole then' },
+    { step: setMembersReady, params: {}, why: 'the cluster is then complete' },
     ...outdatedLeaves(view).map(({ name }) => ({
       step: setCertificateReissued,
       params: { certificate: name },
       why: 'all members trust the new CA by then',
     })),
-    { step: setCertificatesShown, params: {}, why: 'after it they trust the new CA alone' },
+    { step: setCertificatesShown, params: {}, why: 'afterwards the members trust only the new CA' },
     ...setFacts(view).others.map((one) => ({
       step: setRemoved,
       params: { object: keyOf(one) },
@@ -162,7 +165,7 @@ function trustBack(view: SetView): Candidate[] {
     ...restarts.map((pod) => ({
       step: setTrustRenewed,
       params: { pod },
-      why: 'members accept the certificates of now',
+      why: 'members must accept the current certificates',
     })),
     // A member that has lost its data is ready only after the next plan has replaced it.
     ...(restarts.length === desired.standing ? [restFollows(view)] : []),
@@ -187,7 +190,10 @@ function leavingPods(view: SetView): string[] {
 export function neededFirst(view: SetView): readonly Candidate[] {
   // Voters whose pods are missing are started first, because etcd may have no quorum without them.
   if (areTakenAway(view))
-    return [{ step: setMembersBack, params: {}, why: 'they vote, and have their data' }, restFollows(view)];
+    return [
+      { step: setMembersBack, params: {}, why: 'they are voting members, and still have their data' },
+      restFollows(view),
+    ];
   if (lacksController(view)) return [...objectSteps(view), restFollows(view)];
   const pods = stoppedByOldSettings(view).join();
   if (pods !== '')

@@ -66,7 +66,7 @@ const nodesGone: Refusal = (view) => {
   const reset = 'run keelson reset, then keelson apply';
   const [code, otherwise] =
     stranded.length === members
-      ? (['set.volumes-gone', `${reset}. If this etcd had data, restore a backup by its name`] as const)
+      ? (['set.volumes-gone', `${reset}. If this etcd had data, restore a backup, and give its name`] as const)
       : (['set.quorum-lost', `restore a backup. Only if this etcd has never had data, ${reset}`] as const);
   return [
     finding(code, 'error', message, { action: `Bring the nodes back. If they are permanently lost, ${otherwise}.` }),
@@ -95,7 +95,7 @@ const version: Refusal = (view) => {
   const ups = minorOf(wanted) - minorOf(from);
   if (ups === 0) return [];
   const changed = `spec.version was changed from ${from} to ${wanted}`;
-  if (ups !== 1) return [refusal('set.change', `${changed}: etcd goes up one minor version at a time`)];
+  if (ups !== 1) return [refusal('set.change', `${changed}: etcd can be upgraded only one minor version at a time`)];
   const first = stopBeforeNext(from);
   if (first === null) return [];
   return [
@@ -115,14 +115,14 @@ export const oldVault: Refusal = (view) => {
     return isNewer || (rotation !== null && isOfLaterPass(present, trusted, rotation));
   });
   if (ahead === undefined) return [];
-  const message = `Secret ${ahead.secret} has other CAs than this copy of the vault says: the CA was rotated after the copy was made`;
-  return [finding('safety.vault-old', 'error', message, { action: 'Take the newest copy of the vault directory.' })];
+  const message = `Secret ${ahead.secret} has different CAs from this copy of the vault: the CA was rotated after the copy was made`;
+  return [finding('safety.vault-old', 'error', message, { action: 'Use the newest copy of the vault directory.' })];
 };
 
 /** Refuses to switch from keelson's CA to another issuer during a CA rotation, because members may not all trust the same CAs. */
 const rotating: Refusal = (view) => {
   if (setFacts(view).rotation === null || wantedForm(view.desired.config).issuers.includes(KEELSON)) return [];
-  const action = 'Take back the change of spec.tls, and run keelson rotate etcd-ca to its end.';
+  const action = 'Revert the change to spec.tls, and finish the rotation with keelson rotate etcd-ca.';
   return [notNow('the issuer cannot change while its CA is being rotated', action)];
 };
 

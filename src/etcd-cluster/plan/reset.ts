@@ -17,7 +17,7 @@ export function planSetReset(view: SetView, config: Digest, now: string): PlanRe
   const candidates: Candidate[] = [
     ...keys
       .toSorted((a, b) => turn(a) - turn(b))
-      .map((object) => ({ step: setRemoved, params: { object }, why: 'the whole etcd goes' })),
+      .map((object) => ({ step: setRemoved, params: { object }, why: 'the whole etcd is removed' })),
     { step: setVaultRetired, params: {}, why: 'nothing trusts it any more' },
   ];
   const intent = { kind: 'reset', scope: 'cluster', hosts: [KUBERNETES], except: [] } as const;

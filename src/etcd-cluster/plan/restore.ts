@@ -59,7 +59,14 @@ function unfit(view: SetView, { etcdVersion }: BackupToRestore): readonly Findin
   }
   if (backup === undefined) {
     const action = 'Add spec.backup with an image: keelson copies the data to the volumes with a pod of this image.';
-    return [finding('config.backup', 'error', 'there is no spec.backup, and so no image with a shell', { action })];
+    return [
+      finding(
+        'config.backup',
+        'error',
+        'a restore needs an image with a shell from spec.backup, but spec.backup is not set',
+        { action },
+      ),
+    ];
   }
   if (statefulSetIn(view).live !== null && membersToRestore(view).length > 0) return [];
   const action =

@@ -90,7 +90,7 @@ function pending(view: SetView): readonly Finding[] {
     [pods.some(({ metadata }) => !isCurrent(view, metadata.name)), 'members have yet to get new settings'],
   ];
   const [, why] = causes.find(([holds]) => holds) ?? [];
-  const notYet = 'keelson does not replace etcd’s CA now';
+  const notYet = 'keelson cannot rotate etcd’s CA now';
   if (why !== undefined) return [refusal('rotate.not-ready', `${notYet}: ${why}`)];
   const away = rotation === null ? names.find((pod) => !isReady(podIn(view, pod))) : undefined;
   return away === undefined ? [] : [notNow(`${notYet}: ${away} is not ready`, 'Run keelson status: it shows why.')];
@@ -103,5 +103,5 @@ function withoutCa(view: SetView, now: string): readonly Finding[] {
   if (rotation !== null || !hasEnded(ca, new Date(now))) return [];
   const action =
     'First make sure that you have a backup that keelson backup verify accepts. Then run keelson reset and keelson apply, and restore it.';
-  return [notNow('etcd’s CA has expired: a member that restarts would not find the others again', action)];
+  return [notNow('etcd’s CA has expired: a member that restarts could not reconnect to the others', action)];
 }

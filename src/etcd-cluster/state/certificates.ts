@@ -27,7 +27,7 @@ export function leafProblem(view: SetView, { secret, dnsNames, ipAddresses = [] 
   if (lacking.length > 0) return `it lacks ${lacking.join(', ')}`;
   const [begin, end] = [Date.parse(leaf.notBefore), Date.parse(leaf.notAfter)];
   const now = view.facts.kube.is === 'known' ? Date.parse(view.facts.kube.at) : begin;
-  return end - now < (end - begin) / 3 ? `it ends on ${leaf.notAfter.slice(0, 10)}` : null;
+  return end - now < (end - begin) / 3 ? `it expires on ${leaf.notAfter.slice(0, 10)}` : null;
 }
 
 /**

@@ -24,5 +24,7 @@ function unproved({ pod, port, acceptsOther, shown }: PortFact, ca: string): str
   const place = `${pod}, port ${port},`;
   if (acceptsOther.is === 'failed') return [`${place} does not answer: ${acceptsOther.message}`];
   if (shown?.is === 'failed') return [`${place} shows no certificate: ${shown.message}`];
-  return shown === undefined || chainsTo(shown.value.pem, ca) ? [] : [`${place} shows a certificate of the other CA`];
+  return shown === undefined || chainsTo(shown.value.pem, ca)
+    ? []
+    : [`${place} presents a certificate from the other CA`];
 }

@@ -68,5 +68,7 @@ export function doubtAboutSettings(view: SetView): string | null {
   const serves = pods.some(isReady);
   const failed = latest.find((pod) => lacksImage(pod) || (serves && lossOf(view, pod.metadata.name) === null));
   if (failed !== undefined) return `${failed.metadata.name} does not start with them: ${whyNotReady(failed)}`;
-  return serves && hasNewSettings(view) ? 'no member has run with them, and etcd.yaml has other ones' : null;
+  return serves && hasNewSettings(view)
+    ? 'no member has run with these settings, and they differ from etcd.yaml'
+    : null;
 }

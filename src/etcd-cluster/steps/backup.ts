@@ -47,7 +47,12 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
     const changes: Change[] = [
       ...(open === null ? [{ summary: 'create the vault: backups are encrypted to its identity' }] : []),
       ...(lacksSshKey(desired, open)
-        ? [{ summary: 'create an SSH key in the vault; keelson backup access prints its public half for the targets' }]
+        ? [
+            {
+              summary:
+                'create an SSH key in the vault; keelson backup access prints its public key, which the backup targets need',
+            },
+          ]
         : []),
       ...secretChanges(view, open),
       ...(change === null ? [] : [change]),
@@ -220,5 +225,5 @@ async function begin(world: World, { desired: { config } }: SetView, on: HostId,
     spec: jobTemplate.spec,
   });
   if (made.is === 'exists' || made.is === 'ok') return;
-  throw new KeelsonError('kube.refused', `no backup was begun: ${made.message}`);
+  throw new KeelsonError('kube.refused', `the backup did not start: ${made.message}`);
 }

@@ -52,6 +52,6 @@ export const setCertificateReissued = defineStep<{ certificate: string }, { cert
     );
     if (answer.is === 'ok') return;
     const why = answer.is === 'absent' ? 'it is gone' : answer.message;
-    throw new KeelsonError('kube.refused', `Certificate ${name} is not issued again: ${why}`);
+    throw new KeelsonError('kube.refused', `Certificate ${name} could not be reissued: ${why}`);
   },
 });

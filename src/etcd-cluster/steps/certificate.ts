@@ -32,7 +32,7 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
     if (known === null)
       return {
         is: 'blocked',
-        finding: refusal('kube.refused', `Secret ${secret} cannot be read, and may not be good`),
+        finding: refusal('kube.refused', `Secret ${secret} cannot be read, so keelson cannot check its certificate`),
       };
     if (known?.isOurs === false)
       return {
@@ -46,7 +46,7 @@ export const setCertificate = defineStep<{ certificate: string }, { certificate:
         is: 'blocked',
         finding: refusal(
           'vault.conflict',
-          `the members trust another CA than the one of this vault, which would issue certificate ${leaf.name}`,
+          `this vault’s CA would issue certificate ${leaf.name}, but the members trust a different CA`,
         ),
       };
     if (known !== undefined && ca === null && !isFirstUse(view))

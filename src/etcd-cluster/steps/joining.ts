@@ -43,7 +43,7 @@ export async function join(
   if (isFurther || newVolumes) await removeClaims(world, view, on, pod);
   const url = ownUrl(view, pod);
   const { id, members } = told(
-    'takes no further member',
+    'could not add a member',
     await whenConnected(world, () => world.etcd.memberAdd(through, url, world.signal)),
   );
   const others = members.flatMap((member) => (member.id === id ? [] : member.peerUrls.slice(0, 1)));

@@ -19,7 +19,7 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetVi
     const { live } = statefulSetIn(view);
     if (live === null) return { is: 'satisfied' };
     if (ordinalOf(pod) >= view.desired.standing)
-      return { is: 'needed', changes: [...removals(view, pod, 'left of an earlier member'), added(pod)] };
+      return { is: 'needed', changes: [...removals(view, pod, 'left over from an earlier member'), added(pod)] };
     const member = memberOf(view, pod);
     const loss = lossOf(view, pod);
     if (loss === 'membership')
@@ -33,8 +33,8 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetVi
         is: 'needed',
         title: `replace ${pod}, whose ${loss} is gone`,
         changes: [
-          { summary: `remove the member that ${pod} was` },
-          ...(loss === 'node' ? removals(view, pod, 'which no node can have') : []),
+          { summary: `remove the old etcd member of ${pod}` },
+          ...(loss === 'node' ? removals(view, pod, 'which no remaining node can mount') : []),
           added(pod),
         ],
       };

@@ -32,7 +32,9 @@ export const setMemberLeaves = defineStep<{ pod: string }, { pod: string }, SetV
     return {
       is: 'needed',
       changes: [
-        ...lost.map((other) => ({ summary: `remove the member that ${other} was: it cannot vote, and leaves, too` })),
+        ...lost.map((other) => ({
+          summary: `remove the old etcd member of ${other}: it cannot vote, and is also being removed`,
+        })),
         ...(isThere ? [{ summary: `remove the member and the pod ${pod}` }] : []),
         ...claims.map(({ metadata }) => ({ summary: `remove PersistentVolumeClaim ${metadata.name} with its data` })),
       ],

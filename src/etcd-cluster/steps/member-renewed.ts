@@ -24,8 +24,8 @@ export const setMemberRenewed = defineStep<{ pod: string }, { pod: string }, Set
     if (ordinalOf(pod) >= (statefulSetIn(view).live?.spec.replicas ?? 0)) return { is: 'satisfied' };
     if (!isCurrent(view, pod)) return { is: 'needed', changes: [{ summary: `restart ${pod}` }] };
     if (isMissed(view, pod)) {
-      const title = `let the others reach ${pod} again`;
-      return { is: 'needed', title, changes: [{ summary: `put the URL of ${pod} right in etcd` }] };
+      const title = `make ${pod} reachable for the other members again`;
+      return { is: 'needed', title, changes: [{ summary: `correct the peer URL of ${pod} in etcd` }] };
     }
     const now = podIn(view, pod);
     // A member that has lost its data is not waited for here: `setMemberJoins` replaces it.
@@ -56,5 +56,5 @@ async function makeReady(world: World, view: SetView, pod: string): Promise<void
   await letAnotherLead(world, view, pod, members);
   const own = members.find(({ peerUrls }) => isReachedBy(config, pod, peerUrls));
   if (moves && own?.isLearner === false)
-    told(`does not reach ${pod} at another URL`, await world.etcd.memberUpdate(through, own.id, url, world.signal));
+    told(`could not change the peer URL of ${pod}`, await world.etcd.memberUpdate(through, own.id, url, world.signal));
 }

@@ -15,7 +15,7 @@ export const setMembersBack = defineStep<Record<string, never>, Readonly<Record<
   attempts: 5,
   settleMs: 60_000,
   parse: noParams,
-  title: () => 'start the members again that have lost their pods',
+  title: () => 'restart the members that have lost their pods',
   reads: () => ['kube'],
   judge: (_params, view): Check => {
     if (!areTakenAway(view)) return { is: 'satisfied' };

@@ -50,7 +50,7 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
           summary: `restart ${pod.metadata.name}, which does not run: ${whyNotReady(pod)}`,
         })),
         effect:
-          'All members keep their data. Running members stay, and get the new settings when their pods are made again.',
+          'All members keep their data. Running members are not restarted now: they get the new settings when their pods are recreated.',
       };
     const waiting = pods.split(',').filter((pod) => !isReady(podIn(view, pod)) && !needsLaterPlan(view, pod));
     if (waiting.length === 0) return { is: 'satisfied' };
@@ -88,16 +88,19 @@ function needsLaterPlan(view: SetView, pod: string): boolean {
 function unfit(view: SetView, stopped: readonly KubeObject[]): Finding | null {
   const takeBack = (field: string, message: string): Finding =>
     finding('set.change', 'error', message, {
-      action: `Take back the change of ${field}, and run keelson apply. Make that change when all members are ready.`,
+      action: `Revert the change to ${field}, and run keelson apply. Make that change when all members are ready.`,
     });
   const misled = stopped.find((pod) => !findsItsLog(view, pod))?.metadata.name;
   if (misled !== undefined)
     return takeBack(
       'spec.storage.wal',
-      `${misled} does not run, and would not find its log after the change of spec.storage.wal`,
+      `${misled} does not run, and would not find its write-ahead log after the change of spec.storage.wal`,
     );
   const { version } = view.desired.config.spec;
   const present = statefulSetIn(view).live?.metadata.annotations?.[VERSION] ?? version;
   if (minorOf(present) === minorOf(version) || setFacts(view).pods.some(isReady)) return null;
-  return takeBack('spec.version', `no member serves, so the data cannot be saved before the upgrade to ${version}`);
+  return takeBack(
+    'spec.version',
+    `no member is serving requests, so the data cannot be saved before the upgrade to ${version}`,
+  );
 }

@@ -17,13 +17,16 @@ import { applyObject, removeObject } from './writes.ts';
 export function throughOther(view: SetView, pod: string): EtcdEndpoint {
   const other = setFacts(view).pods.find((one) => one.metadata.name !== pod && isReady(one));
   if (other === undefined)
-    throw new KeelsonError('etcd.not-healthy', `no member serves that ${pod} could be changed by`);
+    throw new KeelsonError(
+      'etcd.not-healthy',
+      `the membership of ${pod} cannot be changed, because no other member is ready`,
+    );
   return memberEndpoint(view.desired.config, other.metadata.name);
 }
 
 export async function membersThrough(world: World, through: EtcdEndpoint): Promise<readonly EtcdMember[]> {
   const listed = await world.etcd.members(through, world.signal, { linearizable: true });
-  return told('does not tell its members', listed).members;
+  return told('did not return its member list', listed).members;
 }
 
 export function told<T>(fails: string, reply: Reply<T>): T {

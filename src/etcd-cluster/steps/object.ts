@@ -48,7 +48,7 @@ export const setObject = defineStep<{ object: string }, { object: string }, SetV
   },
   apply: async ({ object }, world, view, on) => {
     const wanted = view.desired.objects.find((one) => keyOf(one) === object);
-    if (wanted === undefined) throw new KeelsonError('internal', `${object} is no object of this etcd`);
+    if (wanted === undefined) throw new KeelsonError('internal', `${object} is not an object of this etcd`);
     const fact = objectFact(view, object);
     if (fact?.is === 'known' && fact.live !== null && fact.anew) return makeAnew(world, on, fact.live, wanted);
     await applyOver(world, view, on, wanted);
@@ -98,10 +98,11 @@ function effectOf({ desired: { config, tls } }: SetView, live: KubeObject): { ef
   if (tls.issuers.length > 1) {
     const [issuer, other] = tls.issuers;
     const whose = issuer === other ? `the new CA of ${issuer}` : `${other}`;
-    const trusted = `Members trust ${whose} besides. Let clients trust the CAs in ConfigMap ${namesOf(config).trust}.`;
+    const trusted = `Members also trust ${whose}. Configure clients to trust the CAs in ConfigMap ${namesOf(config).trust}.`;
     return { effect: `Members have certificates of ${issuer}. ${trusted} Another run follows.` };
   }
-  if (!sameForm(tls, wanted)) return { effect: 'Clients are served with TLS and without. A second run ends that.' };
+  if (!sameForm(tls, wanted))
+    return { effect: 'Clients are served both with and without TLS, until a second run completes the change.' };
   if (before.clients === 'both' && tls.clients !== 'both')
     return { effect: `From then on clients are served only ${tls.clients === 'tls' ? 'with' : 'without'} TLS.` };
   return {};

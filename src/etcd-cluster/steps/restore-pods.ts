@@ -97,7 +97,7 @@ function whyWaiting(pod: KubeObject | null): string {
 export async function removePod(world: World, on: HostId, pod: KubeObject): Promise<void> {
   await removeObject(world, on, pod);
   const wait = { withinMs: GONE_MS, mayStop: false };
-  await untilPod(world, on, pod, wait, async (found) => (found === null ? null : 'it still ends'), true);
+  await untilPod(world, on, pod, wait, async (found) => (found === null ? null : 'it is still terminating'), true);
 }
 
 /** Creates a pod. First removes a pod with the same name that an interrupted restore may have left. */

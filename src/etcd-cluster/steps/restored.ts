@@ -52,7 +52,7 @@ export const setRestored = defineStep<Params, Params, SetView>({
       if (typeof value !== 'string') throw new KeelsonError('internal', 'a planned restore does not name its backup');
     return { file, bytes, createdAt, revision, token } as Params;
   },
-  title: ({ createdAt }) => `restore the data of ${createdAt}`,
+  title: ({ createdAt }) => `restore the backup from ${createdAt}`,
   reads: () => ['kube'],
   judge: ({ token }, view): Check => {
     const members = membersToRestore(view);
@@ -68,12 +68,12 @@ export const setRestored = defineStep<Params, Params, SetView>({
     return {
       is: 'needed',
       changes: [
-        { summary: 'end all members' },
+        { summary: 'stop all members' },
         ...members.map((pod) => ({ summary: `replace the data of ${pod}` })),
         ...lost.flatMap((pod) => removals(view, pod, 'whose node is gone')),
         { summary: 'start all members' },
       ],
-      effect: `Nobody is served until all members have the data.${later}`,
+      effect: `etcd serves no clients until all members have the data.${later}`,
     };
   },
   apply: async (params, world, view, on) => {
@@ -150,7 +150,7 @@ async function untilEnded(world: World, view: SetView, on: HostId): Promise<void
     return `${names.join(' and ')} still run`;
   });
   if (why !== null)
-    throw new KeelsonError('kube.refused', `the members do not end: ${why}`, {
+    throw new KeelsonError('kube.refused', `the members do not stop: ${why}`, {
       action: 'Run kubectl describe pod to see why. keelson apply starts the members again with their old data.',
     });
 }
@@ -209,7 +209,7 @@ async function replaceData(
     await scaleAway(world, view, on);
     return `${pod} waits for its volumes`;
   });
-  world.note(`sends the data of ${pod}`);
+  world.note(`sending the data to ${pod}`);
   await world.host.putArtefact(
     {
       source: file,
@@ -222,6 +222,6 @@ async function replaceData(
     world.signal,
   );
   const wait = { withinMs: REPLACED_MS, mayStop: false };
-  await untilPod(world, on, object, wait, async (found) => (hasEnded(found) ? null : `${pod} gets the data`));
+  await untilPod(world, on, object, wait, async (found) => (hasEnded(found) ? null : `${pod} is receiving the data`));
   await removePod(world, on, object);
 }

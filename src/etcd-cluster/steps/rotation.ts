@@ -21,7 +21,7 @@ const toMembers: Readonly<Record<Word, readonly string[]>> = {
 
 /** Returns which clients stop working, and when. */
 function toClients(to: Word, secret: string): readonly string[] {
-  const lose = (what: string) => `clients lose etcd now unless they ${what}`;
+  const lose = (what: string) => `clients now lose access to etcd unless they ${what}`;
   const before = (what: string) => `before the next pass, clients must load ${what} of Secret ${secret} again`;
   const renewed = [lose('trust both CAs'), before('tls.crt and tls.key')];
   return {

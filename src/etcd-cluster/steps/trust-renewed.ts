@@ -23,7 +23,8 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetV
     const whom = rotation?.pass === 'drop' ? 'refuses the dropped CA' : 'trusts both CAs';
     const title = rotation === null ? {} : { title: `restart ${pod}, so that it ${whom}` };
     const isCut = refuseOneAnother(view);
-    const effect = 'The CA has another key, and members refuse one another. Most of them must be restarted to serve.';
+    const effect =
+      'The CA has a new key, so the members reject each other. A majority must be restarted before etcd serves clients again.';
     if (oldTrust.some((one) => one.pod === pod))
       return { is: 'needed', changes: [{ summary: `restart ${pod}` }], ...title, ...(isCut ? { effect } : {}) };
     const [silent] = (rotation?.ports ?? []).flatMap((one) =>
@@ -32,7 +33,7 @@ export const setTrustRenewed = defineStep<{ pod: string }, { pod: string }, SetV
     if (silent !== undefined)
       return {
         is: 'blocked',
-        finding: refusal('rotate.not-proved', `${pod} does not tell which CAs it trusts: ${silent}`),
+        finding: refusal('rotate.not-proved', `${pod} does not report which CAs it trusts: ${silent}`),
       };
     const now = podIn(view, pod);
     // The member cannot be ready as long as others reject its certificate, so it is enough that it runs.

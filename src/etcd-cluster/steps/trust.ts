@@ -20,7 +20,7 @@ export const setTrust = defineStep<Record<string, never>, Readonly<Record<string
     if (now === wanted && missing.length === 0) return { is: 'satisfied' };
     const { issuers } = view.desired.tls;
     const [issuer, other] = issuers;
-    const whose = issuer === other ? `${issuer}, the new one and the one before` : issuers.join(' and of ');
+    const whose = issuer === other ? `${issuer}, both the new and the previous CA` : issuers.join(' and of ');
     return { is: 'needed', changes: [{ summary: `trust the CA of ${whose}` }] };
   },
   apply: async (_params, world, view, on) => {

@@ -31,7 +31,7 @@ export const setVolumeGrown = defineStep<{ claim: string }, { claim: string }, S
     await applyObject(world, on, wanted);
     const { apiVersion, kind, metadata } = wanted;
     const ref = { apiVersion, kind, name: claim, namespace: metadata.namespace ?? 'default' };
-    const fails = (why: string) => new KeelsonError('set.volume-size', `volume ${claim} does not grow: ${why}`);
+    const fails = (why: string) => new KeelsonError('set.volume-size', `volume ${claim} was not expanded: ${why}`);
     const wait = { withinMs: GROWS_MS, everyMs: POLL_MS, mayStop: true, tells: true };
     const why = await waitUntil(world, wait, async () => {
       const got = await world.kube.get({ on, signal: world.signal }, ref);

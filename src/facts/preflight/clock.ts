@@ -11,7 +11,7 @@ export const clockProbe = defineProbe<ClockFact>({
   parse: (results, _desired, _on, trip) => {
     const text = keyValues(only(results).stdout).get('clock')?.[0];
     const clock = text === undefined ? Number.NaN : Number(text) * 1000;
-    if (Number.isNaN(clock)) throw new UnreadableFact('the machine does not tell the time');
+    if (Number.isNaN(clock)) throw new UnreadableFact('the machine did not report its time');
     return { earliestMs: Math.round(clock - trip.receivedAt), latestMs: Math.round(clock - trip.sentAt) };
   },
 });

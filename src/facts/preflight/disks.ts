@@ -69,7 +69,7 @@ export const fsyncProbe = defineProbe<readonly number[]>({
   parse: (results) => {
     const result = only(results);
     const samples = lines(result.stdout).map((line) => Number(line) * 1000);
-    if (samples.some(Number.isNaN)) throw new UnreadableFact('the disk test printed something else than times');
+    if (samples.some(Number.isNaN)) throw new UnreadableFact('the disk test printed something other than timings');
     if (samples.length < ENOUGH_SAMPLES) {
       throw new UnreadableFact(
         `only ${samples.length} test writes succeeded: ${result.stderr.trim().split('\n').at(-1) || 'the disk is full, or very slow'}`,

@@ -8,7 +8,7 @@ export const fitnessProbe = defineProbe<FitnessFact>({
     const found = keyValues(only(results).stdout);
     const number = (key: string): number => Number(found.get(key)?.[0] || Number.NaN);
     const [cpus, memoryKiB] = [number('cpus'), number('memoryKiB')];
-    if (Number.isNaN(cpus + memoryKiB)) throw new UnreadableFact('the machine does not tell its CPUs and memory');
+    if (Number.isNaN(cpus + memoryKiB)) throw new UnreadableFact('the machine did not report its CPUs and memory');
     const pairs = (key: string): [string, string][] =>
       (found.get(key) ?? []).map((line) => [line.slice(0, line.indexOf('|')), line.slice(line.indexOf('|') + 1)]);
     return {

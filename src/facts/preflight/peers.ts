@@ -31,7 +31,9 @@ export function peersProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<P
       const own = desired.hosts.get(on)?.member.address ?? '';
       const self = found.get(own);
       if (self === undefined)
-        throw new UnreadableFact(result.stderr.trim().split('\n').at(-1) || 'the machine did not try');
+        throw new UnreadableFact(
+          result.stderr.trim().split('\n').at(-1) || 'the machine did not run the connection test',
+        );
       found.delete(own);
       return { self, others: found };
     },

@@ -80,7 +80,9 @@ export function waysProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<Re
       }
       // Every node has at least one target: a control plane tests itself, and a worker tests each control plane.
       if (found.size === 0)
-        throw new UnreadableFact(result.stderr.trim().split('\n').at(-1) || 'the machine did not try');
+        throw new UnreadableFact(
+          result.stderr.trim().split('\n').at(-1) || 'the machine did not run the connection test',
+        );
       return new Map(
         [...found].map(([port, reaches]): [number, PeersFact] => {
           const self = reaches.get(own ?? '') ?? null;

@@ -37,7 +37,7 @@ export const minors: readonly [Minor, ...Minor[]] = [
         note: 'objects of scheduling.k8s.io/v1alpha2 must be deleted before the upgrade',
         ifSet: /api\/(?:all|alpha)=true|scheduling\.k8s\.io\/v1alpha2/,
       },
-      { note: 'eventRecordQPS: 0 now means no limit, and 50 keeps the old one', ifSet: /"eventRecordQPS":0/ },
+      { note: 'eventRecordQPS: 0 now means no limit, and 50 keeps the old limit', ifSet: /"eventRecordQPS":0/ },
     ],
   },
   {

@@ -31,7 +31,7 @@ export async function fetchWhole(
   }
   throw new KeelsonError(
     damage?.code ?? 'backup.unfetched',
-    `${name} comes whole from no target: ${reasons.join('; ')}`,
+    `${name} could not be downloaded intact from any target: ${reasons.join('; ')}`,
   );
 }
 

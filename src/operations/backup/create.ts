@@ -77,7 +77,10 @@ export async function createBackup(
   const view = await readMembers(subject, ports, signal);
   const { facts } = view;
   if (facts.vault.is !== 'known' || facts.vault.value.is !== 'open')
-    throw new KeelsonError('vault.absent', 'there is no open vault, and without it keelson cannot ask etcd');
+    throw new KeelsonError(
+      'vault.absent',
+      'keelson needs the vault to connect to etcd, but the vault is missing or cannot be decrypted',
+    );
   const { identity } = facts.vault.value;
   const { member, revision, etcdVersion, snapshot, partial } = await begin(context, view, signal);
   const note = noteOf(subject, view, identity, { createdAt: at, member, etcdVersion, revision });
@@ -264,9 +267,13 @@ async function write(path: string, content: AsyncIterable<Uint8Array>, signal: A
     await rm(partial, { force: true });
     signal.throwIfAborted();
     if ((error as NodeJS.ErrnoException).syscall === undefined)
-      throw new KeelsonError('backup.member', `etcd’s data did not come whole: ${asKeelsonError(error).message}`, {
-        cause: error,
-      });
+      throw new KeelsonError(
+        'backup.member',
+        `etcd’s snapshot did not arrive intact: ${asKeelsonError(error).message}`,
+        {
+          cause: error,
+        },
+      );
     throw unwritten(path, error);
   }
 }

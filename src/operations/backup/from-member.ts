@@ -58,7 +58,10 @@ export async function backupFromMember(
   const { config } = subject;
   const { facts } = view;
   if (facts.vault.is !== 'known' || facts.vault.value.is !== 'open')
-    throw new KeelsonError('vault.absent', 'there is no open vault, and without it keelson cannot ask etcd');
+    throw new KeelsonError(
+      'vault.absent',
+      'keelson needs the vault to connect to etcd, but the vault is missing or cannot be decrypted',
+    );
   const best = await latestMember(ports, view, signal);
   if (best === undefined) throw new KeelsonError('backup.member', 'no machine has data of etcd that can be read');
   const endpoint = survivorEndpoint(best.host);

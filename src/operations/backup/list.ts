@@ -84,7 +84,7 @@ export function isNameOnTarget(name: string): boolean {
 export function newestIn({ backups, odd = [], unseen }: BackupList): StoredBackup {
   if (backups[0] !== undefined) return backups[0];
   if (odd.length > 0)
-    throw new KeelsonError('backup.unfetched', 'the targets have only backups that never count as the latest', {
+    throw new KeelsonError('backup.unfetched', 'none of the backups on the targets can be chosen as the latest', {
       action: 'Run keelson backup list to see why. To restore one of them anyway, give its name.',
     });
   const why = unseen.map(({ target, why }) => `${target}: ${why}`).join('; ');
@@ -109,7 +109,10 @@ export function doubtAbout({ config }: Pick<OpenTargets, 'config'>, list: Backup
   const due = lastDue(schedule, new Date(systemClock.now().getTime() - MOST_MS));
   const unseen = list.unseen.map(({ target, why }) => `${target} (${why})`).join(', ');
   if (Date.parse(at) >= due.getTime() - CLOCKS_MS)
-    return { says: `${name} is the latest backup of the schedule; not seen: ${unseen}`, mayBeLater: false };
+    return {
+      says: `${name} is the latest scheduled backup; these targets could not be listed: ${unseen}`,
+      mayBeLater: false,
+    };
   const says = `${name} is the newest backup that can be seen, and a later one may be on ${unseen}`;
   return { says, mayBeLater: true };
 }

@@ -55,7 +55,11 @@ export async function planRebirth(
   const path = backup.file;
   const vault = await ports.vault.read();
   const name = subject.config.metadata.name;
-  if (vault.is !== 'open') throw new KeelsonError('vault.absent', 'there is no open vault: a restore needs its keys');
+  if (vault.is !== 'open')
+    throw new KeelsonError(
+      'vault.absent',
+      'a restore needs the keys in the vault, but the vault is missing or cannot be decrypted',
+    );
   const { sha256, bytes: sizeBytes, createdAt, revision, etcdVersion } = backup;
   const bump = bumpOf(Number(revision), ports.clock.now());
   const seed = { file: path, sha256, sizeBytes, createdAt, revision, etcdVersion, bump };

@@ -30,7 +30,7 @@ export async function askKubeadm(kubeadm: string, kubernetesVersion: string, sig
   } catch (error) {
     signal.throwIfAborted();
     const why = error instanceof Error ? error.message.trim() : String(error);
-    throw new KeelsonError('bundle.kubeadm', `kubeadm ${kubernetesVersion} cannot tell its images: ${why}`, {
+    throw new KeelsonError('bundle.kubeadm', `kubeadm ${kubernetesVersion} cannot list its images: ${why}`, {
       cause: error,
     });
   }
@@ -45,7 +45,7 @@ export async function readKubeadmImages(archive: string, kubernetesVersion: stri
     const tag = new RegExp(`^\\s*${constant}\\s*=\\s*"([\\w.-]+)"`, 'm').exec(text)?.[1];
     if (tag !== undefined) return tag;
     throw new KeelsonError('bundle.kubeadm', `${CONSTANTS} of Kubernetes ${kubernetesVersion} has no ${constant}`, {
-      action: 'Make the bundle on a computer with Linux, which asks kubeadm itself.',
+      action: 'Create the bundle on a Linux computer: there keelson runs kubeadm to list the images.',
     });
   };
   const registry = 'registry.k8s.io';

@@ -135,7 +135,7 @@ it('takes the versions that are named, also where the newest one is not known', 
 
 it.each<[string, Partial<BundleRequest>, RegExp]>([
   ['the way back', { from: 'v1.36.4' }, /--from v1\.36\.4 is not older than v1\.36\.3/],
-  ['a version outside of the way', { through: ['v1.33.14'] }, /v1\.33\.14 is of no minor version between/],
+  ['a version outside of the way', { through: ['v1.33.14'] }, /v1\.33\.14 does not belong to a minor version between/],
   ['versions on the way from nowhere', { from: undefined, through: ['v1.35.6'] }, /--through needs --from/],
   ['a version that is none', { from: '1.33' }, /1\.33 is not a release/],
 ])('refuses %s', async (_what, more, message) => {

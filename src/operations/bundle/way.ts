@@ -38,7 +38,10 @@ export function minorsBetween({ kubernetesVersion: to, from, through = [] }: Way
   if (stray === undefined) return minors;
   const between =
     minors.length === 0 ? 'there is none' : `these are ${minors.map((minor) => `v1.${minor}`).join(', ')}`;
-  throw wrong(`--through ${stray} is of no minor version between ${from} and ${to}`, `Leave it out: ${between}.`);
+  throw wrong(
+    `--through ${stray} does not belong to a minor version between ${from} and ${to}`,
+    `Leave it out: ${between}.`,
+  );
 }
 
 export function checkVersion(version: string): void {

@@ -59,7 +59,7 @@ const users: Readonly<Record<string, string>> = {
   'pki/front-proxy-client.crt': 'API server, as a client of extension servers',
   'pki/kubelet.crt': 'kubelet, towards its clients',
   'kubernetes/admin.conf': 'administrators on the machine',
-  'kubernetes/super-admin.conf': 'administrators, past all permissions',
+  'kubernetes/super-admin.conf': 'administrators, bypassing RBAC',
   'kubernetes/controller-manager.conf': 'controller manager',
   'kubernetes/scheduler.conf': 'scheduler',
 };

@@ -474,7 +474,7 @@ users: [{ name: lab, user: { exec: { command: aws, args: [eks, get-token] } } }]
   });
 
   it('needs a login for that file', async () => {
-    await expect(make({ login: true })).rejects.toEqual(refusal('usage', 'cluster.yaml names no login'));
+    await expect(make({ login: true })).rejects.toEqual(refusal('usage', 'cluster.yaml configures no OIDC login'));
     await expect(make({ login: true, user: 'auditor' }, { rights })).rejects.toEqual(
       refusal('usage', 'one file for everybody'),
     );

@@ -160,7 +160,7 @@ function loginOf({ spec }: ClusterConfig, { user, validity, superAdmin }: Kubeco
     });
   const login = spec.access?.login;
   if (login === undefined)
-    throw new KeelsonError('usage', 'cluster.yaml names no login', {
+    throw new KeelsonError('usage', 'cluster.yaml configures no OIDC login', {
       action: 'Add spec.access.login with its issuer and client, and run keelson apply.',
     });
   const { issuer, client, scopes = ['email'] } = login;
@@ -180,7 +180,7 @@ function groupsOf({ spec }: ClusterConfig, { user, superAdmin }: KubeconfigReque
     places.flatMap(({ admins = [], editors = [], viewers = [] }) => [...admins, ...editors, ...viewers]),
   );
   if (names.has(user)) return [];
-  throw new KeelsonError('usage', `cluster.yaml does not say what ${user} may do`, {
+  throw new KeelsonError('usage', `cluster.yaml gives ${user} no permissions`, {
     action: 'Add the name to spec.access or to a namespace, run keelson apply, and then this command again.',
   });
 }
@@ -206,7 +206,9 @@ async function put(
 /** Returns the user's name. Refuses the names of Kubernetes' own components, because the user would get their permissions. */
 function userOf({ user, superAdmin }: KubeconfigRequest): string {
   if (superAdmin && user !== undefined)
-    throw new KeelsonError('usage', '--super-admin has a name of its own', { action: 'Leave out --user.' });
+    throw new KeelsonError('usage', '--super-admin always uses the user name kubernetes-super-admin', {
+      action: 'Leave out --user.',
+    });
   const name = user ?? (superAdmin ? 'kubernetes-super-admin' : 'kubernetes-admin');
   if (/^[A-Za-z0-9](?:[A-Za-z0-9._@-]{0,62}[A-Za-z0-9])?$/.test(name)) return name;
   throw new KeelsonError('usage', `--user ${JSON.stringify(name)} is not a valid name for a person`, {

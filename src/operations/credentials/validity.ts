@@ -18,7 +18,11 @@ export function validitySeconds(
     });
   const { notAfter } = parseCertificate(ca.certificate);
   if (clock.now().getTime() + seconds * 1000 <= Date.parse(notAfter)) return seconds;
-  throw new KeelsonError('usage', `${ca.name} expires on ${notAfter}, before the end of ${text}`, {
-    action: 'Give a shorter --validity.',
-  });
+  throw new KeelsonError(
+    'usage',
+    `${ca.name} expires on ${notAfter}, sooner than a certificate that is valid for ${text}`,
+    {
+      action: 'Give a shorter --validity.',
+    },
+  );
 }

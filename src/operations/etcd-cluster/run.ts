@@ -157,7 +157,7 @@ async function stamp(context: EtcdClusterContext, fence: number, signal: AbortSi
  */
 function apiAsMachine(lock: LockHost, { config, sendToPod }: EtcdClusterContext): Machine {
   async function refuse(): Promise<never> {
-    throw new KeelsonError('internal', 'no command runs on the API of a cluster');
+    throw new KeelsonError('internal', 'shell commands cannot run through the Kubernetes API');
   }
   async function putArtefact({ path: to, content, sizeBytes }: Artefact, signal: AbortSignal): Promise<'written'> {
     const [pod = '', path = ''] = to.split(':');

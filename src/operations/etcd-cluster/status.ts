@@ -56,7 +56,7 @@ const DESCRIBE = 'The table shows the reason. kubectl describe pod shows more.';
 const UNTOLD = finding(
   'set.not-ready',
   'error',
-  'a member waits for a node. keelson cannot tell whether its old node is permanently lost, because you may read neither nodes nor volumes',
+  'a member waits for a node. keelson cannot tell whether its old node is permanently lost, because you have no permission to read nodes or volumes',
 );
 
 /** Reads the state of an etcd on Kubernetes from the API and the members. */
@@ -147,7 +147,7 @@ function takenAway(view: SetView): Finding[] {
   const why =
     leftByRestore(view) === 'whole'
       ? 'a restore was interrupted before it changed any data, and members that stop now do not start again'
-      : 'members that vote have no pods: somebody has applied older manifests, or scaled the StatefulSet';
+      : 'voting members have no pods: somebody has applied older manifests, or scaled the StatefulSet';
   return [finding('set.not-ready', 'error', why, { action: 'Run keelson apply: it starts the members again.' })];
 }
 

@@ -43,7 +43,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action: 'Run the command without machines. To remove members, lower spec.replicas and run keelson apply.',
     });
   if (wanted.kind === 'back-up')
-    throw new KeelsonError('usage', 'an etcd on Kubernetes makes backups for its targets on its schedule alone', {
+    throw new KeelsonError('usage', 'an etcd on Kubernetes sends backups to its targets only on its schedule', {
       action: `Leave out --to-targets, or start its CronJob: kubectl create job --from=cronjob/${context.config.metadata.name}-backup backup-now`,
     });
   if (wanted.kind === 'reboot')
@@ -56,8 +56,8 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action: 'Leave out --only and --except.',
     });
   if (wanted.kind === 'rotate' && wanted.keys !== undefined)
-    throw new KeelsonError('usage', 'an etcd on Kubernetes has no keys of Kubernetes', {
-      action: 'Write keelson rotate etcd-ca, or give -f with the file of a cluster of machines.',
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no Kubernetes keys', {
+      action: 'Run keelson rotate etcd-ca, or give -f with the file of a cluster of machines.',
     });
   if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
   const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;

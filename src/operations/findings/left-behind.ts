@@ -61,7 +61,7 @@ export async function findLeftBehind(view: View, kube: KubeApi, signal: AbortSig
     ),
     ...oldClients(
       rotates(desired, 'kubernetes-ca') ? unlisted : [],
-      'cluster.yaml does not list these nodes, and the new CA cuts their kubelets off',
+      'cluster.yaml does not list these nodes, and the new CA locks their kubelets out',
       'Add their machines to cluster.yaml, and run keelson apply. Or drain and delete these nodes.',
     ),
     ...oldClients(

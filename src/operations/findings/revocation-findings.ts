@@ -8,7 +8,7 @@ import { clusterOf } from '../../state/cluster-view.ts';
 import { holdersText, revokedGrants } from '../../state/revoked-rights.ts';
 
 export function rightsKept(grants: readonly Grant[]): Finding {
-  const message = `rights that cluster.yaml no longer gives are still in effect for ${holdersText(grants)}`;
+  const message = `permissions that cluster.yaml no longer grants are still in effect for ${holdersText(grants)}`;
   return finding('plan.rights-kept', 'warning', message);
 }
 

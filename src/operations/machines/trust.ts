@@ -84,7 +84,7 @@ export function refuseChangedKeys(
     if (result.is !== 'seen' || (!changed && result.matches !== false)) return [];
     const shown = result.keys.map((k) => k.fingerprint).join(', ');
     const against =
-      result.matches === false ? `expected is ${expected}` : `another one is recorded in ${knownHostsFile}`;
+      result.matches === false ? `the expected key is ${expected}` : `another one is recorded in ${knownHostsFile}`;
     return [{ host, message: `${host ?? place} shows the host key ${shown}; ${against}` }];
   });
   const [first] = wrong;

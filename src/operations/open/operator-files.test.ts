@@ -63,7 +63,7 @@ describe('manifests of the pod network', () => {
     await expect(readOperatorFiles(named('b.yaml', 'wrong.yaml'), folder)).rejects.toMatchObject({
       code: 'kube.manifest',
       message: [
-        'the manifests of the pod network do not fit:',
+        'the manifests of the pod network cannot be used:',
         './cni/wrong.yaml:6: Namespace cni: is also at ./cni/b.yaml:1',
         './cni/wrong.yaml:1: ConfigMap kube-flannel-cfg: data["net-conf.json"].Network is 10.9.0.0/16, but spec.network.podSubnet 10.244.0.0/16',
       ].join('\n'),

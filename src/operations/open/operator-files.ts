@@ -122,7 +122,7 @@ async function readManifests(config: ClusterConfig, folder: string, lenient: boo
     ...apiProblems(manifests, spec.kubernetesVersion),
   ];
   if (problems.length === 0) return manifests;
-  throw new KeelsonError('kube.manifest', `the manifests of the pod network do not fit:\n${problems.join('\n')}`);
+  throw new KeelsonError('kube.manifest', `the manifests of the pod network cannot be used:\n${problems.join('\n')}`);
 }
 
 async function readAddons(
@@ -141,7 +141,7 @@ async function readAddons(
     .filter(({ object }) => object.kind !== 'Namespace');
   const problems = [...twice([...network, ...own]), ...apiProblems(own, kubernetesVersion)];
   if (problems.length === 0) return files;
-  throw new KeelsonError('kube.manifest', `the manifests of the add-ons do not fit:\n${problems.join('\n')}`);
+  throw new KeelsonError('kube.manifest', `the manifests of the add-ons cannot be used:\n${problems.join('\n')}`);
 }
 
 async function readManifestFile(file: string, folder: string, field: string): Promise<KubeManifest[]> {

@@ -21,7 +21,7 @@ export function homeFolder(): string {
   } catch (error) {
     throw new KeelsonError(
       'usage',
-      'there is no home folder: HOME is not set, and the system does not know this user',
+      'there is no home directory: HOME is not set, and the system does not know this user',
       {
         action: 'Set HOME, or write paths without ~.',
         cause: error,

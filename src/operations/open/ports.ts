@@ -87,7 +87,7 @@ export async function openPorts(
     dial: async (host, signal, port) => {
       const { spec } = located.config;
       const address = reached.get(host)?.address;
-      if (address === undefined) throw new Error(`${host} is none of the machines`);
+      if (address === undefined) throw new Error(`${host} is not one of the machines`);
       return machines.get(host).dial(address, port ?? spec.controlPlane?.apiServerPort ?? API_SERVER_PORT, signal);
     },
     credentials: async () => {

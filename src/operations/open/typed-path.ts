@@ -40,5 +40,5 @@ function noteOf(here: string, path: string): string {
 }
 
 function noteOfBoth(here: string, path: string): string {
-  return `${here} is used: an earlier version took ~ for the name of a directory. ${path} is there as well, and is not looked at. To use that one: mv ${quote(here)} ${quote(`${here}.old`)}`;
+  return `${here} is used: an earlier version took ~ for the name of a directory. ${path} also exists, and is ignored. To use that one: mv ${quote(here)} ${quote(`${here}.old`)}`;
 }

@@ -89,11 +89,11 @@ export function commandFor({ keys, cross: _cross, ...state }: FoundRotation): st
 
 export function rotationFinding(found: FoundRotation): Finding {
   const what = list([...found.keys.keys()].map((name) => keyTitles[name]));
-  const message = `a rotation of ${what} is in progress: the new vault trusts both keys until it has ended`;
+  const message = `a rotation of ${what} is in progress: the new vault trusts both keys until the rotation has finished`;
   const isAlone = found.keys.has('kubernetes-ca') && found.back !== true && found.cross === null;
   const alone =
     ' The old CA cannot cross-sign the new one: people need new kubeconfigs at once, and pods of your own that use the API need a restart.';
-  const action = `After this, run ${commandFor(found)} to its end.${isAlone ? alone : ''}`;
+  const action = `After this, run ${commandFor(found)} until it finishes.${isAlone ? alone : ''}`;
   return finding('recover.rotation', 'warning', message, { action });
 }
 

@@ -122,7 +122,7 @@ function keyAt(view: View, place: Place): Found {
   const problems = different.map((copy) =>
     refusal(
       'recover.keys-differ',
-      `${copy.path} on ${copy.host} has another public key than ${usual.path} on ${usual.host}`,
+      `${copy.path} on ${copy.host} has a different public key from ${usual.path} on ${usual.host}`,
       copy.host,
     ),
   );

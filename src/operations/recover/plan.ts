@@ -76,9 +76,14 @@ const LOST = 'no machine has the key of etcd’s CA';
 /** Returns the finding that explains how a new CA replaces the lost one. */
 export function caReplaced({ desired }: View, lent: LentClient | null): Finding {
   if (lent !== null)
-    return finding('recover.ca-replaced', 'warning', `${LOST}: keelson makes a new CA, which the members have to get`, {
-      action: `After this, run keelson rotate etcd-ca to its end, before ${lent.notAfter.slice(0, 16).replace('T', ' ')} UTC.`,
-    });
+    return finding(
+      'recover.ca-replaced',
+      'warning',
+      `${LOST}: keelson creates a new CA, which must then be rolled out to the members`,
+      {
+        action: `After this, complete keelson rotate etcd-ca before ${lent.notAfter.slice(0, 16).replace('T', ' ')} UTC.`,
+      },
+    );
   const who = desired.controlPlanes.size === 0 ? 'members' : 'members and API servers';
   const message = `${LOST}, and its certificates cannot be used any longer: keelson makes a new CA, which replaces it in one pass`;
   return finding('recover.ca-replaced', 'warning', message, {
@@ -89,7 +94,7 @@ export function caReplaced({ desired }: View, lent: LentClient | null): Finding 
 /** Returns the finding for a lost CA that cluster.yaml names. keelson does not replace the user's CA with a generated one. */
 export function ownCaLost(view: View): Finding {
   const first = firstEnd(view);
-  const until = first === undefined ? '' : `, and the first one ends on ${first.slice(0, 10)}`;
+  const until = first === undefined ? '' : `, and the first one expires on ${first.slice(0, 10)}`;
   const message = `${LOST}: keelson cannot renew etcd’s certificates${until}`;
   const action =
     'Put the key where spec.pki.ca says, or remove spec.pki.ca so that keelson makes a new CA. Then run keelson vault recover again.';

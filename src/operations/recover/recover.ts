@@ -197,7 +197,7 @@ async function lossOf(subject: Subject, { vault }: Pick<Ports, 'vault'>): Promis
   if (state.is === 'sealed') return state.because;
   if (!isBootstrapped(state.identity.etcd.phase)) return 'the vault belongs to no running cluster';
   if (!state.hasCaKey) return 'the vault has no key of etcd’s CA';
-  return hasClusterKeys(subject, state) ? null : 'the vault lacks keys of the control planes';
+  return hasClusterKeys(subject, state) ? null : 'some keys of the control planes are missing from the vault';
 }
 
 function hasClusterKeys({ config }: Subject, { clusterKeys }: Extract<VaultState, { is: 'open' }>): boolean {

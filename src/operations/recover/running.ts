@@ -60,7 +60,7 @@ export function movedMachines({ desired, facts }: View, among: readonly HostId[]
       server ?? /^https:\/\/(.*):\d+$/.exec(etcd ?? '')?.[1]?.replace(/^\[|\]$/g, '') ?? '',
     );
     if (used === null || used === address) return [];
-    const message = `${id} works with the address ${used}, and cluster.yaml says ${address}`;
+    const message = `${id} uses the address ${used}, but cluster.yaml says ${address}`;
     return [refusal('change.address', message, id)];
   });
 }

@@ -13,7 +13,7 @@ export function renderedBalancer(view: View, on: HostId): (FileSpec & { note?: s
   if (loadBalancer === null) return [];
   const own = 'asked-there';
   const nic: Nic = { interface: loadBalancer.interface ?? own, prefixLength: 32, own };
-  const asked = 'network interface and prefix length are asked on the machine';
+  const asked = 'network interface and prefix length are detected on the machine';
   if (loadBalancer.kind === 'kube-vip') {
     if (!loadBalancer.hosts.includes(on)) return [];
     return [{ ...kubeVipFile(view, nic, 'admin'), note: `${asked}; while kubeadm init runs it has super-admin.conf` }];

@@ -44,7 +44,7 @@ export function renderedNode(view: View, node: Node): readonly Rendered[] {
       path: 'kubeadm.yaml',
       mode: '600',
       content: desired.controlPlanes.get(node.host) ?? null,
-      note: 'no file on the machine: what its API server, controller manager and scheduler are made from; kubeadm reads it from standard input',
+      note: 'not a file on the machine: kubeadm reads it from standard input to generate the API server, controller manager and scheduler',
     },
   ];
 }

@@ -146,7 +146,7 @@ async function filesOf(
   const kubelet =
     software.source === 'bundle'
       ? undefined
-      : 'the machine’s own kubelet path and cgroup driver are asked on the machine';
+      : 'the machine’s own kubelet path and cgroup driver are detected on the machine';
   return [
     ...specs.map(({ path, mode, content, note: own }): Rendered => {
       const text = content instanceof Secret ? null : content;
@@ -202,7 +202,7 @@ function objectFiles({ config, network }: Desired): Rendered[] {
       path: `${entry}.yaml`,
       mode: '600',
       content: manifests.map(({ object }) => yamlText(asCopy(object))).join('---\n'),
-      note: 'no file anywhere: objects of the cluster',
+      note: 'not a file on any machine: these are Kubernetes objects',
     }));
 }
 

@@ -39,7 +39,7 @@ export interface RestoreTargetRequest
 export function checkRestore(kind: Target['kind'], which: WhichRestore): void {
   const { file, undo, fromMember, discardOld, destroyed = [] } = which;
   if (kind === 'etcd' && (discardOld === true || destroyed.length > 0))
-    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines, and puts no old data aside', {
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines, and keeps no old data after a restore', {
       action: 'Leave out --discard-old and --destroyed.',
     });
   const ways = [file !== undefined, undo, ...(kind === 'cluster' ? [fromMember, discardOld] : [])];

@@ -115,10 +115,10 @@ async function beginRebuild({ plan, seed, former, warnings, begin }: PlannedRebu
   );
   if (former.length > 0) {
     const names = former.map(({ name, address }) => `${name} (${address})`).join(', ');
-    job.note(`The machines and disks that it had must never come back: ${names}.`);
+    job.note(`Its old machines and disks must never come back: ${names}.`);
   }
   for (const { message, action } of warnings) job.note(`Warning: ${message}. ${action}`);
-  if (!(await job.confirm(plan, 'They could go on as a second cluster with the same name.'))) return false;
+  if (!(await job.confirm(plan, 'They could keep running as a second cluster with the same name.'))) return false;
   await begin();
   return true;
 }
@@ -157,8 +157,10 @@ async function saveSurvivor({ planSurvivors }: MachinesRestorer, job: Job): Prom
   const { save } = await survivors('begin');
   try {
     const { file, member, revision } = await reading(save(progressOf(job), signals.cancel));
-    note(`${file} has what ${member} knows, up to revision ${revision}.`);
-    note('Writes that only lost members had are not in it, and its last ones may never have been acknowledged.');
+    note(`${file} has the data of ${member}, up to revision ${revision}.`);
+    note(
+      'Writes that reached only the lost members are missing, and the last writes in the file may never have been acknowledged.',
+    );
     return file;
   } finally {
     await survivors('end');
@@ -180,5 +182,5 @@ function withoutSaving(result: PlanResult): PlanResult {
 
 /** Returns a message that names the backup of the current data, and the command that restores this backup. */
 function savedLine(kind: Target['kind'], { file, isRollback }: SavedBefore): string {
-  return `What the ${kind} holds now is saved in ${file}: keelson restore ${isRollback ? '--undo' : file} brings it back.`;
+  return `The current data of the ${kind} is saved in ${file}: keelson restore ${isRollback ? '--undo' : file} brings it back.`;
 }

@@ -73,11 +73,13 @@ async function timersEnd({ etcd, clock }: Asked, view: View, note: (text: string
   while (clock.monotonicMs() < until) {
     const found = await firstAnswer(etcd, view, signal);
     if (found === null || found === '') return;
-    if (found !== told) note(`waiting for ${found}, which is looking after its member of etcd`);
+    if (found !== told) note(`waiting for ${found}, which is running maintenance on its etcd member`);
     told = found;
     await clock.sleep(POLL_MS, signal);
   }
-  note(`${told} has been looking after its member of etcd for ${plural(MOST_MS / 60_000, 'minute')}: going on`);
+  note(
+    `${told} has been running maintenance on its etcd member for ${plural(MOST_MS / 60_000, 'minute')}: continuing anyway`,
+  );
 }
 
 async function firstAnswer(etcd: Asked['etcd'], view: View, signal: AbortSignal): Promise<string | null> {

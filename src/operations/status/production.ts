@@ -26,9 +26,13 @@ export async function readProduction(
 ): Promise<ProductionReport> {
   const { config } = subject;
   if (nodesOf(config).length === 0)
-    throw new KeelsonError('usage', 'cluster.yaml lists no control plane: the page is about Kubernetes clusters', {
-      action: 'Use keelson status for an etcd alone.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'cluster.yaml lists no control plane: this report is only for Kubernetes clusters',
+      {
+        action: 'Use keelson status for an etcd without Kubernetes.',
+      },
+    );
   const { view, result } = await makePlan(subject, ports, { kind: 'apply' }, signal);
   const through = clusterOf(view)?.through;
   const call = through === undefined ? null : { on: through, signal };

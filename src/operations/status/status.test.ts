@@ -342,7 +342,7 @@ const cases: readonly Case[] = [
     },
     says: [
       'warning status.version-skew -: members run different versions of etcd: 3.6.9 on etcd-0 and 3.6.8 on etcd-1 and etcd-2',
-      'warning status.kubelet etcd-1: the kubelet on etcd-1 is failed: nothing would start etcd again there',
+      'warning status.kubelet etcd-1: the kubelet on etcd-1 is failed: nothing would restart etcd there',
     ],
     healthy: true,
   },
@@ -507,7 +507,7 @@ describe('without an open vault', () => {
     const made = report(nothing, refusing('safety.vault-lost'));
     expect(made.etcd.phase).toBeNull();
     expect(told(made)).toEqual([
-      'error check.foreign-etcd -: etcd runs on etcd-0, etcd-1 and etcd-2, but neither a vault here nor a record there says which cluster it belongs to',
+      'error check.foreign-etcd -: etcd runs on etcd-0, etcd-1 and etcd-2, but neither a vault on this computer nor a record on the machines says which cluster this etcd belongs to',
     ]);
     expect(made.etcd.members[0]?.problems).toEqual(['etcd runs on the machine and was not asked']);
   });
@@ -600,7 +600,7 @@ describe('certificates', async () => {
     },
     {
       files: { ...placed(), publicKeys: new Map([...placed().publicKeys].map(([path]) => [path, '00'])) },
-      why: 'server.crt and peer.crt on etcd-0 cannot be used: its private key is another’s',
+      why: 'server.crt and peer.crt on etcd-0 cannot be used: its private key belongs to another certificate',
     },
   ])('that no connection can be made with are an error: $why', ({ files, why }) => {
     const made = report({ served: showing({ 'etcd-0': { peer: refused } }), facts: { 'etcd-0': { files } } });
@@ -706,7 +706,7 @@ describe('certificates', async () => {
   it('that differ from those served are an error', () => {
     const made = report({ ...onDisk(year), served: served(twoMonths) });
     expect(told(made)).toEqual([
-      'error status.certificate-served etcd-0: etcd-0 serves another certificate than /etc/kubernetes/pki/etcd/server.crt and /etc/kubernetes/pki/etcd/peer.crt',
+      'error status.certificate-served etcd-0: etcd-0 serves a certificate that differs from /etc/kubernetes/pki/etcd/server.crt and /etc/kubernetes/pki/etcd/peer.crt',
     ]);
     expect(made.healthy).toBe(false);
   });

@@ -200,7 +200,8 @@ export function statusReport(
   };
 }
 
-const STILL_READY = 'its node is shown as Ready, as it is for most of a minute after a machine falls silent';
+const STILL_READY =
+  'its node is still shown as Ready, which is normal for almost a minute after a machine stops responding';
 
 /** Returns the findings for a machine that is unreachable over SSH. They also say what etcd and the API report about the machine's member and node. */
 function outOfSight(

@@ -25,7 +25,7 @@ type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 const laterKeys: RestoreRefusal = (view, { backup }) => {
   if (!isAheadOfVault(view, backup)) return [];
   const message = `${backup.file} has keys that this copy of the vault does not know: they were rotated after the copy was made`;
-  const action = `Take the newest copy of the vault directory. If there is none, move this one away, and run keelson restore ${backup.file}: the backup has the vault of its time.`;
+  const action = `Use the newest copy of the vault directory. If there is none, move this one away, and run keelson restore ${backup.file}: the backup includes the vault as it was then.`;
   return [{ ...refusal('safety.vault-old', message), action }];
 };
 
@@ -76,7 +76,7 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
     const unknown = addresses.filter((address) => !known.includes(address));
     if (unknown.length === 0) continue;
     const message = `the API server on ${on} uses etcd at ${list(unknown)}, which neither cluster.yaml nor this copy of the vault knows`;
-    const action = `Take the newest cluster.yaml and vault directory. If these machines are permanently lost, add ${unknown.map((address) => `--destroyed ${address}`).join(' ')}.`;
+    const action = `Use the newest cluster.yaml and vault directory. If these machines are permanently lost, add ${unknown.map((address) => `--destroyed ${address}`).join(' ')}.`;
     return [{ ...refusal('safety.vault-old', message, on), action }];
   }
   return [];
@@ -99,7 +99,7 @@ const unknownControlPlanes: RestoreRefusal = (view) => {
   });
   if (on === undefined || !hosts.every(isDown)) return [];
   const message = `an API server of this cluster is ready at ${controlPlaneEndpoint(desired.config)}, but it runs on a machine that neither cluster.yaml nor this copy of the vault knows`;
-  const action = 'Take the newest cluster.yaml and vault directory. The cluster may need no restore.';
+  const action = 'Use the newest cluster.yaml and vault directory. The cluster may need no restore.';
   return [{ ...refusal('safety.vault-old', message, on), action }];
 };
 

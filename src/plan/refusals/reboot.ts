@@ -47,7 +47,7 @@ function newerKubelet(view: View, host: HostId): readonly Finding[] {
     .flatMap((server) => versionsOfManifests(view, server.host))
     .find((version) => minorOf(version) < minorOf(`v${installed}`));
   if (older === undefined) return [];
-  const message = `the next boot of ${host} starts the kubelet v${installed}, which must not be newer than the API servers of ${older}`;
+  const message = `the next boot of ${host} starts the kubelet v${installed}, but a kubelet must not be newer than the API servers, which run ${older}`;
   const action = `Install kubelet v${running} on ${host} again, or upgrade the cluster first: change spec.kubernetesVersion, and run keelson apply.`;
   return [finding('check.next-boot', 'error', message, { host, action })];
 }

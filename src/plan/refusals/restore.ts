@@ -18,7 +18,7 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
   if (!isBootstrapped(cluster.phase) || cluster.etcdClusterId === null)
     return [refusal('restore.unfounded', `according to the vault, ${cluster.name} was never completely created`)];
   if (backup.clusterUid !== cluster.uid) {
-    const message = `${backup.file} is of cluster ${backup.cluster} (${backup.clusterUid}), and the vault of ${cluster.name} (${cluster.uid})`;
+    const message = `${backup.file} belongs to cluster ${backup.cluster} (${backup.clusterUid}), but the vault belongs to ${cluster.name} (${cluster.uid})`;
     return [refusal('restore.other-cluster', message)];
   }
   const moved = members.flatMap(({ host }) => {

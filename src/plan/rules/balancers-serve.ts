@@ -11,6 +11,6 @@ export const balancersServe: SafetyRule = (step, view) => {
   const problems = others.map((host) => ({ host, why: balancerProblem(view, host) }));
   const [first] = problems;
   if (first === undefined || problems.some(({ why }) => why === null)) return [];
-  const message = `“${title}” would leave the virtual IP to nobody: ${first.why} on ${first.host}`;
+  const message = `“${title}” would leave no machine to serve the virtual IP: ${first.why} on ${first.host}`;
   return [refusal('safety.others-down', message, on)];
 };

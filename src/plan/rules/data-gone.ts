@@ -12,7 +12,7 @@ export const dataGone: SafetyRule = (step, view) => {
   if (isToJoin(view, step.on) || formerDataDir(view, step.on) !== null) return [];
   const data = view.facts.hosts.get(step.on)?.etcdData;
   if (data?.is !== 'known')
-    return [refusal('safety.unknown-fact', `etcd’s data directory on ${step.on} could not be looked at`, step.on)];
+    return [refusal('safety.unknown-fact', `etcd’s data directory on ${step.on} could not be inspected`, step.on)];
   if (data.value.is === 'data') return [];
   return [
     refusal(

@@ -56,7 +56,7 @@ export function removalProblems(view: View, host: HostId): readonly Finding[] {
   const need = quorumOf(rest.length);
   const healthy = rest.filter((member) => memberHealth(view, member.host) === null).length;
   if (healthy >= need) return unhealthyVoters(view, host);
-  const message = `without ${host} etcd has ${healthy} healthy of ${rest.length} voters; the quorum is ${need}`;
+  const message = `without ${host} etcd has ${healthy} of ${rest.length} voters healthy; the quorum is ${need}`;
   return [{ ...refusal('safety.quorum', message, host), ...listAgain(view) }];
 }
 
@@ -72,7 +72,7 @@ function listAgain(view: View): { action?: string } {
   if (stopped.length === 0) return {};
   const names = stopped.map(({ host }) => host).join(', ');
   return {
-    action: `Add ${names} to cluster.yaml again, and run keelson apply, which starts etcd there. Afterwards keelson apply can remove machines.`,
+    action: `Put ${names} back into cluster.yaml, and run keelson apply, which starts etcd there. Afterwards keelson apply can remove machines.`,
   };
 }
 

@@ -16,6 +16,12 @@ export const othersHealthy: SafetyRule = (step, view) => {
       const why = memberHealth(view, m.host);
       if (why === null) return [];
       const cause = `${why}${damageElsewhere(view, m.host)}`;
-      return [refusal('safety.others-unhealthy', `“${step.title}” while ${m.name} is not healthy: ${cause}`, step.on)];
+      return [
+        refusal(
+          'safety.others-unhealthy',
+          `“${step.title}” cannot run while ${m.name} is not healthy: ${cause}`,
+          step.on,
+        ),
+      ];
     });
 };

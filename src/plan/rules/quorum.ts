@@ -47,7 +47,7 @@ export const quorum: SafetyRule = (step, view) => {
 };
 
 const OF_TWO =
-  'etcd has two members, and needs both. List one more machine for a member in cluster.yaml, and run the same command again: it joins first.';
+  'etcd has two members, and needs both. Add a machine for a third member to cluster.yaml, and run the same command again: it joins first.';
 
 function mayVote(view: View): number {
   return voters(view).filter((m) => !isUnheard(view, m.host)).length;

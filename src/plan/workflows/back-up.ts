@@ -15,6 +15,6 @@ export function backUpCandidates(view: View): readonly Candidate[] {
   if (first === undefined) return found;
   const files = view.facts.hosts.get(first.host)?.files;
   const after = endOf(files?.is === 'known' ? files.value.text.get(paths.backupDone) : undefined);
-  add(backupMade, first.host, [], 'you want one now', { after: String(after) });
+  add(backupMade, first.host, [], 'you asked for a backup', { after: String(after) });
   return found;
 }

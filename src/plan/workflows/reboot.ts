@@ -46,10 +46,10 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
   const workers: WorkerSteps = {
     hosts: hosts.filter((on) => isWorker(on) && !waiting.includes(on)),
     isDue,
-    addWorker: (on, after) => bring(on, after, 'what all others need has rebooted'),
+    addWorker: (on, after) => bring(on, after, 'the machines that the workers depend on have rebooted'),
   };
   if (workers.hosts.length > 0) last = [...inBatches(view, workers, last, add).values()];
-  add(rebootEnded, OPERATOR, last, 'the next reboot is another request', params);
+  add(rebootEnded, OPERATOR, last, 'the next keelson reboot then starts from the beginning', params);
   return found;
 }
 

@@ -22,7 +22,7 @@ export function resetCandidates(view: View, { hosts, scope }: ResetIntent): read
   const { found, add } = candidateList();
   const turn = scope === 'cluster' ? turns(view) : () => 0;
   const ordered = [...hosts].sort((a, b) => turn(a) - turn(b));
-  const why = scope === 'cluster' ? 'the whole cluster goes' : 'it is no longer a member';
+  const why = scope === 'cluster' ? 'the whole cluster is being reset' : 'it is no longer a member';
   const cleared = new Map<HostId, string>();
   for (const on of ordered) {
     const before = ordered.filter((other) => turn(other) < turn(on)).flatMap((other) => cleared.get(other) ?? []);
@@ -96,7 +96,7 @@ function unknownMachines(view: View): Finding[] {
   const names = new Set([...members, ...(clusterOf(view)?.nodes.keys() ?? [])]);
   const unknown = [...names].filter((name) => name !== '' && !known.has(name));
   if (unknown.length === 0) return [];
-  const message = `the reset leaves data and keys on ${list(unknown)}, which the cluster has, but neither cluster.yaml nor the vault`;
+  const message = `the reset leaves data and keys on ${list(unknown)}, which the cluster includes, but neither cluster.yaml nor the vault lists`;
   return [finding('reset.unknown-machine', 'warning', message)];
 }
 

@@ -21,10 +21,10 @@ export function restartStages(view: View, desire: Policy['desire']): readonly St
     return [{ view, candidates: applyCandidates(view) }];
 
   const end = candidateList();
-  const stopped = hosts.map((on) => end.add(foundingStop, on, [], 'no quorum may come about meanwhile'));
+  const stopped = hosts.map((on) => end.add(foundingStop, on, [], 'the members must not reach a quorum meanwhile'));
   const emptied = hosts.map((on) => end.add(foundingClear, on, stopped, 'a bootstrap begins with empty members'));
   const begin = candidateList();
-  const why = 'members of two foundings can then never mix';
+  const why = 'members of two bootstraps can then never mix';
   const restarts = begin.add(foundingRestart, OPERATOR, emptied, why, { hosts: hosts.join(',') });
   const cleared = clearedView(view);
   const restarted = restartedView(cleared, token, desire);

@@ -57,10 +57,10 @@ export function restoreCandidates(
     etcdDataBrought,
     first.host,
     [...repaired, ...startKubelet(view, first.host, add)],
-    'etcd goes on until it is known that the data can be used',
+    'etcd keeps running until the backup is known to be usable',
     params,
   );
-  const why = 'nobody may go on with newer data';
+  const why = 'nothing may keep running with data newer than the backup';
   const stolen = stolenAfter(view, backup);
   const noted =
     stolen.length === 0
@@ -108,7 +108,7 @@ function isHalfAdded(view: View, on: HostId): boolean {
 /** Lists the steps that put back the data that an interrupted restore has moved aside. The list is empty if the restored data may already have been used. */
 export function putBackCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
-  for (const host of canPutBack(view)) add(oldDataBack, host, [], 'the restore has not come to its end');
+  for (const host of canPutBack(view)) add(oldDataBack, host, [], 'the restore has not finished');
   return found;
 }
 
@@ -133,6 +133,6 @@ export function restoreWarnings(view: View, intent: RestoreIntent) {
   const { at } = view.facts.vault.is === 'known' ? view.facts.vault : { at: backup.createdAt };
   const minutes = Math.ceil((Date.parse(at) - Date.parse(backup.createdAt)) / 60_000);
   const age = minutes < 2 ? 'minute' : minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`;
-  const message = `everything that was written in the ${age} since ${backup.createdAt} is lost: objects come back that were deleted, and new ones go, with their pods`;
+  const message = `everything that was written in the ${age} since ${backup.createdAt} is lost: deleted objects come back, and newer objects disappear with their pods`;
   return [finding('restore.loses', 'warning', message), ...theftWarnings(view, intent)];
 }

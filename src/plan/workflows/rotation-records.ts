@@ -17,7 +17,7 @@ export function afterTheft(
   const { vault } = view.facts;
   if (theft.length === 0 || vault.is !== 'known' || vault.value.is !== 'open') return stagesOf(view);
   const { found, add } = candidateList();
-  const recorded = add(theftRecorded, OPERATOR, [], 'no interruption may let anybody forget it', {
+  const recorded = add(theftRecorded, OPERATOR, [], 'the theft must stay on record even if the run is interrupted', {
     keys: theft.join(','),
   });
   const identity = { ...vault.value.identity, history: withTheft(historyOf(view), { at: vault.at, keys: theft }) };

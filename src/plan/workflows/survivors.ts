@@ -7,7 +7,7 @@ import type { Intent } from '../types.ts';
 /** Lists the steps that start a readable copy of each reachable member's data, or that remove these copies. */
 export function survivorCandidates(view: View, { work }: Extract<Intent, { kind: 'survivors' }>): readonly Candidate[] {
   const { found, add } = candidateList();
-  const why = work === 'begin' ? 'without a quorum members tell nothing' : 'nobody needs it any more';
+  const why = work === 'begin' ? 'without a quorum the members answer no queries' : 'nobody needs it any more';
   for (const { host } of view.desired.members) if (!isSilent(view, host)) add(etcdSurvivor, host, [], why, { work });
   return found;
 }

@@ -57,6 +57,6 @@ export const rightsRevoked = defineStep({
       if (subjects.length > 0) await world.kube.apply(call, { ...object, subjects });
     }
     if (refusals.length > 0)
-      throw new KeelsonError('kube.refused', `the API server does not change ${refusals[0]}`, { host: call.on });
+      throw new KeelsonError('kube.refused', `the API server refused to change ${refusals[0]}`, { host: call.on });
   },
 });

@@ -40,7 +40,7 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
         finding: finding('backup.unscheduled', 'error', `${on} does not know of spec.backup yet`, { host: on }),
       };
     if (isOther(files.text.get(paths.backupDone), after)) return { is: 'satisfied' };
-    return needed([{ summary: 'make a backup, restore it to see that it is whole, and send it to the targets' }]);
+    return needed([{ summary: 'make a backup, verify it with a test restore, and send it to the targets' }]);
   },
   apply: async ({ after }, world, view, on) => {
     const failedBefore = factOf(view, on, 'files').text.get(paths.backupFailed);

@@ -54,7 +54,7 @@ export const backupSchedule = defineStep({
     if (view.desired.config.spec.backup === undefined)
       return {
         ...needed(leftovers(view, on).map((path) => ({ summary: `remove ${path}` }))),
-        title: `end backups on ${on}`,
+        title: `stop scheduled backups on ${on}`,
       };
     const lacking = lackingPrograms(view, on);
     if (lacking !== null && view.desired.software.source !== 'packages') {

@@ -56,7 +56,7 @@ export async function awaitAgents(
 ): Promise<void> {
   if (agents.length === 0) return;
   let readySince: number | null = null;
-  const advice = `The node stays cordoned. If these pods need one that can run only there, run kubectl uncordon ${place.node}.`;
+  const advice = `The node stays cordoned. If these pods depend on a pod that can run only on this node, run kubectl uncordon ${place.node}.`;
   await awaitOrStop(world, place, { within, advice, everyMs: POLL_MS.from }, async () => {
     const lacks = [...(await lacksOf(world, place, agents)).values()];
     readySince = lacks.length > 0 ? null : (readySince ?? world.clock.monotonicMs());

@@ -121,7 +121,7 @@ function kubeletWatch({ clock, kube, note }: World, node: string, ask: AnyServer
     const isSilent = silentSince !== null && clock.monotonicMs() - silentSince >= SILENT_MS;
     if (!isSilent && !(kubelet === 'not-ready' && left.every((pod) => isOverdue(pod, clock.now())))) return false;
     note(
-      `the kubelet of ${node} ${isSilent ? 'is silent' : 'is not ready'}, and ends none: ${listed(left.map(podName))}`,
+      `the kubelet of ${node} ${isSilent ? 'is silent' : 'is not ready'}, and does not terminate these pods: ${listed(left.map(podName))}`,
     );
     return true;
   };

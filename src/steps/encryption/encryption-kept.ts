@@ -11,12 +11,14 @@ export const encryptionKept = defineStep({
   attempts: 3,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'let backups have the encryption keys',
+  title: () => 'include the sealed encryption keys in backups',
   reads: () => ['etcd', 'vault'],
   judge: (_params, view) => {
     const state = view.desired.encryption;
     const isKept = state === undefined || noteIn(view)?.digest === noteDigest(view, state);
-    return needed(isKept ? [] : [{ summary: 'save them, sealed, beside the data of etcd' }]);
+    return needed(
+      isKept ? [] : [{ summary: 'store them in etcd, encrypted so that only the vault’s recipients can read them' }],
+    );
   },
   apply: async (_params, world, view) => {
     const present = view.desired.encryption;

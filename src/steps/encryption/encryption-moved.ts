@@ -26,9 +26,9 @@ type Params = { to: EncryptionPass; serial: number; rotation: Rotation; hosts: r
 type Stored = { to: EncryptionPass; serial: string; rotation: Rotation; hosts: string };
 
 const titles: Readonly<Record<EncryptionPass, string>> = {
-  read: 'encryption: let all API servers read with another key',
+  read: 'encryption: add a key that all API servers can decrypt with',
   write: 'encryption: change how API servers write to etcd',
-  drop: 'encryption: take the keys that nothing needs from the API servers',
+  drop: 'encryption: remove unused keys from the API servers',
 };
 
 function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
@@ -80,7 +80,7 @@ function differences(view: View): readonly string[] {
   const [clear, encrypted] = [only(from?.resources, to.resources), to.since === from?.since ? [] : to.resources];
   return [
     ...only(to.reads, from?.reads).map((name) =>
-      inEtcd.includes(name) ? `bring back ${name}, which etcd’s data needs` : 'create a key, sealed in the vault',
+      inEtcd.includes(name) ? `restore ${name}, which etcd’s data needs` : 'create a key, sealed in the vault',
     ),
     ...(encrypted.length === 0 ? [] : [`encrypt ${list(encrypted)} with the newest key`]),
     ...(clear.length === 0 ? [] : [`no longer encrypt ${list(clear)}: whoever reads etcd’s disk can read them`]),

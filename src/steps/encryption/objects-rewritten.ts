@@ -43,7 +43,7 @@ export const objectsRewritten = defineStep<Params, Params>({
   judge: (_params, view) => {
     const state = view.desired.encryption;
     const isDone = state === undefined || isProved(view, state);
-    return needed(isDone ? [] : [{ summary: 'their content stays; afterwards each is checked in etcd' }]);
+    return needed(isDone ? [] : [{ summary: 'their content does not change; afterwards each is checked in etcd' }]);
   },
   apply: async ({ history }, world, view) => {
     const [state, cluster] = [view.desired.encryption, clusterOf(view)];
@@ -132,7 +132,7 @@ function prefixOf({ desired }: View): string {
 function nothingAt(prefix: string): KeelsonError {
   return new KeelsonError(
     'encryption.not-rewritten',
-    `etcd has nothing under ${prefix}, so keelson can prove nothing`,
+    `etcd has nothing under ${prefix}, so keelson cannot verify the encryption`,
     {
       action:
         'If a patch gives the API servers another etcd-prefix, name it in controlPlane.apiServer.extraArgs instead.',
@@ -167,7 +167,7 @@ export const formerValuesCleared = defineStep({
     if (state === undefined || (isProved(view, state) && noteIn(view)?.uncleared.includes(on) !== true))
       return { is: 'satisfied' };
     const changes = [{ summary: 'compact and defragment it' }];
-    return { is: 'needed', changes, effect: 'this member answers nobody meanwhile' };
+    return { is: 'needed', changes, effect: 'this member serves no requests meanwhile' };
   },
   apply: async (_params, world, view, on) => {
     const member = view.desired.members.find(({ host }) => host === on);

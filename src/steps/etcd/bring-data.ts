@@ -42,7 +42,7 @@ export async function bringData(
   { member, members, image }: { member: Member; members: readonly Member[]; image: string },
   { file, sha256, sizeBytes, ...ofCluster }: BroughtData,
 ): Promise<void> {
-  world.note('sends the data');
+  world.note('copying the backup to the machine');
   const content = (): AsyncIterable<Uint8Array> => world.vault.backupDatabase(file);
   await mustBeThere(file, content());
   const artefact = { source: file, content, path: paths.snapshot, mode: '600', sha256, sizeBytes };
@@ -63,7 +63,7 @@ async function mustBeThere(file: string, content: AsyncIterable<Uint8Array>): Pr
     for await (const _piece of content) break;
   } catch (error) {
     const { code, message, details } = asKeelsonError(error);
-    const action = `Put a copy of that backup to ${file} on this computer, and run the same command again.`;
+    const action = `Put a copy of that backup at ${file} on this computer, and run the same command again.`;
     throw new KeelsonError(code, message, { ...details, action });
   }
 }

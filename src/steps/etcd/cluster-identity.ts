@@ -95,7 +95,7 @@ function endOf({ config, configuredCa }: Desired, now: string): string {
   const wanted = Date.parse(now) + goDurationSeconds(config.spec.pki.leafValidity) * 1000;
   return end === undefined || wanted <= Date.parse(end)
     ? ''
-    : `; it ends on ${end.slice(0, 10)}, and leaf certificates with it`;
+    : `; it expires on ${end.slice(0, 10)}, and leaf certificates expire with it`;
 }
 
 /** Whether the vault has a different CA than the one that the configuration wants. This is possible only before the bootstrap of etcd. */
@@ -117,7 +117,7 @@ export const foundingBegins = defineStep({
   reads: () => ['vault'],
   judge: (_params, { desired }) =>
     desired.cluster.phase === 'new'
-      ? { is: 'needed', changes: [{ summary: 'cluster: new -> founding' }] }
+      ? { is: 'needed', changes: [{ summary: 'bootstrap: not started -> in progress' }] }
       : { is: 'satisfied' },
   apply: (_params, world) => world.vault.updateEtcd({ phase: 'founding' }),
 });

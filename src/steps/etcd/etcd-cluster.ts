@@ -25,7 +25,7 @@ export const etcdFounded = defineStep({
   judge: (_params, { desired }) =>
     isBootstrapped(desired.cluster.phase)
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: 'cluster: founding -> founded' }] },
+      : { is: 'needed', changes: [{ summary: 'bootstrap: in progress -> all members vote' }] },
   apply: async (_params, world, { desired }) => {
     const clusterId = await waitForMembers(world, desired);
     await world.vault.updateEtcd({ phase: 'founded', clusterId, foundedAt: world.clock.now().toISOString() });
@@ -47,7 +47,7 @@ export const etcdHandover = defineStep({
   judge: (_params, { desired }) =>
     desired.cluster.phase === 'handed-over'
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [{ summary: 'cluster: founded -> handed over' }] },
+      : { is: 'needed', changes: [{ summary: 'bootstrap: all members vote -> complete' }] },
   apply: async (_params, world, { desired, facts }) => {
     if (facts.vault.is !== 'known' || facts.vault.value.is !== 'open') throw new Error('the vault is not open');
     const { clusterUid, etcd } = facts.vault.value.identity;

@@ -35,7 +35,7 @@ export const etcdCorrupt = defineStep({
       ...corrupt.map((host) => ({
         summary: `remove the member of ${host}, whose data differs from that of the others`,
       })),
-      { summary: 'take back the alarm CORRUPT' },
+      { summary: 'disarm the alarm CORRUPT' },
     ]);
   },
   apply: async (_params, world, view) => {

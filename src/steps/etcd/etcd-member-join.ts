@@ -36,7 +36,11 @@ export const etcdMemberJoin = defineStep({
   title: (_params, on) => `add ${on} to the members of etcd`,
   reads: etcdMemberReads,
   judge: (_params, view, on) =>
-    withRoom(view, on, isToJoin(view, on) ? [{ summary: `${on} gets its vote when it has all data` }] : []),
+    withRoom(
+      view,
+      on,
+      isToJoin(view, on) ? [{ summary: `${on} is promoted from learner to voter when it has all data` }] : [],
+    ),
   apply: beginAnew,
 });
 
@@ -64,16 +68,16 @@ export const etcdMemberReplace = defineStep({
         `remove it from etcd with ${former}, and add a new one, which gets the data of the others in ${dataDir}`,
       ],
       data: [
-        `its data is gone: see first that ${dataDir} is no mount point whose disk is missing`,
+        `its data is gone: first check that ${dataDir} is not a mount point whose disk is missing`,
         'remove the old member from etcd, and add a new one',
       ],
       corrupt: ['its data differs from that of the others: remove it, and add a new member'],
       damaged: [
         `its data cannot be used: ${lastWords([damageOf(view, on) ?? ''])}`,
-        'start it once more; if that is in vain, remove the old member from etcd, and add a new one',
+        'start it once more; if that fails, remove the old member from etcd, and add a new one',
       ],
       removed: letGo(view, on),
-      learner: ['it gets its vote when it has all data'],
+      learner: ['it is promoted from learner to voter when it has all data'],
     };
     const member = view.desired.members.find(({ host }) => host === on);
     // The restore has moved this member's old data aside, so nothing is lost.
@@ -108,8 +112,8 @@ function letGo(view: View, on: HostId): readonly string[] {
   const folder = `${view.desired.config.spec.etcd.dataDir}/${BEFORE_RESTORE}${LET_GO}`;
   const data =
     formerCluster(view, on) === null
-      ? 'etcd has let this member go: move its old data'
-      : 'its data is of the cluster before a restore, and may have writes that are newer than the backup: move it';
+      ? 'this member was removed from etcd: move its old data'
+      : 'its data is from before a restore, and may have writes that are newer than the backup: move it';
   return [`${data} to ${folder}`, 'add a new member, which copies the data of the others'];
 }
 

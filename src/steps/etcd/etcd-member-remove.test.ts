@@ -18,7 +18,7 @@ describe('a member that leaves', () => {
   it('is removed by its id', () => {
     expect(judged({})).toEqual([`remove member ${idOf('cp-9')} of cp-9 from etcd`]);
     expect(judged({ leader: 'cp-9' })).toEqual([
-      'let another member lead',
+      'transfer leadership to another member',
       `remove member ${idOf('cp-9')} of cp-9 from etcd`,
     ]);
     expect(judged({ ill: ['cp-9'] })).toEqual([`remove member ${idOf('cp-9')} of cp-9 from etcd`]);

@@ -47,7 +47,7 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
       const action = `Check that etcd runs on the machines that stay. If etcd was stopped there, add ${host} to cluster.yaml again and run keelson apply, which starts etcd. Afterwards keelson apply can remove ${host}.`;
       return { is: 'blocked', finding: { code, severity: 'error', message, action } };
     }
-    const changes: Change[] = isLeader(view, host) ? [{ summary: 'let another member lead' }] : [];
+    const changes: Change[] = isLeader(view, host) ? [{ summary: 'transfer leadership to another member' }] : [];
     return { is: 'needed', changes: [...changes, { summary: `remove member ${entry.id} of ${host} from etcd` }] };
   },
   apply: async ({ host }, world, view) => {
@@ -92,7 +92,7 @@ async function remove(
   );
   if (removed.is === 'ok') return;
   const code = removed.reason === 'unhealthy-cluster' ? 'safety.quorum' : 'etcd.not-healthy';
-  throw new KeelsonError(code, `etcd on ${through.name} does not remove ${host}: ${removed.message}`, {
+  throw new KeelsonError(code, `etcd on ${through.name} refused to remove ${host}: ${removed.message}`, {
     host: through.host,
   });
 }

@@ -71,13 +71,13 @@ export const etcdMemberFound = defineStep({
     const finding = seed === null ? null : otherVersion(factOf(view, on, 'manifests').founding, on, seed.etcdVersion);
     if (finding !== null) return { is: 'blocked', finding };
     if (seed !== null && factOf(view, on, 'etcdData').is !== 'data')
-      changes.push({ summary: `bring the data of ${seed.createdAt}, revision ${seed.revision}` });
+      changes.push({ summary: `restore the backup of ${seed.createdAt}, revision ${seed.revision}` });
     const wanted = factOf(view, on, 'manifests').founding;
     const process = factOf(view, on, 'etcdProcess');
     if (process.is === 'absent') changes.push({ summary: 'start etcd, with initial-cluster-state new' });
     else if (wanted.is !== 'made' || !sameArguments(process.argv, manifestCommand(wanted.text)))
       changes.push({ summary: 'start etcd again, with the arguments of this bootstrap' });
-    else if (knowsFormerCa(view, on)) changes.push({ summary: 'start etcd again: it trusts the CA before' });
+    else if (knowsFormerCa(view, on)) changes.push({ summary: 'restart etcd: it still trusts the old CA' });
     return needed(changes);
   },
   apply: async (_params, world, view, on) => {
@@ -186,7 +186,7 @@ export async function memberBack(world: World, view: View, on: HostId): Promise<
   if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
 }
 
-const RESTART_FOR_CA = 'restart etcd, which reads its trusted CAs only then';
+const RESTART_FOR_CA = 'restart etcd, which reads its trusted CAs only when it starts';
 
 function isStart({ summary }: Change): boolean {
   return /^(?:re)?start etcd/.test(summary);

@@ -34,9 +34,9 @@ export const etcdSpace = defineStep({
     needed(
       isFull(view)
         ? [
-            { summary: 'forget the earlier values of all keys' },
+            { summary: 'compact the history: discard the earlier values of all keys' },
             ...careOrder(view).map(({ name }) => ({ summary: `defragment the database of ${name}` })),
-            { summary: 'take back the alarm NOSPACE' },
+            { summary: 'disarm the alarm NOSPACE' },
           ]
         : [],
     ),
@@ -49,7 +49,7 @@ export const etcdSpace = defineStep({
       first,
       await world.etcd.get(through, PROBE_KEY, world.signal, { linearizable: true }),
     );
-    world.note(`forgetting what was before revision ${revision}`);
+    world.note(`compacting the history before revision ${revision}`);
     // The result is ignored: compaction fails when an interrupted run has already compacted this revision.
     await world.etcd.compact(through, revision, world.signal);
     for (const member of members) {
@@ -77,7 +77,7 @@ export const etcdDefragment = defineStep({
     const wasted = wastedSpace(view, on);
     if (wasted === null) return { is: 'satisfied' };
     const changes = [{ summary: `give back ${size(wasted.free)} of ${size(wasted.size)}` }];
-    return { is: 'needed', changes, effect: 'this member answers nobody meanwhile' };
+    return { is: 'needed', changes, effect: 'this member serves no requests meanwhile' };
   },
   apply: async (_params, world, view, on) => {
     const member = view.desired.members.find(({ host }) => host === on);

@@ -59,7 +59,7 @@ export async function joinMember(world: World, view: View, on: HostId): Promise<
     // Learners and lost members are removed first: etcd allows only one learner, and refuses to add one while a voter is down. An existing learner is always
     // left over from an interrupted join.
     if (!isLearner && !lost.some((member) => isMember(one, member))) continue;
-    const why = isLearner ? 'which is left of an interrupted join' : 'which rejoins';
+    const why = isLearner ? 'which is left over from an interrupted join' : 'which rejoins';
     world.note(`removes the member ${id} (${peerUrls.join(', ')}), ${why}`);
     const remove = () => world.etcd.memberRemove(joining.through, id, world.signal);
     told(on, 'does not remove a member', await whenConnected(world, remove));
@@ -140,7 +140,7 @@ async function begin(joining: Joining): Promise<string> {
     const { leaderId, raftAppliedIndex } = status.value;
     return leaderId === null || raftAppliedIndex === '0' ? 'it has heard of no leader' : null;
   });
-  world.note('etcd: from here on the kubelet’s');
+  world.note('etcd: handing the member over to the kubelet');
   await (lossOf(view, on) === null ? exchangeMember : exchangeAnew)(world, view, on, made);
   return id;
 }
@@ -152,7 +152,7 @@ async function refuseEnded({ world, on }: Joining): Promise<void> {
   if (said === '') return;
   throw new KeelsonError('etcd.ends', `the new member of etcd on ${on} has ended: ${said}`, {
     host: on,
-    action: `Check that ${on} and the other members reach one another on etcd’s ports, and that ${on} speaks from the address that cluster.yaml gives it (ip route get shows it). Then run the same command again.`,
+    action: `Check that ${on} and the other members reach one another on etcd’s ports, and that ${on} connects from the address that cluster.yaml gives it (ip route get shows it). Then run the same command again.`,
     output: stdout,
   });
 }

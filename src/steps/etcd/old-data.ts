@@ -19,7 +19,7 @@ export const oldDataRemoved = defineStep({
   settleMs: 5_000,
   parse: noParams,
   stops: () => [],
-  title: (_params, on) => `remove from ${on} what earlier restores have put aside`,
+  title: (_params, on) => `remove the old data that earlier restores kept on ${on}`,
   reads: (_params, on) => [{ on, fact: 'etcdData' }],
   judge: (_params, view, on) => needed(oldFolders(view, on).map((path) => ({ summary: `remove ${path}` }))),
   apply: (_params, world, view, on) => must(world, removePaths(oldFolders(view, on))),

@@ -8,7 +8,7 @@ export type RestartCause = 'the new kubelet' | 'new arguments' | 'other trusted 
 
 /** Returns the title of the step that restarts a member. `version` is the result of {@link versionDifference}. */
 export function renewalTitle(on: HostId, version: string | null, cause: RestartCause): string {
-  if (version !== null) return `bring etcd on ${on} from ${version.replace('->', 'to')}`;
+  if (version !== null) return `change etcd on ${on} from ${version.replace('->', 'to')}`;
   return `restart etcd on ${on} with ${cause}`;
 }
 

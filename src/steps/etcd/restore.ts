@@ -37,7 +37,7 @@ export const restoreStop = defineStep<StopParams, StopParams>({
   settleMs: 10_000,
   parse: textParams('from', 'restore'),
   stops: () => [],
-  title: (_params, on) => `stop what uses etcd’s data on ${on}, and put the data aside`,
+  title: (_params, on) => `stop everything that uses etcd’s data on ${on}, and put the data aside`,
   reads: (_params, on) => (['files', 'node', 'etcdData', 'etcdProcess'] as const).map((fact) => ({ on, fact })),
   judge: ({ from, restore }, view, on) => {
     const changes: Change[] = [];
@@ -49,7 +49,7 @@ export const restoreStop = defineStep<StopParams, StopParams>({
     if (data === 'data' || data === 'remains')
       changes.push({ summary: `move what is in ${dataDir} to ${dataDir}/${BEFORE_RESTORE}${from}` });
     for (const path of unusedBefore(view, on, restore))
-      changes.push({ summary: `remove ${path}, which an earlier restore has brought and never used` });
+      changes.push({ summary: `remove ${path}, which an earlier restore copied there and never used` });
     return needed(changes);
   },
   apply: async ({ from, restore }, world, view, on) => {
@@ -113,7 +113,7 @@ export const etcdRestored = defineStep<BackupParams, BackupParams>({
     if (finding !== null) return { is: 'blocked', finding };
     return needed([
       { summary: `the data of ${createdAt}, revision ${revision}` },
-      { summary: 'etcd goes on as a new cluster with this one member' },
+      { summary: 'etcd continues as a new cluster with this one member' },
     ]);
   },
   apply: async ({ from, restore }, world, view, on) => {

@@ -17,7 +17,7 @@ export const etcdDataBrought = defineStep<BackupParams, BackupParams>({
   attempts: 2,
   settleMs: 5_000,
   parse: backupParams,
-  title: ({ createdAt }, on) => `bring the data of ${createdAt} to ${on}`,
+  title: ({ createdAt }, on) => `copy the backup of ${createdAt} to ${on}`,
   reads: (_params, on) => [...(['files', 'manifests', 'etcdData'] as const).map((fact) => ({ on, fact })), 'vault'],
   judge: ({ from, etcdVersion, restore }, view, on) => {
     if (view.desired.cluster.etcdClusterId !== from) return { is: 'satisfied' };

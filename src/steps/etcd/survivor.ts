@@ -44,10 +44,10 @@ export const etcdSurvivor = defineStep<Work, Work>({
       work === 'begin'
         ? [
             {
-              summary: `copy ${dataDir}, and start an etcd with the copy that only keelson reaches; the member stays as it is`,
+              summary: `copy ${dataDir}, and start a temporary etcd on the copy, which only keelson can reach; the member stays as it is`,
             },
           ]
-        : [{ summary: 'end that etcd' }],
+        : [{ summary: 'stop the temporary etcd' }],
     );
   },
   apply: async ({ work }, world, view, on) => {

@@ -29,14 +29,10 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   );
   if (exitCode === 0) return;
   const output = `${stdout}\n${stderr}`.trim();
-  throw new KeelsonError(
-    'etcd.ends',
-    `etcd on ${on} does not take its new settings: ${lastWords(output.split('\n'))}`,
-    {
-      host: on,
-      output,
-    },
-  );
+  throw new KeelsonError('etcd.ends', `etcd on ${on} rejects its new settings: ${lastWords(output.split('\n'))}`, {
+    host: on,
+    output,
+  });
 }
 
 /** Pulls the image unless the machine has it. `way` is the first part of the advice if the pull fails. */

@@ -32,7 +32,7 @@ export async function changeConfigMap(
 function notChanged(on: HostId, { namespace, name }: KubeRef, why: string): KeelsonError {
   return new KeelsonError(
     'kube.refused',
-    `the API server of ${on} does not change ConfigMap ${namespace}/${name}: ${why}`,
+    `the API server of ${on} refused to change ConfigMap ${namespace}/${name}: ${why}`,
     { host: on },
   );
 }

@@ -62,7 +62,7 @@ function besides(view: View, on: HostId, program: Program, orElse = OTHER_MACHIN
   const [found] = factOf(view, on, 'balancerUse').get(program)?.besides ?? [];
   if (found === undefined) return null;
   const why = `${program}.service reads it in addition to ${CONFIG[program]}`;
-  const named = `what names it to ${program}.service (systemctl cat ${program}; /etc/default/${program})`;
+  const named = `the reference to it in ${program}.service (systemctl cat ${program}; /etc/default/${program})`;
   return foreign(on, found, why, named, orElse);
 }
 

@@ -116,7 +116,7 @@ async function staysUp(world: World, view: View, on: HostId, before: string | un
     const pod = await podOf(world, view, on);
     const now = world.clock.monotonicMs();
     since = pod?.ready === true && pod.uid !== before ? (since ?? now) : null;
-    return since !== null && now - since >= STAYS_MS ? null : 'its pod does not go on';
+    return since !== null && now - since >= STAYS_MS ? null : 'its pod does not stay ready';
   });
   return late === null;
 }

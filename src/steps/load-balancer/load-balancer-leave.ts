@@ -53,7 +53,11 @@ export const loadBalancerLeave = defineStep({
       ]),
     ];
     if (changes.length === 0) return { is: 'satisfied' };
-    return { is: 'needed', changes, effect: `connections to the API servers through ${on} end, and are created again` };
+    return {
+      is: 'needed',
+      changes,
+      effect: `connections to the API servers through ${on} are closed, and clients reconnect`,
+    };
   },
   apply: async (_params, world, view, on) => {
     for (const { path } of podsOf(view, on)) {
@@ -78,7 +82,7 @@ export function balances({ facts }: View, on: HostId): boolean {
 }
 
 const MOVES = 'another machine takes the virtual IP';
-const CUTS = 'what is connected through it is cut';
+const CUTS = 'connections through it are closed';
 
 /** Returns the static pods to remove. The kubelet still runs, and stops a pod after the pod's manifest was removed. */
 function podsOf(view: View, on: HostId): { path: string; means: string }[] {

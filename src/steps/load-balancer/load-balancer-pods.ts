@@ -140,10 +140,10 @@ async function seeThrough(world: World, view: View, on: HostId): Promise<void> {
   const atRest = (): Promise<boolean> =>
     hosts[0]?.host === on ? holdsAddress(world, virtualIp).then((holds) => holds === true) : leads(virtualIp);
   const late = await waitUntil(world, { withinMs: NEW_POD_MS, everyMs: PAUSE_MS, mayStop: false }, async () =>
-    (await leads(address)) && (await atRest()) ? null : 'they do not lead to an API server',
+    (await leads(address)) && (await atRest()) ? null : 'they do not forward to an API server',
   );
   if (late !== null)
-    throw new KeelsonError('endpoint.no-api-server', `the new pods on ${on} do not lead to an API server`, {
+    throw new KeelsonError('endpoint.no-api-server', `the new pods on ${on} do not forward to an API server`, {
       host: on,
       action: 'Read the log of the kubelet on the machine to see why haproxy or keepalived does not start.',
     });

@@ -54,7 +54,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
   settleMs: 30_000,
   parse: (params) => optionalHosts(params, 'among', 'dead'),
   title: ({ among }, on) =>
-    `run the load balancer on ${on}${among === null ? '' : ', beside machines that are to leave'}`,
+    `run the load balancer on ${on}${among === null ? '' : ', alongside the machines that will be removed'}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'units' },
@@ -131,7 +131,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
   },
 });
 
-const RELOADED = 'new connections go by the new file at once; those that last longer than a minute are ended';
+const RELOADED = 'new connections use the new file at once; existing ones are closed after a minute';
 const AWAY = 'the virtual IP is down for about four seconds';
 
 /**
@@ -237,7 +237,7 @@ function lackingPrograms(view: View, on: HostId): Finding | null {
   const names = absent(view, on, PROGRAMS);
   const { source } = view.desired.software;
   if (source === 'packages' || names.length === 0) return null;
-  const brings = source === 'bundle' ? 'the bundle brings none' : 'spec.software.source is preinstalled';
+  const brings = source === 'bundle' ? 'the bundle does not include it' : 'spec.software.source is preinstalled';
   return {
     code: 'load-balancer.programs',
     severity: 'error',

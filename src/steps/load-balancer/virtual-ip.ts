@@ -35,7 +35,7 @@ export async function addressIsBack(world: World, balancer: LoadBalancer): Promi
       const holds = await holdsAddress(world, balancer.virtualIp);
       if (holds && (gone || world.clock.monotonicMs() - begun >= GOES_WITHIN_MS)) return null;
       gone ||= holds === false;
-      return 'it is on its way';
+      return 'the virtual IP has not arrived yet';
     },
   );
 }

@@ -96,12 +96,7 @@ describe.each(versions)('apt %s', (version) => {
       '72DF0D597C3D719A, which is not the one that apt has for it (NO_PUBKEY)',
       'spec.software.repository.signingKey',
     ],
-    [
-      'unsigned',
-      `${here}/unsigned`,
-      'its signature is missing or does not hold',
-      'spec.software.repository.signingKey',
-    ],
+    ['unsigned', `${here}/unsigned`, 'its signature is missing or invalid', 'spec.software.repository.signingKey'],
     ['wrong-size', `${here}/wronghash`, 'its files do not match', 'in a few minutes'],
     [
       'tls',
@@ -112,13 +107,13 @@ describe.each(versions)('apt %s', (version) => {
     [
       'proxy',
       'http://packages.keelson.invalid/deb',
-      'the proxy that apt goes through refuses it',
+      'the proxy that apt uses refuses the request',
       'apt-config dump Acquire',
     ],
     [
       'proxy-tls',
       'https://packages.keelson.invalid/deb',
-      'the proxy that apt goes through refuses it',
+      'the proxy that apt uses refuses the request',
       'apt-config dump Acquire',
     ],
     [

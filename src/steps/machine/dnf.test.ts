@@ -53,13 +53,8 @@ it.each<[name: string, url: string, why: string, action: string]>([
   ['garbage', `${here}:8001/garbage/`, 'something else answers in its place', 'Look at what cp-0 gets'],
   ['tls', 'https://127.0.0.1:8443/200/', 'cp-0 does not trust the server’s TLS certificate', 'update-ca-trust'],
   ['unresolved', 'http://packages.keelson.invalid/rpm/', 'cannot resolve the name packages.keelson.invalid', 'getent'],
-  ['proxy-407', 'https://packages.example/rpm/', 'the proxy that dnf goes through refuses it', '/etc/dnf/dnf.conf'],
-  [
-    'wrong-key',
-    `${here}:8088/rpm/`,
-    'its signature is missing or does not hold',
-    'spec.software.repository.signingKey',
-  ],
+  ['proxy-407', 'https://packages.example/rpm/', 'the proxy that dnf uses refuses the request', '/etc/dnf/dnf.conf'],
+  ['wrong-key', `${here}:8088/rpm/`, 'its signature is missing or invalid', 'spec.software.repository.signingKey'],
   ['damaged', `${here}:8088/rpm/`, 'its files do not match', 'in a few minutes'],
 ])('a repository that fails (%s) is named, with the cause and what to do', async (name, url, why, action) => {
   const { error } = await install(url, name);

@@ -57,7 +57,7 @@ export const hostRecord = defineStep<Params, Params>({
   },
   apply: async ({ state }, world, view, on) => {
     if (view.desired.cluster.uid === null)
-      throw new KeelsonError('vault.absent', `whose machine ${on} is cannot be recorded without the vault`);
+      throw new KeelsonError('vault.absent', `keelson cannot record which cluster ${on} belongs to without the vault`);
     await placeFiles(world, view, on, [
       { path: paths.record, content: hostRecordText(recordFor(view, on, state)), mode: '644' },
     ]);

@@ -28,7 +28,7 @@ export const imageRegistries = defineStep({
   attempts: 2,
   settleMs: 0,
   parse: noParams,
-  title: (_params, on) => `tell containerd on ${on} of the image registries`,
+  title: (_params, on) => `configure the image registries for containerd on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'runtime' }, { on, fact: 'tools' }, 'vault'],
   judge: (_params, view, on) => {
     const blocked = withoutPassword(view, loginsOf({ registries: view.desired.config.spec.registries }));

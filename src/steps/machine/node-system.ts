@@ -17,7 +17,7 @@ export const nodeSystem = defineStep({
   attempts: 2,
   settleMs: 0,
   parse: noParams,
-  title: (_params, on) => `prepare the kernel of ${on} for pods`,
+  title: (_params, on) => `set kernel modules and sysctls for pods on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'node' },

@@ -49,7 +49,7 @@ export const packages = defineStep({
       lacking.length > 0 ? restartRisk(view, on) : 'safe',
     );
     return check.is === 'needed' && check.risk === 'disruptive'
-      ? { ...check, effect: 'the packages restart the services that they bring; etcd’s container keeps running' }
+      ? { ...check, effect: 'the packages restart their own services; etcd’s container keeps running' }
       : check;
   },
   apply: async (_params, world, view, on) => {

@@ -20,7 +20,7 @@ export const podNetworkFile = defineStep({
   attempts: 2,
   settleMs: 0,
   parse: noParams,
-  title: (_params, on) => `keep other networks on ${on} from the cluster’s pods`,
+  title: (_params, on) => `keep the cluster’s pods off other CNI networks on ${on}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'node' },
@@ -32,7 +32,7 @@ export const podNetworkFile = defineStep({
     if (finding !== null && kind !== 'none') return { is: 'blocked', finding };
     const [first] = others;
     if (first === undefined || kind !== 'flannel' || others.has(FLANNEL_FILE)) return { is: 'satisfied' };
-    return needed([{ summary: `create ${CNI_FOLDER}/${FLANNEL_FILE}, which counts before ${first}` }]);
+    return needed([{ summary: `create ${CNI_FOLDER}/${FLANNEL_FILE}, which takes precedence over ${first}` }]);
   },
   apply: (_params, world, view, on) =>
     placeFiles(world, view, on, [{ path: `${CNI_FOLDER}/${FLANNEL_FILE}`, mode: '644', content: flannelCniConfig }]),

@@ -24,12 +24,10 @@ export function dataLines(view: View, on: HostId, scope: ResetScope): readonly s
   const { dataDir } = view.desired.config.spec.etcd;
   const stays = 'which stays until you remove it: it may have writes that are newer than the backup';
   if (isNewer(view, on, scope))
-    return [
-      `move etcd’s data, which is of the cluster before a restore, to ${dataDir}/${BEFORE_RESTORE}${LET_GO}, ${stays}`,
-    ];
+    return [`move etcd’s data, which is from before a restore, to ${dataDir}/${BEFORE_RESTORE}${LET_GO}, ${stays}`];
   if (keeps(view, on, scope))
     return [
-      `remove the member’s data in ${dataDir}, but for what a restore has put aside in ${BEFORE_RESTORE}…, ${stays}`,
+      `remove the member’s data in ${dataDir}, except the data that a restore has kept in ${BEFORE_RESTORE}…, ${stays}`,
     ];
   return [
     `remove ${dataDir}: all data of the member; the directory stays if it is a mount point or holds anything else`,

@@ -49,7 +49,7 @@ export const resetHost = defineStep<Params, Params>({
   settleMs: 10_000,
   parse: (params) => ({ scope: wordParam(params, 'scope', ['cluster', 'host', 'leaving']) }),
   stops: () => [],
-  title: (_params, on) => `remove what keelson made on ${on}`,
+  title: (_params, on) => `remove what keelson set up on ${on}`,
   reads: ({ scope }, on) => [
     { on, fact: 'record' },
     { on, fact: 'machine' },
@@ -300,7 +300,7 @@ function changesOf(remains: Remains, view: View, ofData: readonly string[]): Cha
     ...stateFolders(remains).map((path) => `remove ${path}`),
     ...(packages ? [`release the hold on ${heldPackages.join(', ')} (they stay installed)`] : []),
     ...[...pki, ...files, ...programs].map((path) => `remove ${path}`),
-    `remove ${paths.stateDirectory}, but for the fencing number that keeps old runs out`,
+    `remove ${paths.stateDirectory}, except the fencing number that keeps old runs out`,
     `remove /etc/keelson with ${paths.record}, last: ${view.desired.cluster.name} then knows nothing of this machine`,
   ];
   return lines.map((summary) => ({ summary }));
@@ -319,10 +319,10 @@ function memberLines({ manifest, process }: NonNullable<Remains['member']>, data
 
 function nodeLines(view: View): string[] {
   return [
-    'end all pods',
+    'stop all pods',
     `remove the firewall’s chains and tables of kube-proxy${ownsFlannel(view) ? ', flannel and its CNI plug-ins' : ''}`,
     ...(ownsFlannel(view)
-      ? ['remove the interfaces cni0 and flannel.1, and what flannel and its CNI plug-ins keep']
+      ? ['remove the interfaces cni0 and flannel.1, and the state files of flannel and its CNI plug-ins']
       : []),
   ];
 }

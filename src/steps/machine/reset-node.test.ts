@@ -147,9 +147,9 @@ describe('what a reset takes from a node', () => {
         "remove /etc/kubernetes/manifests/etcd.yaml",
         "stop kubelet.service",
         "disable kubelet.service",
-        "end all pods",
+        "stop all pods",
         "remove the firewall’s chains and tables of kube-proxy, flannel and its CNI plug-ins",
-        "remove the interfaces cni0 and flannel.1, and what flannel and its CNI plug-ins keep",
+        "remove the interfaces cni0 and flannel.1, and the state files of flannel and its CNI plug-ins",
         "remove /var/lib/etcd: all data of the member; the directory stays if it is a mount point or holds anything else",
         "remove /var/lib/kubelet",
         "remove /var/log/pods",
@@ -166,7 +166,7 @@ describe('what a reset takes from a node', () => {
         "remove /etc/systemd/system/kubelet.service.d/10-kubeadm.conf",
         "remove /etc/modules-load.d/keelson.conf",
         "remove /etc/sysctl.d/99-keelson.conf",
-        "remove /var/lib/keelson, but for the fencing number that keeps old runs out",
+        "remove /var/lib/keelson, except the fencing number that keeps old runs out",
         "remove /etc/keelson with /etc/keelson/host.json, last: lab then knows nothing of this machine",
       ]
     `);
@@ -178,9 +178,9 @@ describe('what a reset takes from a node', () => {
       [
         "stop kubelet.service",
         "disable kubelet.service",
-        "end all pods",
+        "stop all pods",
         "remove the firewall’s chains and tables of kube-proxy, flannel and its CNI plug-ins",
-        "remove the interfaces cni0 and flannel.1, and what flannel and its CNI plug-ins keep",
+        "remove the interfaces cni0 and flannel.1, and the state files of flannel and its CNI plug-ins",
         "remove /var/lib/kubelet",
         "remove /var/log/pods",
         "remove /var/log/containers",
@@ -189,7 +189,7 @@ describe('what a reset takes from a node', () => {
         "remove /etc/systemd/system/kubelet.service.d/10-kubeadm.conf",
         "remove /etc/modules-load.d/keelson.conf",
         "remove /etc/sysctl.d/99-keelson.conf",
-        "remove /var/lib/keelson, but for the fencing number that keeps old runs out",
+        "remove /var/lib/keelson, except the fencing number that keeps old runs out",
         "remove /etc/keelson with /etc/keelson/host.json, last: lab then knows nothing of this machine",
       ]
     `);

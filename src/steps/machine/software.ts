@@ -79,7 +79,7 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
       return check.is === 'needed' && check.risk === 'disruptive'
         ? {
             ...check,
-            effect: 'nothing is restarted now; the next start of a service, or of a container, takes the new program',
+            effect: 'nothing is restarted now; the next start of a service, or of a container, uses the new binary',
           }
         : check;
     },

@@ -73,7 +73,7 @@ function fileOf({ desired }: View, { entry }: Addon): readonly KubeManifest[] {
 
 function cacheInUse({ desired }: View): Finding {
   const message = `spec.addons no longer lists node-local-dns, but spec.kubelet.clusterDNS sends pods to it at ${LOCAL_DNS}`;
-  const action = `List the add-on again, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Restart the pods, and then remove the add-on.`;
+  const action = `Put the add-on back into spec.addons, set spec.kubelet.clusterDNS to [${serviceAddresses(desired.config).dns}], and run keelson apply. Restart the pods, and then remove the add-on.`;
   return finding('config.addon', 'error', message, { action });
 }
 
@@ -106,7 +106,7 @@ function isCache({ kind, metadata }: KubeObject): boolean {
 function deletionOf(view: View, object: KubeObject): Change {
   const isAsked = isCache(object) && clusterOf(view)?.kubeletConfig?.includes(LOCAL_DNS) === true;
   return {
-    summary: `delete ${titleOf(object)}${isAsked ? ': running pods find no names until you restart them' : ''}`,
+    summary: `delete ${titleOf(object)}${isAsked ? ': DNS lookups fail in running pods until you restart them' : ''}`,
   };
 }
 
@@ -142,6 +142,6 @@ function changesOf(view: View, addon: Addon): readonly Change[] {
   const lacks = software.source === 'bundle' && !software.bundle.manifest.images.some(({ name }) => name === image);
   const source = lacks ? ', which nodes must pull: the bundle lacks it (keelson bundle create --image)' : '';
   const isIdle = entry === 'node-local-dns' && !cacheIntercepts(config) && !podsAskCache(config);
-  const use = isIdle ? `; pods ask it only when spec.kubelet.clusterDNS is [${LOCAL_DNS}]` : '';
+  const use = isIdle ? `; pods use it only when spec.kubelet.clusterDNS is [${LOCAL_DNS}]` : '';
   return [{ summary: `${entry} runs ${image}${source}${use}` }, ...changes];
 }

@@ -78,7 +78,7 @@ export async function removeReplacedJobs(
     if (tried.is === 'refused' && !tried.message.includes('exceeded quota'))
       throw new KeelsonError(
         'kube.refused',
-        `${where}: ${titleOf(object)} is kept, because the API server refuses its successor: ${tried.message}`,
+        `${where}: ${titleOf(object)} is kept, because the API server refuses its replacement: ${tried.message}`,
         { host: call.on, action: `Correct ${where}, and run keelson apply again.` },
       );
     await mustRemove(world, call, [fact.live]);

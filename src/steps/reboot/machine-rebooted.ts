@@ -104,7 +104,9 @@ function changesOf(view: View, on: HostId): Change[] {
     ...(view.desired.nodes.some(({ host }) => host === on)
       ? usersCommandChanges(view, movingNode(view, on) !== undefined)
       : []),
-    ...(isLeader(view, on) && view.desired.members.length > 1 ? [{ summary: 'let another member of etcd lead' }] : []),
+    ...(isLeader(view, on) && view.desired.members.length > 1
+      ? [{ summary: 'transfer etcd’s leadership to another member' }]
+      : []),
     { summary: `reboot it${reason}` },
   ];
 }
@@ -112,8 +114,7 @@ function changesOf(view: View, on: HostId): Change[] {
 function effectOf({ desired }: View, on: HostId): { effect?: string } {
   const { members, controlPlanes } = desired;
   const isOnlyServer = controlPlanes.size === 1 && controlPlanes.has(on);
-  if (isOnlyServer)
-    return { effect: 'It is the only API server: nobody can ask the cluster anything until it is back.' };
+  if (isOnlyServer) return { effect: 'It is the only API server: the API is unavailable until it is back.' };
   const isOnlyMember = members.length === 1 && members[0]?.host === on;
   return isOnlyMember ? { effect: 'It is the only member of etcd: nobody can read or write until it is back.' } : {};
 }

@@ -61,7 +61,7 @@ export const rebootEnded = defineStep<RebootRequest, StoredRequest>({
   attempts: 1,
   settleMs: 0,
   parse,
-  title: () => 'record in the vault that all of them are back',
+  title: () => 'record in the vault that all rebooted machines are back',
   reads: () => ['vault'],
   judge: ({ boots }, view) => {
     // During planning, the request may not be in the vault yet. The step is still needed if a machine has not rebooted yet.

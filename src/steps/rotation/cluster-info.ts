@@ -15,7 +15,7 @@ export const clusterInfo = defineStep({
   attempts: 3,
   settleMs: 5_000,
   parse: noParams,
-  title: () => 'tell machines that join which CAs they trust',
+  title: () => 'publish the CAs that joining machines must trust',
   reads: () => ['kube', 'vault'],
   judge: (_params, view) =>
     needed(isClusterInfoOld(view) ? [{ summary: 'change the CAs in ConfigMap kube-public/cluster-info' }] : []),

@@ -43,7 +43,7 @@ export const formerKeysCleared = defineStep({
         { summary: `remove ConfigMap kube-system/${EXTENSION_TRUST.name}, which API servers write again` },
         { summary: 'give new tokens to Secrets whose tokens no longer work' },
         ...(hasFormerCa(view)
-          ? [{ summary: 'restart the pods of kube-proxy, CoreDNS, the pod network and add-ons, with the present CA' }]
+          ? [{ summary: 'restart the pods of kube-proxy, CoreDNS, the pod network and add-ons, with the current CA' }]
           : []),
       ],
       hasFormerCa(view) ? 'disruptive' : 'safe',

@@ -114,7 +114,7 @@ async function servedOn({ kube, signal }: World, desired: Desired, on: HostId): 
 
 async function tokenKeysOn({ kube, signal }: World, desired: Desired, on: HostId): Promise<string | null> {
   const answer = await kube.tokenKeys({ on, signal });
-  if (answer.is !== 'ok') return `does not tell which tokens it accepts: ${answer.message}`;
+  if (answer.is !== 'ok') return `does not report which tokens it accepts: ${answer.message}`;
   const wanted = publicHalvesIn(desired.clusterKeys.get('service-account') ?? '').map(tokenKeyId);
   if (wanted.some((id) => !answer.ids.includes(id))) return 'refuses tokens of a trusted key';
   const other = tokenKeyId(desired.keyRotation?.others.get('service-account') ?? '');

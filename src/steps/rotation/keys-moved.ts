@@ -21,7 +21,7 @@ type Params = { to: Word; names: readonly ClusterKeyName[]; stolen: boolean };
 type Texts = Readonly<Record<ClusterKeyName, string>>;
 
 const titles: Readonly<Record<Word, (what: string) => string>> = {
-  trust: (what) => `pass 1 of 3: trust new keys beside the present ones: ${what}`,
+  trust: (what) => `pass 1 of 3: trust new keys alongside the current ones: ${what}`,
   issue: (what) => `pass 2 of 3: sign with the new keys: ${what}`,
   drop: (what) => `pass 3 of 3: trust only the new keys: ${what}`,
   'issue-back': (what) => `undo the rotation: sign with the old keys again: ${what}`,
@@ -29,7 +29,7 @@ const titles: Readonly<Record<Word, (what: string) => string>> = {
 };
 
 const issued: Texts = {
-  'kubernetes-ca': 'kubeconfigs of people keep working; give them new ones before the next pass: keelson kubeconfig',
+  'kubernetes-ca': 'users’ kubeconfigs keep working; give users new ones before the next pass: keelson kubeconfig',
   'front-proxy-ca': 'extension API servers that read their CAs only when they start need a restart now',
   'service-account': 'pods get new tokens; tokens that were copied elsewhere keep working until the next pass',
 };
@@ -55,7 +55,7 @@ const effects: Readonly<Record<Word, Texts>> = {
 };
 
 const STOLEN =
-  'no pass waits: from pass 2 on, kubeconfigs of people and pods that have not restarted refuse the API servers; from pass 3 on, programs with an old token are refused';
+  'the passes run without a pause: from pass 2 on, users’ kubeconfigs and pods that have not restarted no longer trust the API servers; from pass 3 on, programs with an old token are refused';
 
 /**
  * Records in the vault that a pass of the rotation of Kubernetes' keys begins. The previous pass must be verified first, unless the new pass undoes it. With

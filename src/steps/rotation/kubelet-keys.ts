@@ -23,7 +23,7 @@ export const kubeletKeys = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
-  title: (_params, on) => `give the kubelet of ${on} the cluster’s present keys`,
+  title: (_params, on) => `give the kubelet of ${on} the cluster’s current keys`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
   judge: (_params, view, on) => {
     const lacks = kubeletLacks(view, on);
@@ -32,7 +32,7 @@ export const kubeletKeys = defineStep({
     const pods = replaces ? ', which replaces the containers of its pods' : ' (containers keep running)';
     const summaries = [
       ...(lacks.caFile ? [`change the CAs in ${paths.kubernetesCa}`] : []),
-      ...(lacks.kubeconfig ? ['make /etc/kubernetes/kubelet.conf again, with the present CAs'] : []),
+      ...(lacks.kubeconfig ? ['make /etc/kubernetes/kubelet.conf again, with the current CAs'] : []),
       ...(lacks.certificate ? ['issue a client certificate for the kubelet'] : []),
       ...(restarts ? [`restart ${KUBELET}${pods}${lacks.tokens ? ': it gets new tokens for its pods' : ''}`] : []),
       ...lacks.left.map((path) => `remove ${path}`),

@@ -58,7 +58,7 @@ export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Pr
   if (answers.some(({ is }) => is !== 'ok' && is !== 'absent'))
     throw new KeelsonError(
       'kube.refused',
-      `the API server does not delete the pods of DaemonSet ${namespace}/${name}`,
+      `the API server refused to delete the pods of DaemonSet ${namespace}/${name}`,
       { host: call.on },
     );
 }
@@ -97,6 +97,6 @@ export async function mustPatch(
 ): Promise<void> {
   const patched = await kube.mergePatch(call, ref, patch);
   if (patched.is === 'ok' || patched.is === 'absent') return;
-  const message = `the API server does not change ${ref.kind} ${ref.namespace}/${ref.name}: ${patched.message}`;
+  const message = `the API server refused to change ${ref.kind} ${ref.namespace}/${ref.name}: ${patched.message}`;
   throw new KeelsonError('kube.refused', message, { host: call.on });
 }

@@ -15,7 +15,7 @@ const OTHERS =
 
 export const passTexts: Readonly<Record<Word, { title: string; changes: readonly string[] }>> = {
   trust: {
-    title: 'pass 1 of 3: let all trust a new CA of etcd beside the present one',
+    title: 'pass 1 of 3: trust a new CA of etcd alongside the current one',
     changes: ['members and API servers restart one by one to trust it', TRUST],
   },
   issue: {
@@ -41,10 +41,10 @@ export const passTexts: Readonly<Record<Word, { title: string; changes: readonly
 
 /** The changes that differ when the old CA cross-signs the new one. */
 const crossSigned: Readonly<Partial<Record<Word, readonly string[]>>> = {
-  trust: ['the present CA cross-signs the new one; nothing restarts before the last pass'],
+  trust: ['the current CA cross-signs the new one; nothing restarts before the last pass'],
   issue: [
     'the new CA signs from now on; nothing restarts',
-    'other clients of etcd go on; before the next pass they need the new ca.crt, a new certificate and a restart: keelson certificates client',
+    'other clients of etcd keep working; before the next pass they need the new ca.crt, a new certificate and a restart: keelson certificates client',
   ],
   'issue-back': ['the old CA signs from now on; nothing restarts'],
   'drop-back': [

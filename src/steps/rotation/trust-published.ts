@@ -29,7 +29,7 @@ export const trustPublished = defineStep({
   settleMs: 90_000,
   parse: noParams,
   stops: () => [],
-  title: () => 'give pods and extension API servers the cluster’s present keys',
+  title: () => 'give pods and extension API servers the cluster’s current keys',
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {
     const lacks = trustLacks(view);
@@ -78,5 +78,5 @@ export async function awaitNamespaces(world: World, { desired }: View, call: Kub
     return isDone ? null : 'ConfigMap kube-root-ca.crt has other CAs in some namespaces';
   });
   if (late !== null)
-    throw new KeelsonError('rotate.not-proved', `the controller manager has not done its part: ${late}`);
+    throw new KeelsonError('rotate.not-proved', `the controller manager has not distributed the keys: ${late}`);
 }

@@ -93,7 +93,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         {
           summary:
             present === to
-              ? `restart API server, controller manager and scheduler ${to} with the present settings`
+              ? `restart API server, controller manager and scheduler ${to} with the current settings`
               : `API server, controller manager and scheduler ${present} -> ${to}`,
         },
         ...(isAwaited(view, on, 'kubelet')
@@ -106,7 +106,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
         ...kubeletConfigChanges(view, on, to),
       ],
       effect: alone
-        ? 'It is the only API server: nobody can ask the cluster anything for about half a minute. Pods keep running.'
+        ? 'It is the only API server: the API is unavailable for about half a minute. Pods keep running.'
         : 'The other API servers keep serving meanwhile.',
     };
   },
@@ -171,7 +171,7 @@ function etcdOfHop(view: View, on: HostId, to: string): string {
     .filter((version) => isSameMinor(version, own))
     .toSorted((a, b) => compareVersions(b, a));
   const stays = to !== kubernetesVersion && etcd.imageTag === undefined && compareVersions(latest, own) > 0;
-  return stays ? `the image that belongs to ${to}, but not below ${latest}` : `the image that belongs to ${to}`;
+  return stays ? `the image that kubeadm ${to} uses, but not below ${latest}` : `the image that kubeadm ${to} uses`;
 }
 
 /** Returns why the other machines cannot take over. Only working components need a substitute: after a restore, for example, no API server runs. */

@@ -30,7 +30,7 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
   const late = await waitUntil(world, { withinMs: ROLLED_MS, everyMs: 500, mayStop: true }, async () => {
     const got = await world.kube.get(call, DNS);
     if (got.is === 'absent') return null;
-    if (got.is !== 'ok') return 'the API server does not tell about CoreDNS';
+    if (got.is !== 'ok') return 'the API server does not report the state of CoreDNS';
     last = got.object;
     return missingIn(last);
   });

@@ -56,5 +56,5 @@ async function read(world: World, call: KubeCall, ref: KubeRef): Promise<KubeObj
 }
 
 function refused(verb: string, { kind, name }: KubeRef, why: string): KeelsonError {
-  return new KeelsonError('kube.refused', `the API server does not ${verb} ${kind} kube-system/${name}: ${why}`);
+  return new KeelsonError('kube.refused', `the API server refused to ${verb} ${kind} kube-system/${name}: ${why}`);
 }

@@ -36,7 +36,7 @@ export const etcdPatched = defineStep<Params, Params>({
     return { version };
   },
   stops: (_params, { desired }) => (desired.config.spec.etcd.topology === 'stacked' ? ['kube-apiserver'] : []),
-  title: ({ version }, on) => `bring etcd on ${on} to ${version}`,
+  title: ({ version }, on) => `upgrade etcd on ${on} to ${version}`,
   reads: (_params, on) => [
     { on, fact: 'files' },
     { on, fact: 'images' },
@@ -110,7 +110,7 @@ async function bringImage(world: World, view: View, on: HostId, image: string): 
   }
   const way =
     view.desired.software.source === 'bundle'
-      ? 'Make the bundle again with keelson bundle create, and name the cluster’s present version in --from'
+      ? 'Make the bundle again with keelson bundle create, and name the cluster’s current version in --from'
       : `Put ${image} into the registry`;
   await pullMemberImage(world, view, on, image, way);
 }

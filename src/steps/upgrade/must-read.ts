@@ -23,7 +23,7 @@ export async function mustRead(
   const { exitCode, stdout, stderr } = await world.host.run(command, world.signal);
   if (exitCode === 0) return;
   const output = `${stdout}\n${stderr}`.trim();
-  const message = `${what} on ${on} does not take its present settings: ${lastWords(output.split('\n'))}`;
+  const message = `${what} on ${on} rejects its current settings: ${lastWords(output.split('\n'))}`;
   throw new KeelsonError('upgrade.refused', message, {
     host: on,
     output,
@@ -39,7 +39,7 @@ export async function kubeletMustRead(world: World, view: View, on: HostId, to: 
   const folder = folderOfKubelet(view, on, to);
   if (folder === null) return;
   // The advice names files on the machine, because cluster.yaml cannot set kubelet flags.
-  const action = `Remove what the kubelet refuses from KUBELET_EXTRA_ARGS on ${on}, which is in /etc/default/kubelet, /etc/sysconfig/kubelet or a drop-in of kubelet.service. If it is a field of ${paths.nodeKubeletConfig}, correct it there, or correct spec.kubelet and apply that with the present version first. Then run the same command again.`;
+  const action = `Remove what the kubelet refuses from KUBELET_EXTRA_ARGS on ${on}, which is in /etc/default/kubelet, /etc/sysconfig/kubelet or a drop-in of kubelet.service. If it is a field of ${paths.nodeKubeletConfig}, correct it there, or correct spec.kubelet and apply that with the current version first. Then run the same command again.`;
   const trial = tryKubelet(folder, goneKubeletFlags(to), nextKubeletConfig(view, on, to));
   await mustRead(world, on, `the kubelet ${to}`, trial, action);
 }

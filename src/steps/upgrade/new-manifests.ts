@@ -73,10 +73,14 @@ export function withPresentEtcd(view: View, on: HostId, manifest: string): strin
 
 function refuses(on: HostId, version: string, exitCode: number, output: string): KeelsonError {
   const why = output === '' ? `exit code ${exitCode}` : errorIn(output);
-  return new KeelsonError('kubeadm.refuses', `kubeadm ${version} on ${on} makes no manifests of cluster.yaml: ${why}`, {
-    host: on,
-    output,
-  });
+  return new KeelsonError(
+    'kubeadm.refuses',
+    `kubeadm ${version} on ${on} cannot generate manifests from cluster.yaml: ${why}`,
+    {
+      host: on,
+      output,
+    },
+  );
 }
 
 /** Returns the line in the file {@link paths.upgradePrepared} that marks the machine as prepared for this version with the current settings. */

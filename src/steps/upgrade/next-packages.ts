@@ -54,7 +54,7 @@ export const packagesUpgraded = defineStep<{ from: string; to: string }, StoredH
     return {
       is: 'needed',
       changes: [
-        { summary: `let ${manager} install what the machine runs by then: nothing restarts` },
+        { summary: `let ${manager} install the version that the machine already runs by then: nothing restarts` },
         {
           summary: `replace the packages’ other files: ${UNITS}/kubelet.service, ${UNITS}/kubelet.service.d/10-kubeadm.conf, and /usr/bin/kubectl if it is installed`,
         },

@@ -19,7 +19,7 @@ export const presentImages = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
-  title: (_params, on) => `bring the cluster’s present kube-proxy to ${on}`,
+  title: (_params, on) => `fetch the cluster’s current kube-proxy image on ${on}`,
   reads: (_params, on) => [{ on, fact: 'images' }, { on, fact: 'files' }, 'kube'],
   judge: (_params, view, on) => {
     const image = clusterOf(view)?.kubeProxy?.image;

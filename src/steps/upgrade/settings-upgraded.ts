@@ -32,7 +32,7 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
   attempts: 2,
   settleMs: 30_000,
   parse: hopParams,
-  title: ({ to }) => `bring the cluster’s settings, CoreDNS and kube-proxy to Kubernetes ${to}`,
+  title: ({ to }) => `update the cluster’s settings, CoreDNS and kube-proxy to Kubernetes ${to}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'kube'],
   judge: (hop, view, on) =>
     isSettled(view, on, hop) && isToldVersion(view, hop)
@@ -82,7 +82,7 @@ export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, Sto
   attempts: 2,
   settleMs: 30_000,
   parse: hopParams,
-  title: ({ to }, on) => `bring the kubelet’s settings on ${on} to Kubernetes ${to}`,
+  title: ({ to }, on) => `update the kubelet’s settings on ${on} to Kubernetes ${to}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'kube'],
   judge: (hop, view, on) =>
     isSettled(view, on, hop)

@@ -63,8 +63,8 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
         ),
         ...(view.desired.software.source === 'preinstalled'
           ? []
-          : [{ summary: `place kubeadm and kubelet ${hop.to} beside the present ones` }]),
-        { summary: `let the new ${tried} read the present settings` },
+          : [{ summary: `place kubeadm and kubelet ${hop.to} next to the current binaries` }]),
+        { summary: `test the current settings with the new ${tried}` },
         ...(view.desired.nodes.some(({ host }) => host === on) ? socketAnnotationChanges(view, on) : []),
       ],
     };

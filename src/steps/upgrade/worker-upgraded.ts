@@ -66,7 +66,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
           ? []
           : [...programChanges(view, on, hop.to), ...kubeletConfigChanges(view, on, hop.to)]),
         ...runtimeChanges(view, on, hop.to),
-        ...(mayReboot ? [{ summary: 'reboot it, if it asks for that' }] : []),
+        ...(mayReboot ? [{ summary: 'reboot it, if its operating system requires a reboot' }] : []),
       ],
     };
   },
@@ -91,7 +91,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     const late = await waitUntil(world, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
       const { cluster } = await readKube(view.desired, world.kube, world.signal);
       const node = cluster?.nodes.get(name);
-      if (node === undefined) return 'no API server tells about it';
+      if (node === undefined) return 'no API server reports its state';
       if (!hasReached(node.kubeletVersion, hop)) return `its kubelet still reports ${node.kubeletVersion}`;
       return node.ready ? null : `it is not Ready: ${node.why}`;
     });

@@ -145,7 +145,7 @@ function successors(view: View, on: HostId): readonly Successor[] {
     const next = Date.parse(tryParseCertificate(text.get(spec.certPath) ?? '')?.notAfter ?? '');
     const last = authority === null ? Number.POSITIVE_INFINITY : Date.parse(authority.notAfter) - DAY_MS;
     if (next - ends >= (life * 1000) / 2 || next >= last) return [];
-    return [{ spec, seconds, why: 'it would not last much longer than the present one' }];
+    return [{ spec, seconds, why: 'it would not last much longer than the current one' }];
   });
 }
 

@@ -45,13 +45,13 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     const { inventory: old, identity } = vault.value;
     if (old === undefined) return needed([{ summary: 'record machines and settings' }]);
     const changes: Change[] = leavingOf(view, forget).map(({ host, replaced }) => ({
-      summary: replaced ? `forget the machine that ${host} was` : `forget ${host}, and its host key`,
+      summary: replaced ? `forget the old machine of ${host}` : `forget ${host}, and its host key`,
     }));
     if (identity.etcd.restoredOn !== undefined) changes.push({ summary: 'record that etcd has all its members again' });
     if (old.configDigest !== configDigest(view.desired.config))
       changes.push({ summary: 'record the changed configuration' });
     else if (view.desired.nodes.length > 0 && !isRecorded(vault.value, view, keep))
-      changes.push({ summary: 'record what its nodes were told' });
+      changes.push({ summary: 'record the settings applied to the nodes' });
     // The inventory keeps the entry of a replaced machine until that machine has been removed from the cluster.
     const isHeld = (id: HostId): boolean =>
       view.desired.leaving.some(({ host, replaced }) => replaced && host === id && !forget.includes(id));

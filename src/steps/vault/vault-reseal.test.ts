@@ -22,7 +22,7 @@ describe('sealing the vault again', () => {
         'safe',
         [
           'let age1new open the vault',
-          'age1old can no longer open the vault; old copies of it stay open',
+          'age1old can no longer open the vault; it can still open old copies',
           'seal the CA’s key and the cluster’s identity again',
         ],
       ],

@@ -27,7 +27,7 @@ export const vaultReseal = defineStep({
       changes: [
         ...add.map((recipient) => ({ summary: `let ${recipient} open the vault` })),
         ...remove.map((recipient) => ({
-          summary: `${recipient} can no longer open the vault; old copies of it stay open`,
+          summary: `${recipient} can no longer open the vault; it can still open old copies`,
         })),
         { summary: 'seal the CA’s key and the cluster’s identity again' },
       ],

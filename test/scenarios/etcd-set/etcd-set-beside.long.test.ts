@@ -177,7 +177,7 @@ describe('volumes that do not grow', () => {
     };
     await sim.start().kube.mergePatch(call, claim, { status });
     const larger = textOf({ storage: storage('32Gi'), more: ', quotaBackendBytes: 8Gi' });
-    expect(await apply(sim, larger)).toMatch(/^failed: volume etcd-data-etcd-1 does not grow: it has 8Gi/);
+    expect(await apply(sim, larger)).toMatch(/^failed: volume etcd-data-etcd-1 was not expanded: it has 8Gi/);
     const pod = await sim
       .start()
       .kube.get(call, { apiVersion: 'v1', kind: 'Pod', name: 'etcd-2', namespace: 'default' });

@@ -62,7 +62,7 @@ describe('the CA of an etcd on Kubernetes', () => {
 
     await pass(
       [expect.stringContaining('pass 2 of 3'), ...issued, proved],
-      'clients lose etcd now unless they trust both CAs',
+      'clients now lose access to etcd unless they trust both CAs',
     );
     const third = sim.client();
     expect([sim.serves(first), sim.serves(second), titles(await planned(sim, OWN))]).toEqual([false, true, []]);
@@ -75,7 +75,7 @@ describe('the CA of an etcd on Kubernetes', () => {
         proved,
         'forget the dropped CA',
       ],
-      'clients lose etcd now unless they have loaded their certificate from Secret etcd-client-tls since pass 2',
+      'clients now lose access to etcd unless they have loaded their certificate from Secret etcd-client-tls since pass 2',
     );
     expect([sim.serves(second), sim.serves(third)]).toEqual([false, true]);
     await expectEnded(sim);

@@ -35,7 +35,7 @@ it('status tells that older manifests have taken members away', async () => {
   sim.kubectlApply(etcdSetObjects(configOf(textOf({}))));
   sim.pass(30);
   expect((await found(sim, textOf({ replicas: 5 })))[0]).toBe(
-    'set.not-ready: members that vote have no pods: somebody has applied older manifests, or scaled the StatefulSet',
+    'set.not-ready: voting members have no pods: somebody has applied older manifests, or scaled the StatefulSet',
   );
 });
 

@@ -177,7 +177,7 @@ describe('older manifests of an etcd on Kubernetes, applied again', () => {
   ])('with %i members, after keelson has made them %i, cost no member', async (before, now) => {
     const sim = await older(before, now);
     const text = textOf({ replicas: now });
-    expect(titles(await planned(sim, text))[0]).toBe('start the members again that have lost their pods');
+    expect(titles(await planned(sim, text))[0]).toBe('restart the members that have lost their pods');
     expect(await apply(sim, text)).toBe('done');
     expect(await readyIn(sim)).toHaveLength(now);
     await isLeftAlone(sim, text);

@@ -33,7 +33,7 @@ describe.each(['3', 'stacked-3+0'])('members of etcd in %s', (text) => {
     become(sim, at(text, 'v1.35.4'));
     const shown = await planOf(sim, at(text, 'v1.35.4'));
     expect('plan' in shown && shown.plan.steps.map(({ title }) => title)).toContain(
-      `bring etcd on ${[...sim.machines.keys()][0]} from 3.5.36 to 3.6.6`,
+      `change etcd on ${[...sim.machines.keys()][0]} from 3.5.36 to 3.6.6`,
     );
     expect(await applyOnce(sim, at(text, 'v1.35.4'))).toBe('done');
     expect(etcdIn(sim)).toBe('3.6.6 with data of 3.6');
@@ -50,9 +50,9 @@ describe.each(['3', 'stacked-3+0'])('members of etcd in %s', (text) => {
   });
 
   it.each([
-    { from: '3.5.31-0', to: '3.6.8-0', why: 'is 3.5.31, and only 3.5.32 and later may become 3.6' },
+    { from: '3.5.31-0', to: '3.6.8-0', why: 'is 3.5.31, and only 3.5.32 and later can be upgraded to 3.6' },
     { from: '3.5.36-0', to: '3.7.0-0', why: 'is 3.5.36, and goes up one minor version at a time, not to 3.7 at once' },
-    { from: '3.6.8-0', to: '3.7.0-0', why: 'is 3.6.8, and only 3.6.11 and later may become 3.7' },
+    { from: '3.6.8-0', to: '3.7.0-0', why: 'is 3.6.8, and only 3.6.11 and later can be upgraded to 3.7' },
     { from: '3.6.11-0', to: '3.7.0-0', why: null },
   ])('$from to $to: $why', async ({ from, to, why }) => {
     const sim = await runningCluster(at(text, 'v1.35.4', from), 1);

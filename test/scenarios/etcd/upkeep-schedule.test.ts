@@ -112,7 +112,7 @@ it('an apply waits for the machine that looks after its member, and lets no othe
     sim.etcd.clientPut(hostId('etcd-0'), 'keelson/upkeep', '');
   };
   expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape, { subject, note })))).toBe('done');
-  expect(notes).toEqual(['waiting for etcd-1, which is looking after its member of etcd']);
+  expect(notes).toEqual(['waiting for etcd-1, which is running maintenance on its etcd member']);
   expect(saw).toMatch(/^\d{8}t/);
   expect(key('keelson/apply')).toBe('');
 });

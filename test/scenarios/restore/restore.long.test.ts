@@ -273,7 +273,7 @@ describe('what a restore has put aside', () => {
 });
 
 it.each(['3', 'stacked-3+1'])(
-  'without any backup, the member whose log ends last gives its data (%s)',
+  'without any backup, the member with the most recent log gives its data (%s)',
   async (text) => {
     const shape = shapeOf(text, 'preinstalled');
     const sim = await runningCluster(shape, 1);

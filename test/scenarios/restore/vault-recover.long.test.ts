@@ -187,7 +187,8 @@ describe('a recovery is refused', () => {
         ),
       {
         code: 'recover.keys-differ',
-        message: '/etc/kubernetes/pki/ca.crt on cp-1 has another public key than /etc/kubernetes/pki/ca.crt on cp-0',
+        message:
+          '/etc/kubernetes/pki/ca.crt on cp-1 has a different public key from /etc/kubernetes/pki/ca.crt on cp-0',
       },
     ],
     [
@@ -274,7 +275,7 @@ it.each(['3', 'external-3+2+1'])(
     const subject = subjectOf({ ...shape, changed: ['the address of etcd-1'] });
     await expect(recover(sim, shape, { subject })).rejects.toMatchObject({
       code: 'change.address',
-      message: 'etcd-1 works with the address 10.77.0.11, and cluster.yaml says 10.77.0.99',
+      message: 'etcd-1 uses the address 10.77.0.11, but cluster.yaml says 10.77.0.99',
     });
   },
 );

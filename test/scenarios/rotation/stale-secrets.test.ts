@@ -28,7 +28,7 @@ it.each([
     shape: 'stacked-1+1',
     fits: /^bootstrap-token-/,
     step: 'join the worker worker-0',
-    said: 'the cluster does not know the bootstrap token of worker-0, or no longer',
+    said: 'the cluster does not know the bootstrap token of worker-0, or has already removed it',
   },
   {
     what: 'the keys that were uploaded',

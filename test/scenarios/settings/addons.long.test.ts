@@ -107,7 +107,7 @@ it('the DNS cache is not deleted while kubelets send pods to it', async () => {
   expect(find(sim, inSystem('DaemonSet', 'node-local-dns'))).toBeDefined();
   const back = having({ kubelet: { clusterDNS: ['10.96.0.10'] } });
   const atOnce = JSON.stringify(await planOf(sim, shape, policy, back));
-  expect(atOnce).toContain('running pods find no names until you restart them');
+  expect(atOnce).toContain('DNS lookups fail in running pods until you restart them');
   expect(await applied(sim, back)).toBe('done');
   expect(find(sim, inSystem('DaemonSet', 'node-local-dns'))).toBeUndefined();
 });
@@ -125,7 +125,7 @@ it('a wrong clusterDNS can be deleted in the way that the refusal names', async 
 it('with IPVS the DNS cache comes before the kubelets’ setting, and the plan names that setting', async () => {
   const subject = having({ addons: ['node-local-dns'], kubeProxy: { mode: 'ipvs' } });
   const planned = await planOf(await runningCluster(shape, 1), shape, policy, subject);
-  expect(JSON.stringify(planned)).toContain('pods ask it only when spec.kubelet.clusterDNS is [169.254.20.10]');
+  expect(JSON.stringify(planned)).toContain('pods use it only when spec.kubelet.clusterDNS is [169.254.20.10]');
 });
 
 it('the plan of a rotation says that add-ons restart', async () => {

@@ -137,7 +137,7 @@ it('says how far back each log reaches, and when the question goes further back'
   expect(await notes({ since: new Date(at(3)), verb: 'delete' })).toEqual([
     'No event matches.',
     oldest,
-    '--since goes further back than the log of cp-1, so events may be missing.',
+    '--since is earlier than the start of the log of cp-1, so events may be missing.',
   ]);
 });
 

@@ -14,7 +14,7 @@ import { type Shape, shapeOf } from '../sim/world.ts';
 const small = shapeOf('stacked-1+1', 'preinstalled');
 const large = shapeOf('stacked-3+1', 'preinstalled');
 const STAY = { access: { admins: ['oncall'] }, timeouts: { nodeReady: '30s' } };
-const KEPT = 'rights that cluster.yaml no longer gives are still in effect for leaver (keelson:admins)';
+const KEPT = 'permissions that cluster.yaml no longer grants are still in effect for leaver (keelson:admins)';
 
 /** Returns a cluster in which somebody is an administrator who is about to leave. */
 async function withLeaver(shape: Shape): Promise<SimCluster> {

@@ -41,7 +41,7 @@ it('an API server goes on with its present settings when it would refuse the new
   const changed: Shape = { ...shape, changed: ['a value that the API server refuses when it starts'] };
   sim.reconfigure(configOf(changed));
   expect(describeApplied(await sim.clock.drive(apply(sim.process(), changed)))).toMatch(
-    /^kube\.component-down: kube-apiserver on cp-0 refuses its new settings, and goes on with the present ones: the service/,
+    /^kube\.component-down: kube-apiserver on cp-0 refuses its new settings, and keeps running with the current ones: the service/,
   );
   expect([manifest(), sim.kube.server(hostId('cp-0')).is]).toEqual([before, 'ready']);
 });

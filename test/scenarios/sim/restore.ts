@@ -126,7 +126,7 @@ export async function saveFirst(
   return saved;
 }
 
-/** Saves the data of the member whose log ends last, with a `keelson restore --from-member` whose plan is not confirmed. */
+/** Saves the data of the member with the most recent log, with a `keelson restore --from-member` whose plan is not confirmed. */
 export async function saveSurvivor(sim: SimCluster, shape: Shape, own: Backups): Promise<BackupReport> {
   const process = sim.process();
   let saved: BackupReport | undefined;

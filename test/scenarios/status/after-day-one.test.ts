@@ -131,7 +131,7 @@ describe('status of a healthy cluster', () => {
         kind.kind === 'Service' ? Promise.reject(new Error()) : kube.list(call, kind, query),
     });
     expect(await told(await runningCluster(shape, 1), failing)).toEqual([
-      'info check.unknown: the API server did not list Services, so keelson cannot tell whether any of them wait',
+      'info check.unknown: the API server did not list Services, so keelson cannot tell whether any of them are stuck',
     ]);
   });
 

@@ -49,7 +49,7 @@ it('production counts the editors of the whole cluster as administrators', async
   expect(await applied(sim, small, subject)).toBe('done');
   expect(await demand(sim, subject, 'people.administrators')).toMatchObject({
     is: 'missing',
-    found: 'administrators in effect, who can take all permissions: User ci (keelson:editors)',
+    found: 'effectively administrators, because they can gain all permissions: User ci (keelson:editors)',
     next: expect.stringContaining('access.admins'),
   });
   expect((await demand(sim, subject, 'people.pod-security'))?.found).toMatch(/ in kube-system \(ci\)$/);
@@ -79,7 +79,9 @@ it('production judges roles by their rules, and knows the bindings of listed fil
   byHand(sim, binding('flux', 'cluster-admin', 'default/flux', 'intruder'));
   expect(await verdict()).toMatchObject({
     is: 'missing',
-    found: expect.stringMatching(/^others may do everything, too: User intruder \(flux\), User guest \(support\); /),
+    found: expect.stringMatching(
+      /^others have full permissions, too: User intruder \(flux\), User guest \(support\); /,
+    ),
   });
 });
 

@@ -208,7 +208,7 @@ it('workloads that nobody could read', () => {
 
 it('API servers that do not give their metrics', () => {
   expect(found({ facts: { ...facts, deprecated: 'unread' } })).toEqual([
-    expect.stringMatching(/^warning check\.unknown -: nobody can say whether clients use APIs/),
+    expect.stringMatching(/^warning check\.unknown -: keelson cannot tell whether clients use APIs/),
   ]);
 });
 

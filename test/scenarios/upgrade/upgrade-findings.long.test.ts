@@ -126,10 +126,10 @@ describe('before another minor version, the plan says', () => {
       pod('cache', { emptyDir: true }),
     );
     expect(await foundIn(sim, at(TO))).toEqual([
-      'error drain.alone worker-0: nothing would create these pods on worker-0 again: default/by-hand',
+      'error drain.alone worker-0: no controller would recreate these pods of worker-0: default/by-hand',
       'error drain.budget worker-0: default/twice on worker-0 can never be evicted, because it has several PodDisruptionBudgets: one and two',
-      'error drain.budget worker-0: PodDisruptionBudget default/single allows no eviction, because it wants 1 healthy, and there are 1: single on worker-0',
-      'warning drain.local-data -: 1 pod loses what is in emptyDir volumes: default/cache on worker-0',
+      'error drain.budget worker-0: PodDisruptionBudget default/single allows no eviction, because it requires 1 of its 1: pods to be healthy single on worker-0',
+      'warning drain.local-data -: 1 pod loses the data in emptyDir volumes: default/cache on worker-0',
     ]);
     // A patch version moves no pod.
     expect(await foundIn(sim, at('v1.35.5'))).toEqual([]);
@@ -201,7 +201,7 @@ describe('before another minor version, the plan says', () => {
     const changed: Shape['changed'] = ['a feature gate with which v1.35 does not start'];
     const sim = await runningCluster(at('v1.34.2', changed), 1);
     expect(await foundIn(sim, at(FROM, changed))).toEqual([
-      'warning upgrade.setting -: spec.controlPlane.apiServer.extraArgs has AllAlpha=true, with which a program of v1.35.4 may not start: since v1.35 it ends if a feature gate is on, but one that it depends on is off',
+      'warning upgrade.setting -: spec.controlPlane.apiServer.extraArgs has AllAlpha=true, with which a component of v1.35.4 may fail to start: since v1.35 a component exits if an enabled feature gate depends on a disabled one',
     ]);
   });
 
@@ -214,8 +214,8 @@ describe('before another minor version, the plan says', () => {
       return { ...object, status: { ...status, conditions } };
     };
     expect(await foundIn(sim, at(TO), short)).toEqual([
-      'error upgrade.unhealthy cp-0: node cp-0 evicts pods, and gets no new ones: disk pressure',
-      'warning upgrade.unhealthy worker-0: node worker-0 evicts pods, and gets no new ones: disk pressure',
+      'error upgrade.unhealthy cp-0: node cp-0 is evicting pods, and accepts no new ones: disk pressure',
+      'warning upgrade.unhealthy worker-0: node worker-0 is evicting pods, and accepts no new ones: disk pressure',
     ]);
   });
 

@@ -132,7 +132,9 @@ it('with preinstalled software', async () => {
     for (const machine of sim.machines.values()) installPackage(machine, program, TO.slice(1), Date.now());
   };
   install('kubeadm');
-  expect(await applyOnce(sim, changed)).toMatch(/^upgrade\.programs-awaited: the kubelet v1\.36\.3 comes next on cp-/);
+  expect(await applyOnce(sim, changed)).toMatch(
+    /^upgrade\.programs-awaited: the kubelet v1\.36\.3 must be installed next on cp-/,
+  );
   install('kubelet');
   expect(await applyOnce(sim, changed)).toBe('done');
   expect(wrongIn(sim)).toEqual([]);
@@ -171,7 +173,7 @@ describe('what refuses names the way on', () => {
     expect(await refusalsOf(sim, to(`stacked-3+1-${dead}`))).toEqual([
       expect.objectContaining({
         code: 'safety.quorum',
-        message: 'etcd has only 2 members left, and cannot spare one while its control plane gets v1.36.3',
+        message: 'etcd has only 2 members left, and would lose its quorum while a control plane changes to v1.36.3',
         action: expect.stringContaining('Write a new machine with the role control-plane into cluster.yaml'),
       }),
     ]);

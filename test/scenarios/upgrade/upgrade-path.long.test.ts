@@ -85,6 +85,6 @@ it('refuses to leave kubelets more than three minor versions behind', async () =
   const { vault } = sim.process().ports;
   await sim.clock.drive(vault.saveInventory({ ...inventory, kubernetesVersion: 'v1.32.9' }));
   expect(await applyOnce(sim, to('stacked-1+1'))).toBe(
-    'change.kubernetes-version: from v1.32.9 to v1.36.3 are 4 minor versions, and kubelets may be at most 3 behind their API servers',
+    'change.kubernetes-version: v1.32.9 and v1.36.3 are 4 minor versions apart, and kubelets may be at most 3 behind their API servers',
   );
 });

@@ -26,16 +26,16 @@ it('apply says which preinstalled programs come next, and goes on when they are 
   const sim = await runningCluster(at(FROM), 1);
   const to = at(TO);
   expect(await applyOnce(sim, to)).toBe(
-    'upgrade.programs-awaited: Kubernetes v1.36.3 begins with its kubeadm, which is not installed on cp-0, cp-1, cp-2, worker-0, worker-1',
+    'upgrade.programs-awaited: Kubernetes v1.36.3 first needs the kubeadm of that version, which is not installed on cp-0, cp-1, cp-2, worker-0, worker-1',
   );
   install(sim, 'kubeadm', TO, ALL);
   expect(await applyOnce(sim, to)).toBe(
-    'upgrade.programs-awaited: the kubelet v1.36.3 comes next on cp-0, then on cp-1, cp-2, worker-0, worker-1',
+    'upgrade.programs-awaited: the kubelet v1.36.3 must be installed next on cp-0, then on cp-1, cp-2, worker-0, worker-1',
   );
   expect(['cp-0', 'cp-1', 'cp-2'].map((id) => sim.kube.versionOn(hostId(id)))).toEqual([TO, TO, TO]);
   install(sim, 'kubelet', TO, ['cp-0']);
   expect(await applyOnce(sim, to)).toBe(
-    'upgrade.programs-awaited: the kubelet v1.36.3 comes next on cp-1, then on cp-2, worker-0, worker-1',
+    'upgrade.programs-awaited: the kubelet v1.36.3 must be installed next on cp-1, then on cp-2, worker-0, worker-1',
   );
   install(sim, 'kubelet', TO, ALL.slice(1));
   expect(await applyOnce(sim, to)).toBe('done');
@@ -54,7 +54,7 @@ it('the way back begins with the older kubeadm, and the older kubelets come befo
     /^upgrade\.programs-awaited: Kubernetes v1\.35\.4 begins with its kubeadm/,
   );
   install(sim, 'kubeadm', FROM, ALL);
-  expect(await applyOnce(sim, back)).toMatch(/: the kubelet v1\.35\.4 comes next on cp-0$/);
+  expect(await applyOnce(sim, back)).toMatch(/: the kubelet v1\.35\.4 must be installed next on cp-0$/);
   install(sim, 'kubelet', FROM, ['cp-0']);
   expect(await applyOnce(sim, back)).toBe('done');
   expect([...sim.check(), ...otherVersions(sim), ...settingsNotApplied(sim), ...checkMade(sim)]).toEqual([]);
@@ -69,7 +69,7 @@ it.each(['external-3+2+1', '3'])('machines of etcd alone need the programs, too:
   );
   const all = [...sim.machines.keys()];
   install(sim, 'kubeadm', TO, all);
-  expect(await applyOnce(sim, to)).toMatch(/: the kubelet v1\.36\.3 comes next on .*etcd-1, etcd-2$/);
+  expect(await applyOnce(sim, to)).toMatch(/: the kubelet v1\.36\.3 must be installed next on .*etcd-1, etcd-2$/);
   install(sim, 'kubelet', TO, all);
   expect(await applyOnce(sim, to)).toBe('done');
   expect([...sim.check(), ...otherVersions(sim), ...checkMade(sim)]).toEqual([]);

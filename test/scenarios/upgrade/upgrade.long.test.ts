@@ -113,7 +113,7 @@ it('a control plane that leaves does not stay behind with the old version', asyn
   const replaced = 'stacked-4+1-cp-0';
   become(sim, at(replaced, TO));
   expect(await stepsOf(sim, at(replaced, TO))).toEqual([
-    'change.kubernetes-version: control planes that leave keep v1.35.4, and kubelets must not be newer than their API servers: cp-0',
+    'change.kubernetes-version: control planes that are being removed stay at v1.35.4, and kubelets must not be newer than their API servers: cp-0',
   ]);
   for (const version of [FROM, TO]) expect(await applyOnce(sim, at(replaced, version))).toBe('done');
   expect(wrongIn(sim)).toEqual([]);
@@ -127,7 +127,7 @@ it('an operator with an old vault and an old cluster.yaml does not take the vers
   sim.vault = old;
   become(sim, from);
   expect(await stepsOf(sim, from)).toEqual([
-    'change.kubernetes-version: all control planes have v1.36.3, and their data may no longer fit v1.35.4',
+    'change.kubernetes-version: all control planes have v1.36.3, and their data may no longer be compatible with v1.35.4',
   ]);
   expect(await applyOnce(sim, to)).toBe('done');
   expect(wrongIn(sim)).toEqual([]);

@@ -151,7 +151,9 @@ describe('while a worker is behind', () => {
     for (const on of ['cp-0', 'worker-0']) install('kubeadm', on);
     install('kubelet', 'cp-0');
     const to: Shape = { ...shape(TO), changed: ['an argument of the scheduler', 'what nodes are given'] };
-    expect(await applyOnce(sim, to)).toBe('upgrade.programs-awaited: the kubelet v1.36.3 comes next on worker-0');
+    expect(await applyOnce(sim, to)).toBe(
+      'upgrade.programs-awaited: the kubelet v1.36.3 must be installed next on worker-0',
+    );
     expect(settingsNotApplied(sim)).toEqual([]);
     install('kubelet', 'worker-0');
     expect([await applyOnce(sim, to), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);

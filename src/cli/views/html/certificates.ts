@@ -36,7 +36,7 @@ export function certificateRows({ certificates, renewedUntil }: StatusReport): D
     };
   });
   if (renewedUntil === undefined) return rows;
-  const detail = `The machines renew their certificates by themselves${renewedUntil === null ? '; until when is not known' : ''}`;
+  const detail = `The machines renew their certificates by themselves${renewedUntil === null ? '; keelson does not know until when' : ''}`;
   return [...rows, { title: 'Automatic renewal', detail, at: renewedUntil, is: 'end' }];
 }
 

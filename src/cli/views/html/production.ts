@@ -13,7 +13,7 @@ import type { Toned } from './tone.ts';
 const RESULTS = {
   met: { text: 'met', tone: 'good' },
   missing: { text: 'not met', tone: 'bad' },
-  yours: { text: 'for the operator to judge', tone: 'plain' },
+  yours: { text: 'for the administrator to judge', tone: 'plain' },
   unknown: { text: 'could not be judged', tone: 'warn' },
 } as const satisfies Record<Demand['is'], Toned>;
 

@@ -66,5 +66,5 @@ export function sizeOf({ size, wanted, growing }: SetVolumeReport): string {
 /** Returns a note about members that still use the previous certificate. Their nodes mount the new one within two minutes. */
 function olderIn(members: readonly SetMemberReport[], name: string): string {
   const older = members.filter(({ shows }) => shows.some((shown) => shown.name === name && !shown.current));
-  return older.length === 0 ? '' : `; ${older.map(({ pod }) => pod).join(' and ')} will show it within two minutes`;
+  return older.length === 0 ? '' : `; ${older.map(({ pod }) => pod).join(' and ')} will serve it within two minutes`;
 }

@@ -26,7 +26,7 @@ export function kubernetesLines(
   const joined = nodes.filter(({ host }) => host === null || !joining.includes(host));
   return [
     head,
-    ...(asked ? [] : [style.yellow('  No API server is ready to tell: of the nodes this is what cluster.yaml says.')]),
+    ...(asked ? [] : [style.yellow('  No API server is ready, so the nodes are shown as cluster.yaml lists them.')]),
     ...(verbose || !servers.every(({ ready }) => ready === true)
       ? serverTable(servers, style, room)
       : wrap(`${count(servers.length, 'API server')} ready: ${versionsOf(servers)}`, room)

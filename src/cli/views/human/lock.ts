@@ -47,7 +47,7 @@ function headLines({ holder, hosts, dead }: LockReport, now: Date, style: Style)
     return [
       head,
       style.red(`  left by run ${first.run}, whose process ${first.pid} was on this computer, and has ended`),
-      '  next: keelson apply takes over what it left at once',
+      '  next: keelson apply takes over this run’s locks at once',
     ];
   return [
     head,
@@ -100,7 +100,9 @@ export function unlockLines(given: StealReport, style: Style): string[] {
     ...report.hosts.map((h) => {
       if (h.is === 'raised') return `  ${h.host}: fencing number raised to ${h.fence}; its commands were ended`;
       if (h.is === 'held-by-another') return `  ${h.host}: left alone, held by run ${h.holder.run}`;
-      return style.yellow(`  ${h.host}: not reached (${harmless(h.because)}); the next run raises its number first`);
+      return style.yellow(
+        `  ${h.host}: not reached (${harmless(h.because)}); the next run first raises the fencing number there`,
+      );
     }),
   ];
 }

@@ -152,9 +152,9 @@ function leavingLines({ leaving = [] }: Plan, style: Style, columns: number): st
 }
 
 export function leavingText({ role, answers, replaced }: LeavingMachine): string {
-  if (answers) return `${MOVES[role]}, and what was made on it is removed`;
+  if (answers) return `${MOVES[role]}, and keelson removes what it set up on the machine`;
   const dead = replaced ? 'another machine has its name' : 'it does not answer';
-  return `${dead}: the cluster forgets it, and nothing is done on it; it must never come back as it is`;
+  return `${dead}: it is removed from the cluster, but not cleaned up; it must never come back in its current state`;
 }
 
 /** The effect of a machine's removal, by the machine's role. */

@@ -56,7 +56,7 @@ export function recoveredLines(
     ...(unlisted.length === 0
       ? []
       : [
-          `cluster.yaml does not list ${list(unlisted)}: keelson leaves such nodes alone. To let one leave, list it, run keelson apply, and take it out again.`,
+          `cluster.yaml does not list ${list(unlisted)}: keelson leaves such nodes alone. To remove one, add it to cluster.yaml and run keelson apply, then take it out of the file and apply again.`,
         ]),
     ...nextLines(next),
     `next: ${command}`,

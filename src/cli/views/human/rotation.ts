@@ -19,7 +19,7 @@ const NEXT_FOR_PODS: Readonly<Record<RotationPass, string>> = {
 };
 
 const PASSES: Readonly<Record<RotationPass, string>> = {
-  trust: 'pass 1 of 3: all trust the old key and the new one',
+  trust: 'pass 1 of 3: all components trust the old key and the new one',
   issue: 'pass 2 of 3: the new key signs',
   drop: 'pass 3 of 3: only the new key is trusted',
 };
@@ -96,7 +96,7 @@ function encryptionLines({ key, resources, missing, rotation }: NonNullable<Rota
 }
 
 function caLine(what: string, { subject, notAfter }: RotationReport['etcdCa']): string {
-  return `${what} is ${subject}, and ends on ${notAfter.slice(0, 10)}.`;
+  return `${what} is ${subject}, and expires on ${notAfter.slice(0, 10)}.`;
 }
 
 function progress({

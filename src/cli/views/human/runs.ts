@@ -47,7 +47,7 @@ export function runLines(given: RunReport, { style, columns, verbose }: RunViewO
       `  by ${user}@${operator}, started ${startedAt === null ? '-' : moment(startedAt)}, took ${took(report)}${fence === 0 ? '' : `, fencing number ${fence}`}`,
       columns,
     ),
-    style.dim(planDigest === '' ? '  it ended, or stands, before its first step' : `  plan ${planDigest}`),
+    style.dim(planDigest === '' ? '  it has not reached its first step' : `  plan ${planDigest}`),
     ...processLines(report).flatMap((line) => wrapped(line, columns)),
     '',
     ...table<StepReport>(
@@ -128,7 +128,7 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
 function writesLines({ writes }: RunReport, style: Style): string[] {
   const waited = ({ longestMs, unanswered }: Writes | Lookups): string => {
     const text = `one waited ${duration(longestMs)} at most`;
-    return unanswered === true ? `${text}, and ${style.red('nobody answered the last one')}` : `and ${text}`;
+    return unanswered === true ? `${text}, and ${style.red('the last one got no answer')}` : `and ${text}`;
   };
   const of = (what: string, one: Writes | undefined): string[] => {
     if (one === undefined) return [];
@@ -154,9 +154,9 @@ export function processLines({ process, outcome }: RunReport): string[] {
   if (state === 'running') return [`  its process ${pid}, on this computer, is at work`];
   if (state === 'dead')
     return [
-      `  its process ${pid}, on this computer, has ended without a word: the same command again takes over and goes on`,
+      `  its process ${pid}, on this computer, has died without recording a result: run the same command again to resume`,
     ];
-  return [`  whether its process ${pid}, on another computer, still runs cannot be told from here`];
+  return [`  its process ${pid} was started on another computer, so keelson cannot tell whether it still runs`];
 }
 
 type End = Pick<RunReport, 'outcome' | 'process' | 'damaged'>;

@@ -52,7 +52,8 @@ function isWell({ certificates }: HostCertificates): boolean {
 
 function renewal({ renewedUntil }: StatusReport): readonly string[] {
   if (renewedUntil === undefined) return [];
-  const until = renewedUntil === null ? ', until when is not known' : ` until ${renewedUntil.slice(0, 10)}`;
+  const until =
+    renewedUntil === null ? ', but keelson does not know until when' : ` until ${renewedUntil.slice(0, 10)}`;
   return [`the machines renew them by themselves${until}`];
 }
 

@@ -126,7 +126,7 @@ describe('plan', () => {
       ...(plan.steps[0] as PlannedStep),
       id: `clear-${n}` as StepId,
       on: `etcd-${n}` as HostId,
-      title: `remove what keelson made on etcd-${n}`,
+      title: `remove what keelson set up on etcd-${n}`,
       risk: 'destructive' as const,
       // The third machine has a change of its own, so that it is shown in full.
       changes: [{ summary: 'remove /var/lib/etcd' }, ...(n === 2 ? [{ summary: 'remove /opt/more' }] : [])],

@@ -53,7 +53,7 @@ export const encryptionChanges: PlanRefusal = (view) => {
   const lacking = servers.find(({ files }) => namedFiles(files).length > 0 && !hasEncryptionFile(view, files));
   if (change === null || lacking === undefined || !desired.controlPlanes.has(lacking.host)) return [];
   const action = `Write spec.kubernetesVersion: ${change.from}, run keelson apply, and upgrade afterwards.`;
-  const message = `${lacking.host} does not have the present encryption keys yet`;
+  const message = `${lacking.host} does not have the current encryption keys yet`;
   return [finding('change.kubernetes-version', 'error', message, { action })];
 };
 
@@ -61,8 +61,9 @@ export const encryptionChanges: PlanRefusal = (view) => {
 export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { config, encryption, rotation, keyRotation } = view.desired;
   if (undo === true) {
-    const action = 'Run keelson rotate encryption-key to its end. The vault keeps the old key for older backups.';
-    return [finding('rotate.direction', 'error', 'a rotation of the encryption key is not undone', { action })];
+    const action =
+      'Run keelson rotate encryption-key until it finishes. The vault keeps the old key for older backups.';
+    return [finding('rotate.direction', 'error', 'a rotation of the encryption key cannot be undone', { action })];
   }
   if (config.spec.encryption === undefined) {
     const action = hasOwnKeys(view.desired)

@@ -29,7 +29,7 @@ const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
   const action =
     works && (nodes.length === 0 || clusterOf(view) !== null)
       ? 'Run keelson apply, which moves the data to the machines in cluster.yaml. After that you can restore a backup there.'
-      : `Add ${names} to cluster.yaml again, then run the same command again. Afterwards keelson apply can remove them. If these machines never come back, switch them off instead, and name each with --destroyed.`;
+      : `Put ${names} back into cluster.yaml, then run the same command again. Afterwards keelson apply can remove them. If these machines never come back, switch them off instead, and name each with --destroyed.`;
   return held.map(({ host }) => {
     const message = holdsData(view, host)
       ? `${host}, which cluster.yaml does not list, has the data of ${cluster.name}: keelson would create a second cluster`

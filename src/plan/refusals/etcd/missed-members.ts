@@ -9,6 +9,6 @@ export const missedMembers: PlanRefusal = (view) => {
   if (missed.length === 0) return [];
   const names = missed.join(', ');
   const message = `without ${names}, which cluster.yaml no longer lists, the members have no quorum with the data from before the restore`;
-  const action = `Add ${names} to cluster.yaml again, then run the same command again. When etcd works, keelson apply can remove machines.`;
+  const action = `Put ${names} back into cluster.yaml, then run the same command again. When etcd works, keelson apply can remove machines.`;
   return [{ ...refusal('safety.quorum', message, OPERATOR), action }];
 };

@@ -21,7 +21,7 @@ export const abandonedBalancer: PlanRefusal = (view) => {
   if (begun.length === 0 || begun.some(({ name }) => desired.machines.some(({ id }) => id === name))) return [];
   const names = list(begun.map(({ name }) => name));
   const message = `${names}, which cluster.yaml no longer lists, may hold the virtual IP, and cannot leave before an apply has finished`;
-  const action = `Add ${names} to cluster.yaml again, and run keelson apply. Afterwards you can change the load balancer. If a machine is permanently lost, list a new one under its name.`;
+  const action = `Put ${names} back into cluster.yaml, and run keelson apply. Afterwards you can change the load balancer. If a machine is permanently lost, list a new one under its name.`;
   return [{ ...refusal('load-balancer.unknown-peer', message), action }];
 };
 
@@ -31,6 +31,6 @@ function isBalancer({ desired: { loadBalancer } }: View, on: HostId): boolean {
 
 function stillBalances(host: HostId): Finding {
   const message = `${host} runs the old load balancer, which cannot move before an apply has finished`;
-  const action = 'Take back the change of spec.controlPlane.loadBalancer, and run keelson apply.';
+  const action = 'Revert the change to spec.controlPlane.loadBalancer, and run keelson apply.';
   return { ...refusal('load-balancer.unknown-peer', message, host), action };
 }

@@ -49,7 +49,7 @@ function ofAnotherCluster(view: View, host: HostId): Finding[] {
       facts.files.is === 'known' ? (facts.files.value.text.get(paths.kubernetesCa) ?? '') : '',
     );
     if (isDropped(historyOf(view), ca) && trustsAnother(view, host)) {
-      const action = `Its keys are of no use any more. Run kubeadm reset on ${host}, and then keelson apply, which joins it again.`;
+      const action = `Its keys are no longer valid. Run kubeadm reset on ${host}, and then keelson apply, which joins it again.`;
       return [
         {
           ...refusal('safety.foreign-control-plane', `${host} has missed a rotation of the Kubernetes CA`, host),

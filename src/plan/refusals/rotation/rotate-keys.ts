@@ -35,7 +35,7 @@ export const upgradeInRotation: PlanRefusal = (view) => {
   const { keyRotation } = view.desired;
   const change = versionChangeOf(view);
   if (keyRotation === undefined || change === null) return [];
-  const action = `Write spec.kubernetesVersion: ${change.from}, run ${commandOf(keyRotation)} to its end, and upgrade afterwards.`;
+  const action = `Write spec.kubernetesVersion: ${change.from}, run ${commandOf(keyRotation)} until it finishes, and upgrade afterwards.`;
   return [{ ...refusal('change.kubernetes-version', 'keys of Kubernetes are being replaced'), action }];
 };
 
@@ -46,7 +46,7 @@ function unprovable({ desired }: View, keys: readonly string[]): Finding[] {
   const args = desired.config.spec.controlPlane?.apiServer.extraArgs ?? [];
   const issuer = args.find(({ name }) => name === 'service-account-issuer')?.value;
   if (!keys.includes('service-account') || issuer === undefined || issuer.startsWith('https://')) return [];
-  const message = `keelson could not prove a new key for service accounts: their issuer ${issuer} is no https URL`;
+  const message = `keelson would be unable to verify a new service account key: the issuer ${issuer} is not an https URL`;
   return [
     notNow(message, 'Put a service-account-issuer with an https URL before it in extraArgs, and run keelson apply.'),
   ];
@@ -54,7 +54,7 @@ function unprovable({ desired }: View, keys: readonly string[]): Finding[] {
 
 function wrongDirection({ desired, facts }: View, keyRotation: KeyRotation, undo: boolean): Finding[] {
   const { pass, back, others } = keyRotation;
-  const action = `Run ${commandOf(keyRotation)} to its end. Then a new rotation can begin.`;
+  const action = `Run ${commandOf(keyRotation)} until it finishes. Then a new rotation can begin.`;
   const wrong = (message: string): Finding[] => [{ ...refusal('rotate.direction', message), action }];
   if (back === true) return undo ? [] : wrong('the rotation is being undone');
   if (!undo) return [];

@@ -30,7 +30,7 @@ export function another(keyRotation: KeyRotation): Finding {
   const what = list([...keyRotation.others.keys()].map((name) => keyTitles[name]));
   return notNow(
     `a rotation of ${what} is in progress, and one rotation runs at a time`,
-    `Run ${commandOf(keyRotation)} to its end.`,
+    `Run ${commandOf(keyRotation)} until it finishes.`,
   );
 }
 

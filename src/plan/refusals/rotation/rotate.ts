@@ -43,7 +43,7 @@ export function wrongDirection(
       return [refusal('rotate.direction', 'the old CA of etcd has expired: nobody would accept its certificates')];
   }
   if (!undo && rotation?.back === true) {
-    const action = 'Run keelson rotate etcd-ca --undo to its end. Then a new rotation can begin.';
+    const action = 'Run keelson rotate etcd-ca --undo until it finishes. Then a new rotation can begin.';
     return [{ ...refusal('rotate.direction', 'the rotation of etcd’s CA is being undone'), action }];
   }
   return [];

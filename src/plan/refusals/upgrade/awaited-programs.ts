@@ -46,14 +46,14 @@ function nextToInstall(
 ): readonly Finding[] {
   const { to } = change;
   if (kubeadms.length > 0) {
-    const message = `Kubernetes ${to} begins with its kubeadm, which is not installed on ${kubeadms.join(', ')}`;
-    const leave = isRollback(change) ? '' : ' Leave the kubelets as they are: keelson says when they follow.';
+    const message = `Kubernetes ${to} first needs the kubeadm of that version, which is not installed on ${kubeadms.join(', ')}`;
+    const leave = isRollback(change) ? '' : ' Leave the kubelets as they are: keelson tells you when to upgrade them.';
     const action = `Install kubeadm ${to} on ${these(kubeadms)}, in any order: no service uses it.${leave} Then run the same command again.`;
     return [{ ...refusal('upgrade.programs-awaited', message), action }];
   }
   const [next, ...others] = kubelets;
   if (next === undefined) return [];
-  const message = `the kubelet ${to} comes next on ${next}${others.length === 0 ? '' : `, then on ${others.join(', ')}`}`;
+  const message = `the kubelet ${to} must be installed next on ${next}${others.length === 0 ? '' : `, then on ${others.join(', ')}`}`;
   const isNode = view.desired.nodes.some(({ host }) => host === next);
   const restarts = isNode ? 'drains the node, and restarts it' : 'restarts it together with etcd';
   const action = `Install kubelet ${to} on ${next}, without restarting it, and run the same command again: keelson ${restarts}. Several machines may get it at once.`;

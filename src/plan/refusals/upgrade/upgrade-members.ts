@@ -28,7 +28,7 @@ export const upgradeMembers: PlanRefusal = (view, intent) => {
   const { etcd } = view.desired.config.spec;
   const isDone = standingControlPlanes(view).every(({ host }) => isControlPlaneAt(view, host, change));
   if (joining.length > 0 || isDone || etcd.topology !== 'stacked' || votersLeft(view) !== 2) return [];
-  const message = `etcd has only 2 members left, and cannot spare one while its control plane gets ${change.to}`;
+  const message = `etcd has only 2 members left, and would lose its quorum while a control plane changes to ${change.to}`;
   const action =
     'Write a new machine with the role control-plane into cluster.yaml, and run the same command again: it joins first, and then the upgrade goes on.';
   return [{ ...refusal('safety.quorum', message, OPERATOR), action }];
@@ -58,6 +58,6 @@ function joinsWithNext(view: View, names: string, minor: number): Finding {
   const folder = bundleOnTheWay(view, version)?.directory;
   const bundle = folder === undefined ? '' : `, and ${folder} into spec.software.bundle`;
   const message = `${names} would take the place of a lost control plane, and can join only with v1.${minor}, the next minor version`;
-  const action = `Write ${version} into spec.kubernetesVersion${bundle}. Apply that, and go on from there with the present values.`;
+  const action = `Write ${version} into spec.kubernetesVersion${bundle}. Apply that, and then continue with the current values.`;
   return { ...refusal('change.kubernetes-version', message, OPERATOR), action };
 }

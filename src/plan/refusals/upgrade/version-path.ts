@@ -67,7 +67,7 @@ export function versionPath(view: View): readonly Finding[] {
   const way = minorsOnTheWay(view, change);
   if (minors > MOST_BEHIND) {
     const action = `Write a version of v1.${minorOf(from) + MOST_BEHIND} or older into spec.kubernetesVersion, apply it, and go on from there.`;
-    const message = `from ${from} to ${to} are ${minors} minor versions, and kubelets may be at most ${MOST_BEHIND} behind their API servers`;
+    const message = `${from} and ${to} are ${minors} minor versions apart, and kubelets may be at most ${MOST_BEHIND} behind their API servers`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }
   const lacking = way.filter((minor) => versionOnTheWay(view, minor) === undefined).map((minor) => `v1.${minor}`);
@@ -89,20 +89,20 @@ export function versionPath(view: View): readonly Finding[] {
   const behind = kubeletsBehind(view, to);
   if (behind.length > 0) {
     const action = `Write spec.kubernetesVersion: ${recorded}, and apply it while these machines are on, or take them out of cluster.yaml.`;
-    const message = `kubeadm brings no cluster to ${to} while kubelets are more than ${MOST_BEHIND} minor versions behind: ${behind.join(', ')}`;
+    const message = `kubeadm does not upgrade a cluster to ${to} while kubelets are more than ${MOST_BEHIND} minor versions behind: ${behind.join(', ')}`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }
   const leaving = minors === 0 ? [] : leavingServers(view);
   if (leaving.length > 0) {
     const names = leaving.join(', ');
     const action = `Put ${names} back into cluster.yaml until all machines have ${to}, or let it leave first, with spec.kubernetesVersion: ${from}.`;
-    const message = `control planes that leave keep ${from}, and kubelets must not be newer than their API servers: ${names}`;
+    const message = `control planes that are being removed stay at ${from}, and kubelets must not be newer than their API servers: ${names}`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }
   if (minors < 0 && !isWayOpen(view, to)) {
     const saved = `${savedBeforeUpgrade(view.desired.cluster.name, from)}TIME.backup`;
     const action = `Put ${from} back into cluster.yaml. The only way to ${to} loses all data since the upgrade: keelson restore of the oldest file ${saved} beside cluster.yaml, as docs/guides/upgrading.md describes under "Rollback".`;
-    const message = `all control planes have ${from}, and their data may no longer fit ${to}`;
+    const message = `all control planes have ${from}, and their data may no longer be compatible with ${to}`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }
   return [...notOffered(view, to), ...awaitedPrograms(view, change)];
@@ -113,7 +113,7 @@ function notOffered(view: View, to: string): readonly Finding[] {
   const { software } = view.desired;
   if (software.source !== 'packages' || software.offered?.includes(to) !== false) return [];
   const { url } = software.repository;
-  const message = `the package repository ${url} has no Kubernetes ${to}, but ${someOf(software.offered)}`;
+  const message = `the package repository ${url} has no Kubernetes ${to}; it offers ${someOf(software.offered)}`;
   const action = `Write a repository that has ${to} into spec.software.repository.url (each public one has only one minor version), or choose another spec.kubernetesVersion.`;
   return [{ ...refusal('software.no-package', message), action }];
 }

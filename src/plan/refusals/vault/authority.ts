@@ -29,7 +29,7 @@ export const authority: PlanRefusal = (view) => {
       {
         ...refusal(
           'pki.ca-unusable',
-          'a member of etcd needs certificates, and the key of the CA that all trust is lost',
+          'a member of etcd needs certificates, but the key of the CA that all members trust is lost',
         ),
         action,
       },

@@ -30,7 +30,7 @@ export function oldAuthority(view: View): Finding[] {
     const isAhead = isOfOthers || (rotation !== undefined && isOfLaterPass(present, trusted, rotation));
     // If the CA is replaced without a transition period (`outright`), the new CA supersedes all older ones.
     if (!isNewer && (!isAhead || rotation?.outright === true)) continue;
-    const message = `${host} trusts other CAs of etcd than this copy of the vault says: etcd’s CA was rotated after the copy was made`;
+    const message = `${host} trusts etcd CAs that differ from those in this copy of the vault: etcd’s CA was rotated after the copy was made`;
     return [refusal('safety.vault-old', message, host)];
   }
   return [];

@@ -16,7 +16,7 @@ export function oldKeys(view: View): Finding[] {
   for (const { name: host } of applied) {
     const mark = markOn(view, host);
     if (mark === null || !isLater(view, mark)) continue;
-    const message = `${host} has other keys of Kubernetes than this copy of the vault says: a rotation has gone on after the copy was made`;
+    const message = `${host} has Kubernetes keys that differ from those in this copy of the vault: keys were rotated after the copy was made`;
     return [refusal('safety.vault-old', message, host)];
   }
   return [];

@@ -62,7 +62,7 @@ function restoredElsewhere(view: View, present: string): Finding[] {
   if (!known.every((host) => isBetween(view, host) && !hasUnused(view, host))) return [];
   const { dataDir } = config.spec.etcd;
   const message = `a restore has stopped etcd on ${list(known)}, and the restored data is on no machine that cluster.yaml or this copy of the vault knows`;
-  const action = `Take the newest cluster.yaml and vault directory. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
+  const action = `Use the newest cluster.yaml and vault directory. If these are the newest, somebody has deleted the restored data: on ${first}, move ${dataDir}/${BEFORE_RESTORE}${present}/member back to ${dataDir}, and then run keelson restore.`;
   return [{ ...refusal('safety.vault-old', message), action }];
 }
 

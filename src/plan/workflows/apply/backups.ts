@@ -12,7 +12,7 @@ export function scheduleBackups(view: View, after: readonly string[], add: Add):
   const wanted = config.spec.backup !== undefined;
   const hosts = members.map(({ host }) => host).filter((host) => wanted || hasTimer(view, host));
 
-  const why = wanted ? 'spec.backup says when and where to' : 'cluster.yaml has no spec.backup';
+  const why = wanted ? 'spec.backup sets the schedule and the targets' : 'cluster.yaml has no spec.backup';
   for (const on of hosts) add(backupSchedule, on, after, why);
 }
 

@@ -52,9 +52,9 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   const left = leaveMachines(view, [...publishKeys(view, seen.reached, add), ...moved, ...away], add);
   const last = control.hardensLast ? hardenMembers(site, view.desired.members, left) : left;
   // No other step waits for this step, because it can fail for hours: a namespace that is being deleted refuses new objects.
-  add(rightsGiven, OPERATOR, seen.reached, 'the cluster is there for its people then');
+  add(rightsGiven, OPERATOR, seen.reached, 'users need their permissions to work with the cluster');
   if (!site.stacked || view.desired.cluster.phase === 'handed-over') return [...last, ...spreadDns(site, left)];
-  const handed = add(etcdHandover, OPERATOR, seen.reached, 'from here on an empty data directory is a loss');
+  const handed = add(etcdHandover, OPERATOR, seen.reached, 'from now on an empty data directory means lost data');
   return [handed, ...spreadDns(site, [handed]), ...away];
 }
 
@@ -117,7 +117,7 @@ function untilOneAnswers(site: Site, begun: readonly string[]): string {
   const { view, add, stacked, upkeep } = site;
   const known = view.desired.members.filter(({ host }: { host: HostId }) => isKnown(view, host));
   const hard = stacked ? hardenMembers(site, known, begun) : begun;
-  return add(apiServersBack, OPERATOR, upkeep.keep(hard), 'what the cluster holds cannot be looked at before');
+  return add(apiServersBack, OPERATOR, upkeep.keep(hard), 'the cluster’s objects cannot be read until then');
 }
 
 /** The steps for the whole cluster that must be finished before a machine can join. */
@@ -157,6 +157,6 @@ function replaceRestoredSettings(view: View, after: readonly string[], add: Add)
 function spreadDns({ view, add }: Site, after: readonly string[]): readonly string[] {
   const { nodes, config } = view.desired;
   return nodes.length > 1 && config.spec.network.cni.kind !== 'none'
-    ? [add(dnsSpread, OPERATOR, after, 'pods find names when any machine is lost')]
+    ? [add(dnsSpread, OPERATOR, after, 'DNS lookups keep working when any one machine is lost')]
     : [];
 }

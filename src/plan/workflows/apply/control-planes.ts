@@ -77,7 +77,15 @@ export function joinOneByOne(
     const before = manual ? place(host) : ready(host);
     const keyed = !replaced && host === keeperOfKeys(view) ? [] : giveSecretKeys(site, host, [...joined, ...before]);
     const given = [...keyed, ...site.encryption.give(host, [...joined, ...before])];
-    joined = [add(controlPlaneJoin, host, [...joined, ...before, ...given], 'the cluster outlives a machine', waits)];
+    joined = [
+      add(
+        controlPlaneJoin,
+        host,
+        [...joined, ...before, ...given],
+        'the cluster can then survive the loss of a machine',
+        waits,
+      ),
+    ];
     // A control plane releases the virtual IP for a moment when its kube-vip manifest changes. So these steps run one at a time, and another control plane can
     // take over.
     carried.push(...carryEndpoint(view, [host], [...joined, ...carried.slice(-1)], add));

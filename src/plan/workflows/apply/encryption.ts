@@ -47,7 +47,7 @@ export function encryptionKeys(view: View, ready: (on: HostId) => readonly strin
     const kept =
       noteIn(view) === undefined
         ? moved
-        : [add(encryptionKept, OPERATOR, moved, 'whoever loses them loses the objects')];
+        : [add(encryptionKept, OPERATOR, moved, 'encrypted objects cannot be read without the keys')];
     return [...kept, ...standingControlPlanes(view).flatMap(({ host }) => give(host, kept))];
   };
   return { begin, give };
@@ -75,7 +75,7 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   const state = stateOf(view);
   const { goal, etcd, api } = situationOf(view);
   if (state === undefined || noteIn(view) === undefined || etcd === 'stopped' || api === 'silent') return;
-  const used = add(encryptionInUse, OPERATOR, after, 'what follows relies on it', { hosts: hostsOf(view) });
+  const used = add(encryptionInUse, OPERATOR, after, 'the following steps rely on it', { hosts: hostsOf(view) });
   const removed = [...desired.controlPlanes.keys()].map((on) =>
     add(encryptionFilesRemoved, on, [used], 'no API server reads them any more'),
   );
@@ -87,7 +87,7 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   // With only two members, neither may pause. The note in etcd records the pending clean-up until a third member has joined.
   const members = hasHistory && desired.members.length !== 2 ? desired.members.map(({ host }) => host) : [];
   for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
-    last = add(formerValuesCleared, on, [last], 'each backup would have them');
+    last = add(formerValuesCleared, on, [last], 'every backup would otherwise contain the old values');
   if (isLastState(desired, state)) add(encryptionRotated, OPERATOR, [last, ...removed], 'the old key is gone');
 }
 

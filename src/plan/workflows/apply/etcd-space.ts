@@ -9,7 +9,7 @@ import type { Add } from '../../candidate.ts';
 
 /** Lists the steps that make a full or corrupt etcd accept writes again. They come first, because most other steps write to etcd. Returns the last key. */
 export function letWrite(view: View, after: readonly string[], add: Add): readonly string[] {
-  const why = 'it takes no writes now';
+  const why = 'etcd currently refuses writes';
   const whole = isCorrupt(view) ? [add(etcdCorrupt, OPERATOR, after, why)] : after;
   return isFull(view) ? [add(etcdSpace, OPERATOR, whole, why)] : whole;
 }

@@ -64,7 +64,7 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   const joining = joiningMembers(view, hosts);
   const standing = hosts.filter((on) => !joining.includes(on));
   const address = (on: HostId, after: readonly string[]): string =>
-    add(etcdMemberAddress, on, after, 'they look for it there');
+    add(etcdMemberAddress, on, after, 'the other members must reach it at that address');
   // The member list cannot be updated without a quorum. In that case, members with new addresses must start first, and connect to a member that still has its
   // old address.
   const toldLater = currentLists(view).length === 0 || hosts.length === 1;
@@ -144,7 +144,7 @@ export function upgradeMembers(view: View, after: readonly string[], add: Add): 
 const TLS = 'mutual TLS between members and clients';
 const WATCHES = 'starts and watches etcd';
 
-const NEVER_EMPTY = 'a wiped machine is then never taken for an empty one';
+const NEVER_EMPTY = 'a wiped machine is then never mistaken for a new one';
 
 function runMember(on: HostId, before: readonly string[], add: Add): readonly string[] {
   return [

@@ -46,7 +46,7 @@ export function applyCandidates(view: View, after: readonly string[] = [], held 
 
 /** Lists the steps of a bootstrap, which also maintain an existing cluster. Returns the key of the step for the inventory. */
 function converge(view: View, after: readonly string[], add: Add, found: readonly Candidate[]): string {
-  const identified = add(clusterIdentity, OPERATOR, after, 'everything else carries it');
+  const identified = add(clusterIdentity, OPERATOR, after, 'everything else refers to the cluster’s identity');
   const [identity = identified] = letWrite(view, [identified], add);
   revokeRights(view, [identity], add);
   if (resealNeeded(view)) add(vaultReseal, OPERATOR, [identity], 'spec.vault.recipients says who can open it');
@@ -64,10 +64,11 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   // Upgrade files remain on a node if an apply was interrupted after the upgrade, or if the upgrade was abandoned.
   for (const { host } of nodes)
     if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
-      add(upgradeRemoved, host, last, 'nothing waits for it');
+      add(upgradeRemoved, host, last, 'no pending upgrade needs these files');
   const unseen = situationOf(view).api === 'silent';
   // No step may wait for this one, because a saved plan without this step must still run.
-  if (nodes.length > 0 && !unseen) add(dnsSized, OPERATOR, last, 'DNS grows with the cluster, and outlives drains');
+  if (nodes.length > 0 && !unseen)
+    add(dnsSized, OPERATOR, last, 'DNS must scale with the cluster, and stay up during drains');
   const recorded = add(inventory, OPERATOR, [...last, ...access, ...kept], 'later changes are measured against it', {
     ...forgotten(view),
     ...(unseen ? { settings: 'keep' } : {}),

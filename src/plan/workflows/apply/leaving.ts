@@ -62,7 +62,7 @@ export function leaveMachines(view: View, after: readonly string[], add: Add): r
   let last = after;
   for (const machine of goingMachines(view)) {
     const { host, role } = machine;
-    const why = 'cluster.yaml lists it no longer';
+    const why = 'cluster.yaml no longer lists it';
     const drained = isNodeRole(role)
       ? [add(nodeDrain, OPERATOR, last, 'it is drained while it still runs', { host })]
       : last;

@@ -30,13 +30,13 @@ export function placeBalancer(
   if (endpoint === null) return [];
   if (loadBalancer?.kind === 'kube-vip') {
     // kube-vip takes the virtual IP only after the first API server has granted the lease.
-    const why = 'the address moves with it from the beginning';
+    const why = 'kube-vip provides the virtual IP from the start';
     return [add(kubeVip, first, begin(first), why, { config: 'super-admin' })];
   }
   const placed = balance(view, begin, add);
   // The endpoint is not tested yet, because the load balancer's static pods run only after `kubeadm init` has started the kubelet.
   if (loadBalancer?.runs.as === 'static-pod') return placed;
-  const why = 'silence there would hang every join';
+  const why = 'an endpoint that does not answer would hang every join';
   return endpointWatchers(view.desired).map((on) =>
     add(controlPlaneEndpoint, on, [...placed, keys], why, { state: 'open' }),
   );
@@ -47,7 +47,7 @@ function balance(
   view: View,
   begin: (on: HostId) => readonly string[],
   add: Add,
-  why = 'it leads to whichever API server is alive',
+  why = 'it forwards requests to the API servers that are up',
 ): readonly string[] {
   const { loadBalancer: balancer } = view.desired;
   if (balancer?.kind !== 'haproxy-keepalived') return [];
@@ -75,7 +75,7 @@ export function keepBalancer(
   add: Add,
 ): readonly string[] {
   const begin = (on: HostId): readonly string[] => (isKnown(view, on) ? after : [...after, claimOf(on)]);
-  return balance(view, begin, add, 'requests leave an API server before it ends');
+  return balance(view, begin, add, 'requests must move to other API servers before one stops');
 }
 
 /**
@@ -127,7 +127,7 @@ export function willMove(view: View): boolean {
  */
 export function moveBalancer({ view, begin, add }: Site, after: readonly string[]): readonly string[] {
   const out = outOfBalancer(view, begin, after, add);
-  const why = 'those that have left are no peers any more';
+  const why = 'removed machines are no longer peers';
   const told = balance(view, (on) => [...begin(on), ...out], add, why);
   // kube-vip has no list of peers to update.
   return told.length === 0 ? out : told;
@@ -176,7 +176,9 @@ function besideLeaving(
   let dead = deadOnes(view);
   for (const host of added.length === 0 ? hosts : [...there, ...added]) {
     const before = leaving.includes(host) ? last : [...begin(host), ...last];
-    last = [add(loadBalancer, host, before, 'there is never one less', { among, ...dead })];
+    last = [
+      add(loadBalancer, host, before, 'the number of running load balancers must never drop', { among, ...dead }),
+    ];
     dead = {};
   }
   return last;
@@ -195,7 +197,7 @@ export function endpointAnswers(view: View, first: HostId, after: readonly strin
 /** Lists the steps in which the other control planes test their own connection to the endpoint. This is needed with a user-provided load balancer. */
 export function endpointFromOthers(view: View, first: HostId, after: readonly string[], add: Add): readonly string[] {
   const others = endpointWatchers(view.desired).filter((on) => on !== first);
-  const why = 'another machine’s way there says nothing of this one’s';
+  const why = 'each machine has its own network path to the endpoint';
   return others.map((on) => add(controlPlaneEndpoint, on, after, why, { state: 'answers' }));
 }
 
@@ -206,6 +208,6 @@ export function carryEndpoint(
   add: Add,
 ): readonly string[] {
   if (loadBalancer?.kind !== 'kube-vip') return [];
-  const why = 'the address outlives a machine';
+  const why = 'the virtual IP can then survive the loss of a machine';
   return hosts.map((on) => add(kubeVip, on, after, why, { config: 'admin' }));
 }

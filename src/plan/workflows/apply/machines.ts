@@ -48,7 +48,7 @@ export function repairCertificates(
   const damaged = isBootstrapped(view.desired.cluster.phase)
     ? hosts.filter((on) => hasRepairableCertificates(view, on))
     : [];
-  const why = 'damage that can keep members apart is repaired first';
+  const why = 'damage that can stop members from reaching each other is repaired first';
   return new Map(damaged.map((on) => [on, add(etcdCertificates, on, [claimOf(on)], why)]));
 }
 
@@ -103,7 +103,14 @@ function reachSources(view: View, on: HostId, begin: readonly string[], add: Add
   const has = (path: string): boolean => files?.is === 'known' && isThere(files.value, path);
   const way =
     proxy !== undefined || has(paths.proxyDropIn)
-      ? [add(machineProxy, on, begin, proxy === undefined ? 'cluster.yaml has no spec.proxy' : 'it is the way out')]
+      ? [
+          add(
+            machineProxy,
+            on,
+            begin,
+            proxy === undefined ? 'cluster.yaml has no spec.proxy' : 'outgoing connections go through the proxy',
+          ),
+        ]
       : begin;
   if (registries === undefined && !has(paths.registries)) return way;
   const why = registries === undefined ? 'cluster.yaml has no spec.registries' : 'images come from there';
@@ -119,20 +126,22 @@ export interface PreparedNode {
 
 export function prepareNode(view: View, on: HostId, begin: readonly string[], claim: string, add: Add): PreparedNode {
   const software = configuredRuntime(view, on, bringSoftware(view, on, begin, add), add);
-  const kubeconfig = add(nodeKubeconfig, on, [claim], 'it tells the kubelet whom to ask');
-  const system = add(nodeSystem, on, [claim], 'kubeadm refuses a machine that forwards nothing');
+  const kubeconfig = add(nodeKubeconfig, on, [claim], 'it tells the kubelet how to reach the API server');
+  const system = add(nodeSystem, on, [claim], 'kubeadm refuses a machine without IP forwarding');
   const network = add(podNetworkFile, on, [claim], 'pods take the first network that they find');
   const own = add(
     kubeletCertificate,
     on,
     [...software, system, network, kubeconfig],
-    'a kubelet without one ends at each start',
+    'a kubelet without a valid certificate exits at each start',
   );
   // An old kubelet may not start with the new configuration. The rest of its upgrade repairs it.
   const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
   const named = [own, ...keepNodeName(view, on, own, add)];
   const started = isHalfUpgraded ? named : [add(nodeKubelet, on, named, 'kubeadm configures and starts it')];
-  const kubelet = hasMoved(view, on) ? [add(nodeAddress, on, started, 'cluster.yaml has moved it')] : started;
+  const kubelet = hasMoved(view, on)
+    ? [add(nodeAddress, on, started, 'its address has changed in cluster.yaml')]
+    : started;
   const why = 'kubeadm reads them each time that it runs';
   const patched = concernPatches(view, on) ? [add(kubeadmPatches, on, kubelet, why)] : kubelet;
   return { software, ready: giveFiles(view, on, patched, add) };
@@ -152,5 +161,5 @@ function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly
 /** Configures containerd if it comes from a package. A containerd from a bundle is already configured. */
 function configuredRuntime(view: View, on: HostId, installed: readonly string[], add: Add): readonly string[] {
   if (view.desired.software.source !== 'packages') return installed;
-  return [add(nodeRuntime, on, installed, 'packages set it for themselves alone')];
+  return [add(nodeRuntime, on, installed, 'the package does not configure containerd for Kubernetes')];
 }

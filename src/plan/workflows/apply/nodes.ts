@@ -38,7 +38,7 @@ export function joinNodes(
     const present = standing.some((node) => node.host === host)
       ? [add(nodeRegistered, host, before, 'a deleted Node comes back with its kubelet')]
       : before;
-    return add(nodeSettings, host, present, 'pods are placed by them');
+    return add(nodeSettings, host, present, 'the scheduler uses labels and taints to place pods');
   });
   const kept = upkept ? keepNodes(view, [...settings, ...giveKeys(view, settings, add)], add) : [];
   const why = 'a node that is created again has another subnet';

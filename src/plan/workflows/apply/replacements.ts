@@ -27,7 +27,7 @@ export function joinReplacements(
 ): readonly string[] {
   const hosts = replacements(view);
   if (hosts.length === 0) return [...after, ...keepBalancer(view, after, claims(after, add), add)];
-  const keys = add(clusterKeys, OPERATOR, after, 'all control planes have the same');
+  const keys = add(clusterKeys, OPERATOR, after, 'all control planes share these keys');
   const claimOf = claims([keys], add);
   const prepared = new Map<HostId, readonly string[]>();
   for (const host of hosts) {
@@ -48,7 +48,7 @@ export function joinReplacements(
   const begin = [...after, ...[...prepared.values()].flat()];
   const balanced = keepBalancer(view, begin, claimOf, add);
   const told = tellKubeadm([...begin, ...balanced], add);
-  const version = add(joinsWithVersion, OPERATOR, told, 'they have only the programs of this version', hop);
+  const version = add(joinsWithVersion, OPERATOR, told, 'they have only the binaries of this version', hop);
   const { joined, carried } = joinOneByOne(site, hosts, [version]);
   return [...joined, ...carried];
 }

@@ -6,7 +6,8 @@ import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 
 /** Lists the step that revokes permissions. No step may wait for it, because a saved plan without this step must still run. */
 export function revokeRights(view: View, after: readonly string[], add: Add): void {
-  if (situationOf(view).api === 'answers') add(rightsRevoked, OPERATOR, after, 'it waits for no machine');
+  if (situationOf(view).api === 'answers')
+    add(rightsRevoked, OPERATOR, after, 'revoking permissions must not wait for any machine');
 }
 
 /** Lists the steps that `apply` takes although its plan is refused. */

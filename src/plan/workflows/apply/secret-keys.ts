@@ -8,7 +8,7 @@ export function keepSecretKeys({ view, add }: Site, first: HostId, after: readon
   if (secretKeysFile(view.desired.config) === null) return [];
   let last = after;
   for (const on of new Set([keeperOfKeys(view) ?? first, first]))
-    last = [add(secretKeys, on, last, 'whoever loses them loses all Secrets')];
+    last = [add(secretKeys, on, last, 'no Secret can be read without these keys')];
   return last;
 }
 

@@ -95,7 +95,7 @@ export function placing(view: View, keys: readonly string[], ready: JoinSite['re
     // A restarted kubelet starts the API server, so etcd's new CA must be on the machine before that.
     const client = isKnown(view, on) && isCutOff(view, on) ? keys : before;
     const steps = placed.get(on) ?? [
-      add(controlPlaneKeys, on, before, 'kubeadm takes what it finds'),
+      add(controlPlaneKeys, on, before, 'kubeadm uses the keys that are already there'),
       ...(view.desired.config.spec.etcd.topology === 'stacked'
         ? []
         : [add(etcdClientCertificate, on, client, 'the API server is etcd’s client')]),

@@ -46,8 +46,8 @@ export function hardenMembers(
 ): readonly string[] {
   const founded = isBootstrapped(view.desired.cluster.phase)
     ? after
-    : [add(etcdFounded, OPERATOR, after, 'from here on an empty data directory is a loss')];
-  const why = 'a wiped machine is then never taken for an empty one';
+    : [add(etcdFounded, OPERATOR, after, 'from now on an empty data directory means lost data')];
+  const why = 'a wiped machine is then never mistaken for a new one';
   let previous: readonly string[] = members.map(({ host }) =>
     add(hostRecord, host, [...founded, ...begin(host)], why, { state: 'founded' }),
   );

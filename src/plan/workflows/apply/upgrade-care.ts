@@ -63,10 +63,14 @@ export function careFirst(view: View, add: Add): Care | null {
     },
     renew: (after) => {
       // No step waits for this one, as in every other plan.
-      if (nodes.length > 0 && api === 'answers') add(rightsGiven, OPERATOR, after, 'permissions wait for no upgrade');
+      if (nodes.length > 0 && api === 'answers')
+        add(rightsGiven, OPERATOR, after, 'permission changes must not wait for an upgrade');
       const renewed = members
         .filter(({ host }) => !mended.has(host) && lossOf(view, host) === null && !isToJoin(view, host))
-        .reduce((last, { host }) => [add(etcdCertificates, host, last, 'renewals wait for no upgrade')], after);
+        .reduce(
+          (last, { host }) => [add(etcdCertificates, host, last, 'renewals must not wait for an upgrade')],
+          after,
+        );
       return upkeep.renew(renewed);
     },
   };

@@ -69,7 +69,7 @@ function canChange(view: View, on: HostId, hop: VersionChange): boolean {
 
 /** Lists the steps that prepare a node for the version of each hop. Returns the key of the last step. */
 export function prepare(on: HostId, hops: readonly VersionChange[], after: readonly string[], add: Add): string {
-  const why = 'what the new components refuse is found before anything ends';
+  const why = 'settings that the new components reject are found before anything is stopped';
   const [last = ''] = hops.reduce((before, hop) => [add(upgradePrepared, on, before, why, hop)], after);
   return last;
 }
@@ -77,7 +77,7 @@ export function prepare(on: HostId, hops: readonly VersionChange[], after: reado
 /** Lists the installation of the packages whose programs a node runs after the step `upgraded`. Returns the last key. */
 export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: Add): string {
   if (view.desired.software.source !== 'packages') return upgraded;
-  return add(packagesUpgraded, on, [upgraded], 'the machine runs their programs by then', hop);
+  return add(packagesUpgraded, on, [upgraded], 'the machine already runs their binaries by then', hop);
 }
 
 export function removeStaged(on: HostId, after: readonly string[], add: Add): void {

@@ -16,7 +16,7 @@ import type { Add } from '../../candidate.ts';
 
 /** Updates kubeadm's ConfigMaps before anything is generated from them: kubeadm reads them when a machine joins or is upgraded. */
 export function tellKubeadm(after: readonly string[], add: Add): readonly string[] {
-  const why = 'machines that join later go by it';
+  const why = 'machines that join later read these settings';
   return [add(kubeadmConfigSettings, OPERATOR, after, why), add(kubeletConfig, OPERATOR, after, why)];
 }
 
@@ -51,8 +51,13 @@ export function controlPlaneUpkeep(
   function filesOf(on: HostId, after: readonly string[]): readonly string[] {
     const before = [...after, ...place(on)];
     const made = files.get(on) ?? [
-      add(controlPlaneKubeconfigs, on, before, 'its components prove with them who they are'),
-      add(apiServerCertificate, on, before, 'whoever asks by another name would be refused'),
+      add(controlPlaneKubeconfigs, on, before, 'its components authenticate with them'),
+      add(
+        apiServerCertificate,
+        on,
+        before,
+        'TLS would fail for clients that use a name that is not in the certificate',
+      ),
     ];
     files.set(on, made);
     return made;
@@ -62,7 +67,7 @@ export function controlPlaneUpkeep(
     const key = `${component} ${on}`;
     if (added.has(key)) return after;
     added.add(key);
-    const why = 'what runs is what cluster.yaml says';
+    const why = 'the running components must match cluster.yaml';
     return [add(controlPlaneComponent, on, after, why, { component })];
   }
 
@@ -89,7 +94,7 @@ export function controlPlaneUpkeep(
   }
 
   function renewOn(after: readonly string[], on: HostId): readonly string[] {
-    const why = 'without it nobody may ask the API any more';
+    const why = 'the API server refuses an expired certificate';
     return componentKubeconfigs.reduce((before, name) => [add(kubeconfigRenewed, on, before, why, { name })], after);
   }
 
@@ -107,8 +112,10 @@ export function keepNodes(view: View, after: readonly string[], add: Add): reado
   let previous = after;
   // A worker that is behind gets the settings with its upgrade, because its current kubelet may reject them.
   for (const { host } of desired.nodes.filter((node) => !workersBehind(view).has(node.host)))
-    previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet is for those that have joined, too')];
+    previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
   if (desired.away.length > 0) return previous;
-  return [add(kubeProxyConfig, OPERATOR, previous, 'spec.kubeProxy is for those that run, too')];
+  return [
+    add(kubeProxyConfig, OPERATOR, previous, 'spec.kubeProxy also applies to a kube-proxy that is already running'),
+  ];
 }

@@ -85,7 +85,7 @@ function endOf(view: View, on: HostId, text: string, issuer: ClusterKeyName): st
   if (certificate === null) return null;
   if (Date.parse(certificate.notAfter) <= readAt(view, on)) return `it expired at ${certificate.notAfter}`;
   const ends = endsSoon(view, on, certificate, view.desired.clusterKeys.get(issuer) ?? null, readAt(view, on));
-  return ends === null ? null : `it ends on ${ends}`;
+  return ends === null ? null : `it expires on ${ends}`;
 }
 
 function nameChanges(view: View, on: HostId, text: string): Change[] {

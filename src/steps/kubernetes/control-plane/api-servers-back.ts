@@ -32,7 +32,7 @@ export const apiServersBack = defineStep({
             ? `${host}: ${server.message}`
             : `${host} is not ready: ${server.failing.join(', ') || 'it does not say why'}`,
       })),
-      { summary: 'what the cluster itself holds is looked at and planned after this' },
+      { summary: 'changes to the cluster’s objects are planned after this step' },
     ]);
   },
   apply: async (_params, world, view) => {

@@ -76,7 +76,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const edited = changes.some((change) => change.diff !== undefined);
     // An interrupted restart has left a prepared manifest.
     const restarts = other || lags || (running.length > 0 && (edited || left));
-    const reads = hasOtherKeys ? 'to read other keys' : 'to trust other CAs of etcd';
+    const reads = hasOtherKeys ? 'to read the changed keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
     // kubeadm has generated `text` for the current pass of a rotation, and the plan may begin the next one.
     for (const argument of changedByPass(view.desired, text))
@@ -151,7 +151,7 @@ function effectOf(component: Component, { desired }: View, runs: boolean): strin
   const alone = desired.controlPlanes.size === 1;
   if (component === 'kube-apiserver')
     return alone
-      ? 'It is the only API server: nobody can ask the cluster anything for some seconds. Pods keep running.'
+      ? 'It is the only API server: the API is unavailable for some seconds. Pods keep running.'
       : 'The other API servers keep serving meanwhile.';
   return alone ? `For some seconds no ${component} is at work. Pods keep running.` : undefined;
 }
@@ -235,10 +235,10 @@ async function stateOf(
   digest: string,
 ): Promise<string | null> {
   const node = await ifTold(askFact(world.host, nodeProbe, view.desired, world.signal));
-  if (node === null) return 'the machine does not tell whether it runs';
+  if (node === null) return 'the machine does not report whether it runs';
   const running = node.componentArguments.get(component) ?? [];
   if (running.length === 0) return 'its process does not run';
-  if (!running.includes(digest)) return 'its process still has the arguments of before';
+  if (!running.includes(digest)) return 'its process still has the old arguments';
   if (component !== 'kube-apiserver') return null;
   const readiness = await world.kube.readyz({ on, signal: world.signal }).catch(() => null);
   world.signal.throwIfAborted();

@@ -36,7 +36,7 @@ export const controlPlaneKubeconfigs = defineStep({
       ...kubeVipRestart(view, on, old(view, on)),
     ]);
     return check.is === 'needed' && others.length > 0
-      ? { ...check, title: `make the kubeconfigs on ${on} for the present CAs` }
+      ? { ...check, title: `regenerate the kubeconfigs on ${on} for the current CAs` }
       : check;
   },
   apply: async (_params, world, view, on) => {

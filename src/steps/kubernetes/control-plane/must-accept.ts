@@ -34,7 +34,7 @@ export async function mustAccept(
   const why = lastWords(stdout.split('\n'));
   throw new KeelsonError(
     'kube.component-down',
-    `${component} on ${on} refuses its new settings, and goes on with the present ones: ${why}`,
+    `${component} on ${on} refuses its new settings, and keeps running with the current ones: ${why}`,
     { host: on, output: stdout, action: 'Correct the setting in cluster.yaml, then run keelson apply again.' },
   );
 }

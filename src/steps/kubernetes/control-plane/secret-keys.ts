@@ -44,8 +44,8 @@ export const secretKeys = defineStep({
       const { sha256 } = file.is === 'file' ? file : {};
       if (sha256 === undefined || keeperOfKeys(view) !== on || kept === digestFor(view, sha256))
         return { is: 'satisfied' };
-      const changes = [{ summary: `save ${path}, sealed, beside the data of etcd` }];
-      return { is: 'needed', changes, title: 'let backups have the keys that encrypt Secrets' };
+      const changes = [{ summary: `store ${path} in etcd, encrypted so that only the vault’s recipients can read it` }];
+      return { is: 'needed', changes, title: 'include the keys that encrypt Secrets in backups, sealed' };
     }
     if (kept !== undefined || keeperOfKeys(view) !== null || comesFromBackup(view))
       return needed([{ summary: `create ${path} (600)` }]);

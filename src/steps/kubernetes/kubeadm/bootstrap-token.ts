@@ -50,7 +50,7 @@ export async function withBootstrapToken(
   });
   if (made.is !== 'ok') {
     const why = 'message' in made ? made.message : made.is;
-    throw new KeelsonError('kube.refused', `the API server of ${through} takes no bootstrap token: ${why}`, {
+    throw new KeelsonError('kube.refused', `the API server of ${through} refused to create a bootstrap token: ${why}`, {
       host: through,
     });
   }

@@ -61,7 +61,7 @@ function verdict(seen: Seen): unknown {
 
 const JOIN = [
   'kubeadm join --control-plane, node cp-1',
-  'let the kubelet have the member of etcd that was bootstrapped on cp-1',
+  'let the kubelet take over the etcd member that was bootstrapped on cp-1',
 ];
 
 describe('the verdict', () => {
@@ -79,7 +79,7 @@ describe('the verdict', () => {
     [
       'kubeadm was ended before it had tidied up',
       { node: ended },
-      ['remove /etc/kubernetes/bootstrap-kubelet.conf, which is left of an interrupted join'],
+      ['remove /etc/kubernetes/bootstrap-kubelet.conf, which is left over from an interrupted join'],
     ],
     ['kubeadm is still at it', { node: { ...ended, kubeadmPids: [4711] } }, 'satisfied'],
     [

@@ -135,9 +135,9 @@ async function placeMissingManifests(world: World, view: View, on: HostId): Prom
 function memberChanges(view: View, on: HostId): readonly string[] {
   const { name } = nodeOf(view, on);
   if (!isBootstrapped(view.desired.cluster.phase))
-    return [`let the kubelet have the member of etcd that was bootstrapped on ${name}`];
+    return [`let the kubelet take over the etcd member that was bootstrapped on ${name}`];
   return [
-    ...(countsInVain(view, on) ? [`remove the member from etcd that ${name} was, and whose data is gone`] : []),
+    ...(countsInVain(view, on) ? [`remove the old etcd member of ${name}, whose data is gone`] : []),
     `add ${name} to etcd, without a vote until it has the data`,
   ];
 }

@@ -16,7 +16,7 @@ export function joinRemains(view: View, on: HostId): readonly Change[] {
   const state = factOf(view, on, 'node');
   if (state === null || state.kubeadmPids.length > 0 || !state.kubeletCertificate) return [];
   if (!state.kubeconfigs.has('kubelet') || !state.kubeconfigs.has('bootstrap-kubelet')) return [];
-  return [{ summary: `remove ${paths.bootstrapKubeconfig}, which is left of an interrupted join` }];
+  return [{ summary: `remove ${paths.bootstrapKubeconfig}, which is left over from an interrupted join` }];
 }
 
 export async function removeJoinRemains(world: World, view: View, on: HostId): Promise<void> {

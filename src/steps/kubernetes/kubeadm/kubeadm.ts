@@ -44,7 +44,7 @@ export async function runJoinControlPlane(
 ): Promise<void> {
   await mustJoinOrMake(world, 'join', kubeadmBeginJoin(new Secret(config)), secrets);
   await joinEtcd();
-  world.note('kubeadm join, the API server and what asks it');
+  world.note('kubeadm join: starting the API server and the components that use it');
   await mustJoinOrMake(world, 'join', kubeadmEndJoin(new Secret(config), apiServer), secrets);
 }
 

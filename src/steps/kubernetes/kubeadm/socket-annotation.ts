@@ -39,5 +39,5 @@ export async function annotateSocket(world: World, view: View, on: HostId): Prom
   );
   if (patched.is === 'ok') return;
   const why = patched.is === 'absent' ? 'it is gone' : patched.message;
-  throw new KeelsonError('kube.refused', `the API server does not annotate Node ${name}: ${why}`, { host: on });
+  throw new KeelsonError('kube.refused', `the API server refused to annotate Node ${name}: ${why}`, { host: on });
 }

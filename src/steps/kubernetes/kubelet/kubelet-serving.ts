@@ -65,7 +65,7 @@ function specOf(view: View, on: HostId): LeafSpec {
 function problemOf(view: View, on: HostId): string | null {
   const pem = factOf(view, on, 'files').text.get(certPath) ?? '';
   const [certificate, ca] = [tryParseCertificate(pem), signerOf(view.desired, 'kubernetes-ca')];
-  if (certificate === null || !chainsTo(pem, ca)) return 'the present Kubernetes CA has not signed it';
+  if (certificate === null || !chainsTo(pem, ca)) return 'the current Kubernetes CA has not signed it';
   if (!pem.includes(chainOf(view.desired))) return 'clients of the old CA would refuse it';
   if (chainOf(view.desired) === '' && certificatesIn(pem).length > 1)
     return 'it no longer needs the chain to the old CA';
@@ -73,7 +73,7 @@ function problemOf(view: View, on: HostId): string | null {
   if (!certificate.dns.includes(name) || !certificate.ips.includes(address))
     return `it is not for ${name} at ${address}`;
   const ends = endsSoon(view, on, certificate, ca, readAt(view, on));
-  if (ends !== null) return `it ends on ${ends}`;
+  if (ends !== null) return `it expires on ${ends}`;
   const caEnd = Date.parse(tryParseCertificate(ca)?.notAfter ?? '');
   const { autoRenew, caValidity } = view.desired.config.spec.pki;
   const lasts = Math.min(caEnd, Date.parse(certificate.notBefore) + goDurationSeconds(caValidity) * 1000);

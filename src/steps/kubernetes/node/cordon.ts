@@ -96,5 +96,5 @@ export async function annotate(
 /** An overloaded or failing server counts as unreachable, because another attempt may succeed. */
 function refused(name: string, { message, status = 0 }: { message: string; status?: number }): KeelsonError {
   const code = status === 429 || status >= 500 ? 'kube.unreachable' : 'kube.refused';
-  return new KeelsonError(code, `the API server does not change the node ${name}: ${message}`);
+  return new KeelsonError(code, `the API server refused to change the node ${name}: ${message}`);
 }

@@ -23,7 +23,9 @@ export const joinTokensRemoved = defineStep({
   judge: (_params, view): Check => {
     const left = clusterOf(view)?.joinTokens ?? [];
     if (left.length === 0 && joins(view)) return { is: 'needed', changes: [] };
-    return needed(left.map((name) => ({ summary: `remove the Secret ${name}, which is left of an interrupted join` })));
+    return needed(
+      left.map((name) => ({ summary: `remove the Secret ${name}, which is left over from an interrupted join` })),
+    );
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);

@@ -33,7 +33,7 @@ describe('kube-proxy', () => {
       'was told and started again, and has not been seen to run',
       { ...good, changed: 'sha256:a', rolled: 'sha256:a' },
       {},
-      ['see kube-proxy run with it on every node'],
+      ['check that kube-proxy runs with these settings on every node'],
     ],
     ['runs so', { ...good, changed: 'sha256:a', rolled: 'sha256:a', runs: 'sha256:a' }, {}, 'satisfied'],
     ['is somebody else’s', null, { mode: 'nftables' }, 'satisfied'],

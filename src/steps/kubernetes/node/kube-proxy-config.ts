@@ -46,13 +46,17 @@ export const kubeProxyConfig = defineStep({
         : [{ summary: 'change ConfigMap kube-system/kube-proxy', diff: diffLines(proxy.config, wanted) }];
     if (changes.length === 0 && proxy.changed === proxy.rolled) {
       if (proxy.runs === proxy.rolled) return { is: 'satisfied' };
-      return { is: 'needed', changes: [{ summary: 'see kube-proxy run with it on every node' }], risk: 'safe' };
+      return {
+        is: 'needed',
+        changes: [{ summary: 'check that kube-proxy runs with these settings on every node' }],
+        risk: 'safe',
+      };
     }
     changes.push({ summary: 'restart kube-proxy on every node, one after the other' });
     return {
       is: 'needed',
       changes,
-      effect: 'Connections that stand go on; changes of Services reach a node some seconds late.',
+      effect: 'Existing connections stay open; changes to Services reach a node some seconds late.',
     };
   },
   apply: async (_params, world, view) => {
@@ -82,7 +86,7 @@ export const kubeProxyConfig = defineStep({
 
 export function proxyNotChanged(answer: Exclude<KubePatched, { is: 'ok' }>): KeelsonError {
   const why = answer.is === 'absent' ? 'it is gone' : answer.message;
-  return new KeelsonError('kube.refused', `the API server does not change DaemonSet kube-system/kube-proxy: ${why}`);
+  return new KeelsonError('kube.refused', `the API server refused to change DaemonSet kube-system/kube-proxy: ${why}`);
 }
 
 function wantedText(view: View, text: string): string {

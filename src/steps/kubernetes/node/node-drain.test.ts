@@ -156,7 +156,7 @@ describe('of a machine that is up', () => {
   it('refuses to lose a pod that nobody would make anew, before anything is done', async () => {
     const made = await cluster(2);
     made.pod('alone', GOES);
-    const message = `nothing would create these pods on ${GOES} again: default/alone`;
+    const message = `no controller would recreate these pods of ${GOES}: default/alone`;
     expect(await verdict(made)).toEqual(['drain.alone', message]);
     // The pod may have come after the plan. Then nothing at all is evicted.
     expect(await apply(made)).toEqual(['drain.alone', message]);

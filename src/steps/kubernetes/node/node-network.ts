@@ -49,7 +49,7 @@ export const nodeNetwork = defineStep({
     const wait = { withinMs: LIMIT_MS, everyMs: PAUSE_MS, mayStop: true, tells: true };
     const late = await waitUntil(world, wait, async () => {
       const answer = await ifTold(ask(world.host, question, world.signal));
-      const problem = answer === null ? 'the machine cannot try them' : reachProblem(answer.stdout);
+      const problem = answer === null ? 'the test cannot run on the machine' : reachProblem(answer.stdout);
       if (problem === null) return null;
       const pods = await look(clusterOf(view)?.through, [nodeOf(view, on).name]);
       troubles = pods?.troubles ?? [];

@@ -136,7 +136,7 @@ function givenTaints(node: Node, fact: KubeNodeFact): string[] {
  */
 function noteChanges(node: Node, fact: KubeNodeFact): Change[] {
   const isNoted = Object.entries(notesOf(node)).every(([name, note]) => (fact.annotations[name] ?? '') === note);
-  return isNoted ? [] : [{ summary: 'note which labels and taints cluster.yaml has given it' }];
+  return isNoted ? [] : [{ summary: 'record which of its labels and taints come from cluster.yaml' }];
 }
 
 function factOfNode(view: View, node: Node): KubeNodeFact | undefined {

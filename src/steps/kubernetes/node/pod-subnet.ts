@@ -21,7 +21,7 @@ export const podSubnet = defineStep({
   judge: (_params, view, on): Check => {
     const why = formerSubnet(view, on);
     if (why === null) return { is: 'satisfied' };
-    const effect = 'Pods with the machine’s own network go on. Of the others nobody else has heard since.';
+    const effect = 'Pods on the host network keep running. The others are already unreachable from other nodes.';
     return { is: 'needed', changes: [{ summary: `start its pods again: ${why}` }], effect };
   },
   apply: async (_params, world, view, on) => {
