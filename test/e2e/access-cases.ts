@@ -79,7 +79,7 @@ export function testAccess(running: () => TestCluster): void {
     // The second worker has left the cluster in an earlier case. The other one may still have a taint from its kubelet's
     // restart, because the controller manager has only just started.
     await expect.poll(() => found('workers.enough'), soon).toBe('one node takes ordinary pods');
-    expect(await found('people.administrators')).toMatch(/^only those of cluster\.yaml/);
+    expect(await found('people.administrators')).toMatch(/^only the administrators in cluster\.yaml/);
 
     running().editConfig(({ spec }) => {
       spec.namespaces = [{ name: 'payments' }];

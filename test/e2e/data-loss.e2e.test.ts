@@ -123,7 +123,7 @@ describe('lost data and lost vaults', () => {
     await cluster.keelsonEnds(1, ['backup', 'create', '--out', join(cluster.folder, 'none.backup')]);
     const args = ['restore', '--from-member', '--yes', '--confirm', 'lab'];
     const { stderr } = await cluster.keelsonEnds(0, args, { timeoutMs: 200_000 });
-    expect(stderr).toContain('has what etcd-2 knows');
+    expect(stderr).toContain('has the data of etcd-2');
     await lossy.expectHealthy();
     for (const member of members) expect(await member.list('last/', true)).toEqual(new Map([['last/key', 'there']]));
     const left = await cluster.machine('etcd-2').exec(['ls', '-A', DATA]);

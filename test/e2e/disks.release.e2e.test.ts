@@ -16,7 +16,7 @@ const machines = [
 ];
 
 // The first write that finds no free block differs: a file, a directory, or the record of the write itself. Each message names what is full.
-const NO_ROOM = /found no room: .*\/|: the file system at \S+ is full/;
+const NO_ROOM = /ran out of disk space: .*\/|: the file system at \S+ is full/;
 
 interface Finding {
   readonly code: string;

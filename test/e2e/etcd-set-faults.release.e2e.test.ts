@@ -91,7 +91,7 @@ describe('an etcd on Kubernetes', () => {
       const told = async () => (await set.start(['status']).done).stdout;
       await expect
         .poll(told, { timeout: 180_000, interval: 2_000 })
-        .toContain('you may read neither nodes nor volumes');
+        .toContain('you have no permission to read nodes or volumes');
       await ctl('create', 'clusterrolebinding', 'etcd-nodes', '--clusterrole=default-etcd-keelson', user);
       expect((await set.keelsonEnds(0, ['plan'])).stdout).toContain(`replace ${pod}, whose node is gone`);
       // Another node comes, under the same name.

@@ -65,7 +65,7 @@ describe('an installation that fails', () => {
     );
     // The runtime's own words.
     expect(told.message).toContain('dial tcp 127.0.0.1:443: connect: connection refused');
-    expect(told.action).toContain('bring the image there');
+    expect(told.action).toContain('import the image on');
   });
 
   it('because a check of kubeadm’s fails', { timeout: 120_000 }, async () => {
@@ -132,7 +132,7 @@ describe('an installation that fails', () => {
     expect(told.message).toMatch(
       /The pod kube-flannel\/flannel-\w+: worker-0 cannot get the image ghcr\.io\/flannel-io\/\S+/,
     );
-    expect(told.action).toContain('bring the image there');
+    expect(told.action).toContain('import the image on');
   });
 
   it('because the pod network has another subnet than the cluster', { timeout: 200_000 }, async () => {

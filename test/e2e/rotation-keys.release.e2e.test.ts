@@ -45,7 +45,7 @@ describe('three control planes with their etcd, and a worker, in use', () => {
     );
     tell(stdout);
     expectShortGaps('etcd’s CA, and two passes', ha.load.longest());
-    expect(stderr).toMatch(/waits before its last pass.*12 pods \(in-use\/.*1 Secret: default\/ci/s);
+    expect(stderr).toMatch(/is paused before its last pass.*12 pods \(in-use\/.*1 Secret: default\/ci/s);
     const { keyRotation } = await ha.cluster.document(0, ['rotate', '--status']);
     expect(keyRotation).toMatchObject({ names: KEYS, pass: 'issue', missing: [] });
     expect((await ha.cluster.document(0, ['plan'])).steps).toEqual([]);

@@ -48,7 +48,7 @@ describe('a control plane with an etcd of its own, and a worker, in use', () => 
     const token = (await kubectl(cluster.machine('cp-0'), 'create', 'token', 'default')).trim();
     expect(await answerTo(cluster, token)).toBe('200');
     const { stderr } = await rotate('--stolen');
-    expect(stderr).toContain('no pass waits');
+    expect(stderr).toContain('the passes run without a pause');
     expect(await answerTo(cluster, token)).toBe('401');
     await expectRotationOver(cluster, nodes());
   }, 1_000_000);

@@ -28,7 +28,7 @@ it('a rotation with --yes pauses before it cuts off a node that cluster.yaml doe
   await apply(fewer);
   const notes: string[] = [];
   await rotate({ names: ['kubernetes-ca'], note: (text) => notes.push(text) }, fewer);
-  expect(notes.join('\n')).toMatch(/waits before its last pass.*cuts their kubelets off: worker-1/s);
+  expect(notes.join('\n')).toMatch(/is paused before its last pass.*locks their kubelets out: worker-1/s);
   expect(sim.vault.keyRotation?.pass).toBe('issue');
 });
 
@@ -77,7 +77,7 @@ it('a rotation with --yes pauses before its last pass while an extension API ser
   const notes: string[] = [];
   await rotate({ names: ['front-proxy-ca'], note: (text) => notes.push(text) });
   expect(notes.join('\n')).toMatch(
-    /waits before its last pass.*because of the new keys: v1\.down\.example\.com\b(?!,)/s,
+    /is paused before its last pass.*because of the new keys: v1\.down\.example\.com\b(?!,)/s,
   );
   expect(sim.vault.keyRotation?.pass).toBe('issue');
 });

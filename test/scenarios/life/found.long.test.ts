@@ -332,7 +332,7 @@ it('two members of etcd need a third one before either can restart', async () =>
   const changed = edited(shape, { changes: 'an argument of etcd' }) ?? shape;
   become(sim, changed);
   expect(await planOf(sim, changed)).toMatchObject({
-    refusals: [{ code: 'safety.quorum', action: expect.stringContaining('List one more machine') }],
+    refusals: [{ code: 'safety.quorum', action: expect.stringContaining('Add a machine for a third member') }],
   });
   const more = edited(changed, { adds: 'etcd' }) ?? changed;
   expect(await applyOnce(sim, more)).toBe('done');

@@ -137,11 +137,11 @@ async function tendsWorkloads(life: Life, ended: Applied): Promise<boolean> {
 
 /** Does what a message says that has advice of its own. Returns whether there was something to do. */
 async function followsAdvice(life: Life, action: string, host?: string): Promise<boolean> {
-  if (/to cluster\.yaml again,? and run keelson apply[,.] /.test(action))
+  if (/(?:to cluster\.yaml again|back into cluster\.yaml),? and run keelson apply[,.] /.test(action))
     return withLeavers(life) || (action.includes('under its name') && sameNames(life));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
   // A machine that has never been part of the cluster needs no repair, so such advice would be wrong for it.
-  if (/(?:^Write|Otherwise write) spec\.kubernetesVersion/.test(action))
+  if (/^Write spec\.kubernetesVersion|(?:^Set|Otherwise set) spec\.kubernetesVersion back to v/.test(action))
     return recordedIn(life.sim.vault).some(({ name }) => name === host) && takeBack(life);
   const machine = life.sim.machines.get(hostId(host));
   if (machine !== undefined && action.includes(`${host} reach the registry`)) machine.registry = true;

@@ -139,5 +139,5 @@ it('goes on without one only in the middle of an upgrade', async () => {
   expect(await applyUntil(sim, at(TO, text), () => servers().includes(TO))).toBe(true);
   const { ended, said } = await upgrade(sim, at(TO, text), {}, etcd);
   expect(ended).toBe('done');
-  expect(said).toContain('There is no new backup');
+  expect(said).toContain('No new backup was made');
 });

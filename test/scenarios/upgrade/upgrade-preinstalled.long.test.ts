@@ -51,7 +51,7 @@ it('the way back begins with the older kubeadm, and the older kubelets come befo
   expect(await applyUntil(sim, at(TO), isHalf)).toBe(true);
   const back = at(FROM);
   expect(await applyOnce(sim, back)).toMatch(
-    /^upgrade\.programs-awaited: Kubernetes v1\.35\.4 begins with its kubeadm/,
+    /^upgrade\.programs-awaited: Kubernetes v1\.35\.4 first needs the kubeadm/,
   );
   install(sim, 'kubeadm', FROM, ALL);
   expect(await applyOnce(sim, back)).toMatch(/: the kubelet v1\.35\.4 must be installed next on cp-0$/);
