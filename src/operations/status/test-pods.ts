@@ -30,7 +30,17 @@ export async function withTestPods<T>(
 ): Promise<T> {
   const test = ports.random.hex(4);
   try {
-    const refusals = await pLimit(AT_A_TIME).map(nodes, (node) => create(view, node, test, ports, call));
+    // After an error no further creation begins, and those under way must end before the pods are deleted.
+    const errors: unknown[] = [];
+    const refusals = await pLimit(AT_A_TIME).map(nodes, async (node) => {
+      try {
+        return errors.length > 0 ? [] : await create(view, node, test, ports, call);
+      } catch (error) {
+        errors.push(error);
+        return [];
+      }
+    });
+    if (errors.length > 0) throw errors[0];
     const pods = new Map(refusals.flat());
     const created = nodes.filter(({ host }) => !pods.has(host));
     for (const [host, pod] of await awaitPods(created, test, withinMs, ports, call)) pods.set(host, pod);
@@ -96,9 +106,9 @@ async function awaitPods(
 function resultOf(pod: KubeObject): TestPod | null {
   const { phase, podIP, message = '', containerStatuses = [] } = (pod as PodShape).status ?? {};
   if (phase === 'Failed') return { is: 'untested', why: `the kubelet has rejected the test pod: ${said(message)}` };
-  // The sandbox is enough for the test if a policy, such as AlwaysPullImages, asks for a registry that the node cannot reach.
+  // The sandbox is enough for the test if a policy adds an init container, or asks for a registry that the node cannot reach.
   const isUp = ({ state }: ContainerShape): boolean =>
-    state?.running !== undefined || /Image/.test(state?.waiting?.reason ?? '');
+    state?.running !== undefined || /Image|PodInitializing/.test(state?.waiting?.reason ?? '');
   return podIP !== undefined && containerStatuses.some(isUp) ? { is: 'started', uid: pod.metadata.uid ?? '' } : null;
 }
 

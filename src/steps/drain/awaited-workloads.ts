@@ -34,7 +34,9 @@ export async function recordWorkloads(world: World, place: Place): Promise<void>
   const { node, ask } = place;
   const known = (await readAwaited(world, place)) ?? [];
   const ready = (await ask((call) => readNodePods(world.kube, call, node))).flatMap(({ owner, ...pod }) => {
-    const counts = owner !== undefined && pod.ready && !pod.mirror && pod.completes !== true && pod.endsBy === null;
+    // A Node replaces no pod. It owns the mirrors of static pods, and the pods of keelson's test.
+    const isReplaced = owner !== undefined && owner.kind !== 'Node' && !pod.mirror && pod.completes !== true;
+    const counts = isReplaced && pod.ready && pod.endsBy === null;
     return counts && !known.some(({ uid }) => uid === owner.uid) ? [{ owner, name: pod.name }] : [];
   });
   const owners = new Map(ready.map(({ owner }) => [owner.uid, owner]));

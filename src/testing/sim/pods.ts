@@ -86,7 +86,12 @@ function settlePod(store: KubeStore, pod: KubeObject, { nowMs, speaks }: PodsWor
 }
 
 const READY = [{ type: 'Ready', status: 'True' }];
-const STARTED = { phase: 'Running', podIP: '10.244.0.250', containerStatuses: [{ state: { running: {} } }] };
+const STARTED = {
+  phase: 'Running',
+  conditions: READY,
+  podIP: '10.244.0.250',
+  containerStatuses: [{ state: { running: {} } }],
+};
 const UNREADY = [{ type: 'Ready', status: 'False' }];
 /** An annotation that only the simulation uses: the time at which the pod was scheduled. */
 const PLACED = 'sim/placed';

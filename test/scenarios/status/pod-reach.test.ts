@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest';
 import { paths } from '../../../src/desired/paths.ts';
+import { KeelsonError } from '../../../src/model/errors.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { apply } from '../../../src/operations/apply.ts';
 import { reboot } from '../../../src/operations/reboot.ts';
 import { testAfterRun, testPods } from '../../../src/operations/status/pod-test.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
+import type { KubeApi } from '../../../src/ports/kube-api.ts';
+import { TEST_LABEL, testPod } from '../../../src/render/test-pod.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { targetIn } from '../sim/target.ts';
@@ -149,4 +152,49 @@ it('a reboot tests the pods of the rebooted node, and of no other', async () => 
     code: 'node.network',
     message: 'all steps are done, but worker-1 does not reach the pods on cp-0',
   });
+});
+
+it('a pod that a killed test has left is not awaited after a drain', async () => {
+  const sim = await runningCluster(shape, 1);
+  const [store] = sim.kube.stores();
+  const uid = store?.find({ apiVersion: 'v1', kind: 'Node', name: 'worker-0' })?.metadata.uid ?? '';
+  store?.put(testPod({ name: 'worker-0', uid }, 'pause', 'killed'), 'keelson');
+  await sim.clock.advance(5_000);
+  const request = { confirm: async () => true, hosts: ['worker-0'] };
+  await sim.clock.drive(reboot(targetIn(sim.process(), subjectOf(shape)), request));
+  expect(testPodsIn(sim)).toEqual([]);
+});
+
+function podTestWith(sim: SimCluster, change: (kube: KubeApi) => Partial<KubeApi>) {
+  const { ports } = sim.process();
+  const opened = { subject: subjectOf(shape), ports: { ...ports, kube: { ...ports.kube, ...change(ports.kube) } } };
+  return sim.clock.drive(testPods(opened, { signal: new AbortController().signal }));
+}
+
+it('a creation that times out leaves no pod of the slower ones', async () => {
+  const sim = await clusterWith();
+  const tested = podTestWith(sim, (kube) => ({
+    create: async (call, pod) => {
+      if (pod.metadata.name.endsWith('cp-0')) throw new KeelsonError('kube.timeout', 'no answer in time');
+      await sim.clock.sleep(5_000);
+      return kube.create(call, pod);
+    },
+  }));
+  await expect(tested).rejects.toMatchObject({ code: 'kube.timeout' });
+  await sim.clock.advance(10_000);
+  expect(testPodsIn(sim)).toEqual([]);
+});
+
+it('an init container that a webhook has added does not fail the node', async () => {
+  const sim = await clusterWith();
+  const containerStatuses = [{ state: { waiting: { reason: 'PodInitializing' } } }];
+  const status = { phase: 'Pending', podIP: '10.244.0.250', containerStatuses };
+  const tested = podTestWith(sim, (kube) => ({
+    list: async (call, kind, selection) => {
+      const listed = await kube.list(call, kind, selection);
+      if (listed.is !== 'ok' || selection?.labels?.startsWith(TEST_LABEL) !== true) return listed;
+      return { ...listed, objects: listed.objects.map((pod) => ({ ...pod, status })) };
+    },
+  }));
+  expect(await tested).toMatchObject({ passed: true, findings: [] });
 });
