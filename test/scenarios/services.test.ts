@@ -91,6 +91,24 @@ describe('the checkpoints of the kubelet', () => {
     expect(await refusals(sim, moved)).toContain('the kubelet on worker-0 would exit');
   });
 
+  it('allow other reserved CPUs that no pod has', async () => {
+    const file = withKubelet(STATIC);
+    const sim = await runningCluster(file.shape, 1);
+    const state = '{"policyName":"static","defaultCpuSet":"0-2,5","entries":{"uid":{"app":"3-4"}}}';
+    const refusalsOf = (present: Fields, wanted: Fields) => {
+      for (const on of ['cp-0', 'worker-0']) {
+        editKubelet(sim, on, { cpuManagerPolicy: 'static', reservedSystemCPUs: undefined, ...present });
+        editFile(sim, on, paths.cpuCheckpoint, () => state);
+      }
+      return refusals(sim, withKubelet({ cpuManagerPolicy: 'static', ...wanted }));
+    };
+    expect(await refusalsOf(STATIC, { reservedSystemCPUs: '0-1,5' })).toBe('');
+    expect(await refusalsOf(STATIC, { reservedSystemCPUs: '0-3' })).toContain('would exit');
+    const reserving = (cpu: string) => ({ kubeReserved: { cpu } });
+    expect(await refusalsOf(reserving('2'), reserving('1'))).toBe('');
+    expect(await refusalsOf(reserving('2'), reserving('4'))).toContain('would exit');
+  });
+
   it('refuse it on the machines of an external etcd, too', async () => {
     const file = withKubelet(STATIC, '3');
     const refused = await refusals(await runningCluster(file.shape, 1), file);

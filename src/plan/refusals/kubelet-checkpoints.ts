@@ -22,10 +22,16 @@ const managers: readonly Manager[] = [
     checkpoint: paths.cpuCheckpoint,
     policy: 'cpuManagerPolicy',
     none: 'none',
-    contradicts: (present, wanted, { entries }) => {
+    contradicts: (present, wanted, { entries, defaultCpuSet }) => {
       if (isStrict(present) !== isStrict(wanted)) return true;
-      // Reserved CPUs must be in the shared pool, which lacks only the exclusive CPUs of pods. A strict reservation is itself part of the checkpoint.
-      return (isStrict(wanted) || entries !== undefined) && reservedCpus(present) !== reservedCpus(wanted);
+      const [before, next] = [reservedCpus(present), reservedCpus(wanted)];
+      if (before === next) return false;
+      // A strict reservation is itself part of the checkpoint.
+      if (isStrict(wanted)) return true;
+      // Reserved CPUs must be in the shared pool, which lacks only the exclusive CPUs of pods.
+      if (entries === undefined) return false;
+      if (typeof next === 'string') return !isWithin(next, String(defaultCpuSet ?? ''));
+      return typeof before === 'string' || next > before;
     },
   },
   {
@@ -98,7 +104,15 @@ function isStrict({ cpuManagerPolicyOptions: options }: Fields): boolean {
 }
 
 /** Returns the list of reserved CPUs, or else their number. */
-function reservedCpus({ reservedSystemCPUs, kubeReserved, systemReserved }: Fields): unknown {
+function reservedCpus({ reservedSystemCPUs, kubeReserved, systemReserved }: Fields): string | number {
   const cpus = (reserved: unknown): number => (isMap(reserved) ? (quantityValue(String(reserved.cpu)) ?? 0) : 0);
-  return reservedSystemCPUs || Math.ceil(cpus(kubeReserved) + cpus(systemReserved));
+  return String(reservedSystemCPUs ?? '') || Math.ceil(cpus(kubeReserved) + cpus(systemReserved));
+}
+
+/** Whether `pool` has all CPUs of a list such as `0,2-3`. The kubelet writes `pool` with ranges that are as long as possible. */
+function isWithin(cpus: string, pool: string): boolean {
+  const rangesOf = (text: string) => (text.match(/\d+(?:-\d+)?/g) ?? []).map((range) => range.split('-').map(Number));
+  return rangesOf(cpus).every(([first = 0, last = first]) =>
+    rangesOf(pool).some(([from = 0, to = from]) => from <= first && last <= to),
+  );
 }
