@@ -44,6 +44,8 @@ export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
 }
 
 const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
+/** With these values of `--node-ip`, the kubelet chooses an address of that family itself. */
+const UNSPECIFIED = ['0.0.0.0', '::'];
 
 /**
  * Whether cluster.yaml has given a node's machine another address. The inventory tells that only until a run records the new address. After that, a worker
@@ -60,7 +62,7 @@ export function hasMoved(view: View, on: HostId): boolean {
   if (addresses?.has(address) !== true || kubeconfigs?.has('kubelet') !== true) return false;
   const flags = [files.value.text.get(paths.kubeletFlags), units.value.get(KUBELET)?.argv.join(' ')];
   const used = [...flags.map((text = '') => NODE_IP.exec(text)?.[0]), flannelAddress(view, on)];
-  return used.some((one) => one !== undefined && !addresses.has(one));
+  return used.some((one) => one !== undefined && !UNSPECIFIED.includes(one) && !addresses.has(one));
 }
 
 /** Returns the address to which other nodes send a node's pod traffic, unless an administrator has overwritten it. flannel sets it only when it starts. */

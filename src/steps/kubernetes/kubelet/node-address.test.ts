@@ -32,6 +32,8 @@ it.each([
   ['its kubelet has a lost address', LOST, ADDRESS, true],
   ['flannel has a lost address', ADDRESS, LOST, true],
   ['an administrator has chosen its second address', SECOND, SECOND, false],
+  ['its kubelet chooses an IPv4 address itself', '0.0.0.0', ADDRESS, false],
+  ['its kubelet chooses an IPv6 address itself', '::', ADDRESS, false],
 ])('whether a worker has moved if %s', (_case, nodeIp, flannel, moved) => {
   expect(hasMoved(viewOf(nodeIp, flannel), on)).toBe(moved);
 });
