@@ -255,6 +255,7 @@ interface NodeShape {
   };
   status?: {
     conditions?: readonly { type: string; status: string; reason?: string; message?: string }[];
+    addresses?: readonly { type: string; address: string }[];
     capacity?: { cpu?: string };
     nodeInfo?: { kubeletVersion?: string; machineID?: string; bootID?: string };
   };
@@ -280,6 +281,7 @@ export function nodeFact(object: KubeObject): KubeNodeFact {
   // The API server has validated the object: a field can be absent, but not malformed.
   const { spec = {}, status = {} } = object as NodeShape;
   const ready = status.conditions?.find((condition) => condition.type === 'Ready');
+  const address = status.addresses?.find(({ type }) => type === 'InternalIP')?.address;
   return {
     uid: object.metadata.uid ?? '',
     ready: ready?.status === 'True',
@@ -299,5 +301,6 @@ export function nodeFact(object: KubeObject): KubeNodeFact {
     kubeletVersion: status.nodeInfo?.kubeletVersion ?? '',
     machineId: status.nodeInfo?.machineID ?? '',
     ...(status.nodeInfo?.bootID === undefined ? {} : { bootId: status.nodeInfo.bootID }),
+    ...(address === undefined ? {} : { address }),
   };
 }

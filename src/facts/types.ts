@@ -334,6 +334,8 @@ export interface KubeNodeFact {
   machineId: string;
   /** The machine's boot id, as the kubelet last reported it; absent until the kubelet has reported. */
   bootId?: string;
+  /** The first InternalIP, at which API servers call the kubelet; absent until the kubelet has reported. */
+  address?: string;
 }
 
 /** A pod on a node that leaves the cluster. */

@@ -1,20 +1,20 @@
 import { hardeningArguments, KUBELET_CA_FLAG } from '../../desired/hardening.ts';
+import type { Node } from '../../desired/nodes.ts';
 import { paths } from '../../desired/paths.ts';
+import { KUBELET } from '../../desired/units.ts';
+import type { View } from '../../facts/types.ts';
 import { refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parsedFields } from '../../render/fields.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
+import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
+import { hasMoved } from '../../state/kubelet-flags.ts';
 import type { PlanRefusal } from './types.ts';
 
 /** Refuses to switch on the verification of kubelets while a node serves a certificate that keelson cannot sign. */
 export const unverifiedKubelets: PlanRefusal = (view) => {
   const { config, controlPlanes, nodes } = view.desired;
   if (!hardeningArguments(config, 'apiServer').some(({ name }) => name === KUBELET_CA_FLAG)) return [];
-  const textOf = (on: HostId, path: string): string => {
-    const files = view.facts.hosts.get(on)?.files;
-    return (files?.is === 'known' ? files.value.text.get(path) : undefined) ?? '';
-  };
-  const isOn = (on: HostId): boolean => textOf(on, paths.apiServerManifest).includes(`--${KUBELET_CA_FLAG}=`);
+  const isOn = (on: HostId): boolean => textOf(view, on, paths.apiServerManifest).includes(`--${KUBELET_CA_FLAG}=`);
   const cluster = clusterOf(view);
   if (cluster === null || [...controlPlanes.keys()].some(isOn)) return [];
   const listed = new Set<string>([
@@ -23,9 +23,7 @@ export const unverifiedKubelets: PlanRefusal = (view) => {
   ]);
   const [first, ...more] = [
     ...[...cluster.nodes.keys()].filter((name) => !listed.has(name)).map((name) => `${name} is not in cluster.yaml`),
-    ...nodes
-      .filter(({ host }) => parsedFields(textOf(host, paths.nodeKubeletConfig))?.tlsCertFile !== undefined)
-      .map(({ name }) => `${name} has its own tlsCertFile`),
+    ...nodes.flatMap((node) => obstacleOn(view, node) ?? []),
   ];
   if (first === undefined) return [];
   const others = more.length === 0 ? '' : ` (and ${more.length} more)`;
@@ -33,3 +31,24 @@ export const unverifiedKubelets: PlanRefusal = (view) => {
   const action = `To leave kubelets unverified, add { name: ${KUBELET_CA_FLAG}, value: "" } to spec.controlPlane.apiServer.extraArgs. If the cluster’s CA has signed these certificates, use the value ${paths.kubernetesCa}.`;
   return [{ ...refusal('change.setting', message), action }];
 };
+
+/** Matches the kubelet's flags that make it serve another file than the one that keelson signs. */
+const OWN_CERTIFICATE = /--tls-cert-file|--cert-dir(?![= ]\/var\/lib\/kubelet\/pki\/?(?: |$))/;
+
+/** Returns why API servers would refuse a node's kubelet, although keelson has signed a certificate for it. */
+function obstacleOn(view: View, { host, name, address }: Node): string | null {
+  if (parsedFields(textOf(view, host, paths.nodeKubeletConfig))?.tlsCertFile !== undefined)
+    return `${name} has its own tlsCertFile`;
+  const units = view.facts.hosts.get(host)?.units;
+  const argv = (units?.is === 'known' ? units.value.get(KUBELET)?.argv : undefined) ?? [];
+  const [flag] = OWN_CERTIFICATE.exec(argv.join(' ')) ?? [];
+  if (flag !== undefined) return `${name} has its own ${flag}`;
+  const called = nodeFactOf(view, name)?.address ?? address;
+  if (called === address || hasMoved(view, host)) return null;
+  return `${name} is called at ${called}, which is not its address in cluster.yaml`;
+}
+
+function textOf({ facts }: View, on: HostId, path: string): string {
+  const files = facts.hosts.get(on)?.files;
+  return (files?.is === 'known' ? files.value.text.get(path) : undefined) ?? '';
+}
