@@ -9,7 +9,7 @@ import { type Frame, picture } from './record/svg.ts';
 // Records a terminal session as an SVG that plays it. The commands are typed into a real shell in a real terminal (tmux), one after the other, and the screen
 // is saved each time it has changed.
 //
-//   node tools/record.ts OUT.svg --columns 100 --rows 34 'keelson apply --yes' 'keelson status'
+//   node tools/record.ts OUT.svg --columns 100 --rows 34 --speed 8 'keelson apply --yes' 'keelson status'
 
 const SAMPLE_MS = 250;
 const READ_MS = 2_500;
@@ -17,13 +17,19 @@ const HOLD_MS = 8_000;
 const LIMIT_MS = 10 * 60_000;
 
 const { values, positionals } = parseArgs({
-  options: { columns: { type: 'string', default: '100' }, rows: { type: 'string', default: '34' } },
+  options: {
+    columns: { type: 'string', default: '100' },
+    rows: { type: 'string', default: '34' },
+    speed: { type: 'string', default: '1' },
+  },
   allowPositionals: true,
 });
 const [file, ...commands] = positionals;
 if (file === undefined || commands.length === 0) throw new Error('usage: tools/record.ts OUT.svg COMMAND...');
 const columns = Number(values.columns);
 const rows = Number(values.rows);
+/** The picture plays commands so many times faster. */
+const speed = Number(values.speed);
 
 const folder = mkdtempSync(join(tmpdir(), 'keelson-record-'));
 const prompts = join(folder, 'prompts');
@@ -48,8 +54,8 @@ async function watch(until: () => boolean): Promise<void> {
     if (ended) return;
     if (performance.now() > end) throw new Error('a command did not end');
     const before = performance.now();
-    await sleep(SAMPLE_MS);
-    clockMs += performance.now() - before;
+    await sleep(SAMPLE_MS * speed);
+    clockMs += (performance.now() - before) / speed;
   }
 }
 

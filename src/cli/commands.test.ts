@@ -218,7 +218,7 @@ describe('plan', () => {
   it('says who is at work while it shows something to do, and so does status', async () => {
     fake.holder = somebody;
     const who =
-      'ops@desk runs apply (20261121t101500z-3f9a1c) since 2026-11-21 10:15:00Z: what is shown here is not at';
+      'ops@desk runs apply (20261121t101500z-3f9a1c) since 2026-11-21 10:15:00Z: the state shown here may still change';
     expect((await keelson(['plan'])).err).toContain(who);
     expect((await keelson(['status'])).err).toContain(who);
     expect((await keelson(['plan', '-o', 'json'])).err).toBe('');

@@ -34,7 +34,7 @@ it('an etcd on Kubernetes is planned, changed, looked at and removed by the comm
   expect(JSON.parse((await keelson('status', '-o', 'json')).out)).toMatchObject({ kind: 'EtcdClusterStatus' });
   expect((await keelson('status')).out).toMatch(/^etcd etcd in namespace default: healthy, 3 of 3 members ready/);
   expect(await keelson('lock')).toMatchObject({ code: 0, out: expect.stringMatching(/^Free: nobody holds the lock/) });
-  expect((await keelson('backup', 'create', '--to-targets')).err).toContain('on its schedule alone');
+  expect((await keelson('backup', 'create', '--to-targets')).err).toContain('only on its schedule');
 
   expect((await keelson('reboot', '--yes')).err).toContain('has no machines of its own to reboot');
   expect((await keelson('reset', 'etcd-0')).err).toContain('is removed as a whole');

@@ -73,7 +73,7 @@ describe('the endpoint', () => {
     ['unreachable|Name or service not known\n', { is: 'unreachable', why: 'Name or service not known' }],
   ])('said %j', (stdout, expected) => expect(endpointAnswer(stdout)).toEqual(expected));
 
-  it('is unknown when the probe is cut off', () => expect(() => endpointAnswer('')).toThrow('says nothing'));
+  it('is unknown when the probe is cut off', () => expect(() => endpointAnswer('')).toThrow('returned no result'));
 });
 
 describe('machines that leave the load balancer', () => {

@@ -127,7 +127,7 @@ describe('the machine', () => {
     });
   });
   it('is unknown when it does not say who it is', () => {
-    expect(() => read(machineProbe, said('hostname=h\n'))).toThrow('did not say who it is');
+    expect(() => read(machineProbe, said('hostname=h\n'))).toThrow('did not report its machine ID');
   });
 });
 
@@ -236,7 +236,7 @@ SystemdCgroup = false
     pullsByTransfer: false,
     namesMirrors: true,
   });
-  expect(() => read(runtimeProbe, said('version = = 2'))).toThrow('no TOML');
+  expect(() => read(runtimeProbe, said('version = = 2'))).toThrow('not valid TOML');
 });
 
 it('knows no images where no runtime runs', () => {

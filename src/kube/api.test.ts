@@ -84,8 +84,8 @@ describe('a request', () => {
     server.answer({ body: nodeObject('x') });
     await api.get(call, { ...node, name: 'a/b?c' });
     expect(server.seen[0]?.path).toBe('/api/v1/nodes/a%2Fb%3Fc');
-    await expect(api.get(call, { ...node, name: '' })).rejects.toThrow('no name');
-    await expect(api.remove(call, { ...node, name: '..' })).rejects.toThrow('no name');
+    await expect(api.get(call, { ...node, name: '' })).rejects.toThrow('not a valid object name');
+    await expect(api.remove(call, { ...node, name: '..' })).rejects.toThrow('not a valid object name');
     expect(server.seen).toHaveLength(1);
   });
 });
@@ -171,7 +171,7 @@ describe('get', () => {
     server.answer({ status: 404, body: '404 page not found\n' });
     expect(await api.get(call, node)).toEqual({
       is: 'unknown-kind',
-      message: 'the API server refused to serve Node of v1',
+      message: 'the API server does not serve Node of v1',
     });
   });
 

@@ -209,7 +209,7 @@ describe('a fault', () => {
     server.answer({ body });
     await expect(open().get(call, node)).rejects.toMatchObject({
       code: 'kube.answer',
-      message: 'the answer of the API server on cp-0 is no object of the API',
+      message: 'the answer of the API server on cp-0 is not a Kubernetes object',
     });
   });
 

@@ -528,7 +528,7 @@ export const errorCodes = {
     exit: 5,
     when: 'An interrupted keelson apply added a machine to the load balancer. The machine was then removed from cluster.yaml, but may still hold the virtual IP.',
     action:
-      'Add the machine to cluster.yaml again and run keelson apply until it succeeds, then remove the machine. If the machine is permanently lost, remove its address from /etc/keepalived/keepalived.conf on the others.',
+      'Put the machine back into cluster.yaml and run keelson apply until it succeeds, then remove the machine. If the machine is permanently lost, remove its address from /etc/keepalived/keepalived.conf on the others.',
   },
   'load-balancer.refused': {
     exit: 1,
@@ -821,7 +821,7 @@ export const errorCodes = {
     exit: 1,
     when: 'A PodDisruptionBudget blocks the eviction of a pod. Either a drain has waited for all of spec.timeouts.drain, or the check before an upgrade or a reboot has found that the budget would block a drain.',
     action:
-      'Add a replica to the workload of the pod, or repair replicas that are not ready, or change the PodDisruptionBudget. Then run the same command again. A node that you were removing stays cordoned until then; to keep it, add its machine to cluster.yaml again.',
+      'Add a replica to the workload of the pod, or repair replicas that are not ready, or change the PodDisruptionBudget. Then run the same command again. A node that you were removing stays cordoned until then; to keep it, put its machine back into cluster.yaml.',
   },
   'drain.local-data': {
     exit: 0,
@@ -1164,7 +1164,7 @@ export const errorCodes = {
   'status.member-leaving': {
     exit: 3,
     when: 'A machine was removed from cluster.yaml, but is still a member of etcd. keelson apply has not run since, or did not finish.',
-    action: 'Run keelson apply, which removes the member. To keep the machine, add it to cluster.yaml again.',
+    action: 'Run keelson apply, which removes the member. To keep the machine, put it back into cluster.yaml.',
   },
   'status.learner': {
     exit: 3,
@@ -1383,7 +1383,7 @@ export const errorCodes = {
   'status.node-leaving': {
     exit: 3,
     when: 'A machine was removed from cluster.yaml, but is still a node. keelson apply has not run since, or did not finish.',
-    action: 'Run keelson apply, which removes the node. To keep the machine, add it to cluster.yaml again.',
+    action: 'Run keelson apply, which removes the node. To keep the machine, put it back into cluster.yaml.',
   },
   'status.no-lease-holder': {
     exit: 3,

@@ -178,7 +178,7 @@ it(
       const [{ message, action }] = (await cluster.document(5, ['plan'])).refusals;
       expect(message).toContain(`the kubelet on ${left.join(', ')} would exit`);
       const [, remove, file = '', edits = ''] =
-        /stop kubelet; (rm .*?); in (\S+) (.*); systemctl start/.exec(action) ?? [];
+        /stop kubelet, and (rm .*?)\. \(3\) In (\S+), (.*)\. \(4\) Run systemctl start/.exec(action) ?? [];
       const fields = parse(`{ ${edits.replaceAll('set ', '')} }`);
       await kubectl(cluster.machine('cp-0'), 'drain', '--ignore-daemonsets', name);
       await sh(name, `systemctl stop kubelet; ${remove}`);

@@ -108,7 +108,7 @@ describe('the demands of the page “Production environment”', () => {
       ['cp-2', 'control-plane', 'b'],
     ]);
     const zones = judged(config).find(({ id }) => id === 'control-plane.zones');
-    expect(zones?.found).toBe('the loss of a takes etcd’s quorum');
+    expect(zones?.found).toBe('the loss of a would take down etcd’s quorum');
   });
 });
 

@@ -532,7 +532,7 @@ describe('certificates of nodes', () => {
     });
     expect(findings.map(({ message, action }) => `${message}: ${action}`)).toEqual([
       expect.stringMatching(/etcd\/peer\.crt: Run keelson apply: it restarts the etcd members/),
-      expect.stringMatching(/than \S+apiserver\.crt: The API server loads/),
+      expect.stringMatching(/from \S+apiserver\.crt: The API server loads/),
     ]);
   });
   it('that expire within thirty days are a warning, and apply renews them', async () => {

@@ -74,7 +74,7 @@ describe('an EtcdCluster', () => {
     ['{ kind: s3, endpoint: "https://s3.example.com" }', '', /has no bucket; kind: s3 needs it/],
     ['{ kind: ssh, bucket: etcd, url: "b@c:/d" }', '', /bucket: does not belong to kind: ssh/],
     [ssh, '"0 0 1 * sun"', null],
-    [ssh, '"0 0 */2 * sun"', /schedule: limits the days of the month and of the week at once/],
+    [ssh, '"0 0 */2 * sun"', /schedule: restricts both the day of the month and the day of the week/],
   ])('with backups to %s %s', (to, schedule, problem) => {
     const found = problemsOf(backup(to, schedule));
     if (problem === null) expect(found).toEqual([]);

@@ -8,7 +8,7 @@ it('a cluster without cert-manager is one reason, whose first way out keeps TLS'
     is: 'refused',
     live: null,
     missingKind: true,
-    message: `the API server refused to serve ${kind}`,
+    message: `the API server does not serve ${kind}`,
   });
   const objects = new Map<string, ObjectFact>([
     ['Issuer etcd-ca', missing('Issuer')],
@@ -17,7 +17,7 @@ it('a cluster without cert-manager is one reason, whose first way out keeps TLS'
   ]);
   const found = notTaken({ facts: { kube: { is: 'known', at: '', value: { objects } } } } as unknown as SetView);
   expect(found.map(({ code, message }) => `${code} ${message}`)).toEqual([
-    'set.kind-missing Issuer etcd-ca: the API server refused to serve Issuer, as for Certificate etcd-server',
+    'set.kind-missing Issuer etcd-ca: the API server does not serve Issuer, as for Certificate etcd-server',
     'set.refused Service etcd: no',
   ]);
   expect(found[0]?.action).toMatch(/^Set spec.tls.issuer to keelson,/);

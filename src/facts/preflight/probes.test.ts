@@ -99,7 +99,7 @@ describe('the disk’s speed', () => {
 
 it('the clock lies between what the round trip allows', () => {
   expect(parse(clockProbe, result('machineId=1\nclock=1000.200000000\n'))).toEqual({ earliestMs: -100, latestMs: 200 });
-  expect(() => parse(clockProbe, result('clock=now\n'))).toThrow('does not tell the time');
+  expect(() => parse(clockProbe, result('clock=now\n'))).toThrow('did not report its time');
 });
 
 it('host keys are compared without their comments', () => {

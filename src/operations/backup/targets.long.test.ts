@@ -191,7 +191,7 @@ describe('the latest backup', () => {
     await backupToRestore(options(), 'latest', signal, (doubt) => doubts.push(doubt));
     expect(doubts).toEqual([
       expect.stringContaining('a later one may be on /nonexistent'),
-      expect.stringContaining('not seen: /nonexistent (/nonexistent is not there)'),
+      expect.stringContaining('these targets could not be listed: /nonexistent (/nonexistent is not there)'),
     ]);
   });
 });

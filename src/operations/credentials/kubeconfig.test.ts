@@ -177,7 +177,7 @@ describe('a kubeconfig of its own', () => {
   it.each([
     ['a component’s name', { user: 'system:kube-scheduler' }, 'is not a valid name'],
     ['an empty name', { user: '' }, 'is not a valid name'],
-    ['two names', { user: 'alice', superAdmin: true }, '--super-admin has a name'],
+    ['two names', { user: 'alice', superAdmin: true }, '--super-admin always uses the user name'],
     ['no duration', { validity: '1 day' }, 'is not a duration'],
     ['a moment', { validity: '5s' }, 'is not a duration'],
     ['longer than the CA', { validity: '8760h' }, 'the Kubernetes CA expires on'],
@@ -442,7 +442,7 @@ describe('once cluster.yaml defines the role bindings', () => {
 
   it('a name that it does not know gets nothing, and the administrator of the cluster stays', async () => {
     await expect(make({ user: 'ci-shpo' }, { rights })).rejects.toEqual(
-      refusal('usage', 'does not say what ci-shpo may'),
+      refusal('usage', 'gives ci-shpo no permissions'),
     );
     expect(await make({}, { rights })).toMatchObject({ groups: ['kubeadm:cluster-admins'] });
   });

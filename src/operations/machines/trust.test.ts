@@ -46,7 +46,9 @@ it('takes another key than the recorded one where the machine was replaced, but 
   expect(() => refuseChangedKeys(changed, ['new'])).not.toThrow();
   expect(unrecorded(changed, ['new']).map((h) => h.host)).toEqual(['new']);
   expect(unrecorded(changed, ['old'])).toEqual([]);
-  expect(() => refuseChangedKeys(scan(seen('new', 'changed', false)), ['new'])).toThrow('expected is SHA256:expected');
+  expect(() => refuseChangedKeys(scan(seen('new', 'changed', false)), ['new'])).toThrow(
+    'the expected key is SHA256:expected',
+  );
   const action: unknown = expect.stringContaining('keelson hosts trust --replace new');
   expect(() => refuseChangedKeys(changed, ['old'])).toThrow(expect.objectContaining({ action }));
 });

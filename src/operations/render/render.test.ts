@@ -104,7 +104,7 @@ it.each([
   const worker = files.filter((f) => f.host === 'worker-0').map(({ path }) => path);
   expect(worker).toContain('/etc/sysctl.d/99-keelson.conf');
   expect(worker.some((path) => /haproxy|kube-vip|etcd/.test(path))).toBe(false);
-  expect(readFileSync(join(folder, 'files.txt'), 'utf8')).toContain('are asked on the machine');
+  expect(readFileSync(join(folder, 'files.txt'), 'utf8')).toContain('are detected on the machine');
 });
 
 it('shows what kubeadm is told of a control plane, the keys that it shares, and the pod network', async () => {

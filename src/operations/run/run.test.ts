@@ -103,7 +103,7 @@ it('does nothing that has become riskier since somebody saw it', async () => {
   if (first === undefined) throw new Error('an empty plan');
   const disruptive = { ...plan, steps: [{ ...first, risk: 'disruptive' } as const, ...others] };
   expect(() => checkApproved(disruptive, plan)).toThrow(
-    `more is at stake now with “${first.title}” on ${first.on} (disruptive, was safe)`,
+    `these steps are now riskier: “${first.title}” on ${first.on} (disruptive, was safe)`,
   );
   expect(() => checkApproved(plan, disruptive)).not.toThrow();
 });

@@ -2,7 +2,7 @@ import { sortFindings } from '../../checks/finding.ts';
 import { networkFindings } from '../../checks/status/pod-reach.ts';
 import { list } from '../../checks/text.ts';
 import { patienceOf } from '../../config/patience.ts';
-import type { Node } from '../../desired/nodes.ts';
+import { type Node, nodesOf } from '../../desired/nodes.ts';
 import type { Ports } from '../../engine/types.ts';
 import { gatherPodReach, type PodReach } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
@@ -48,8 +48,7 @@ export async function testPods(
   { subject, ports }: Opened,
   { hosts = [], signal }: { hosts?: readonly string[]; signal: AbortSignal },
 ): Promise<PodTestReport> {
-  const view = await readAll(subject, ports, signal);
-  const { nodes } = view.desired;
+  const nodes = nodesOf(subject.config);
   if (nodes.length === 0)
     throw new KeelsonError('usage', 'this cluster has only etcd, and no nodes for pods', {
       action: 'Run keelson status.',
@@ -59,7 +58,8 @@ export async function testPods(
     throw new KeelsonError('host.unknown', `${unknown} is not a node of this cluster`, {
       action: `Name one of ${list(nodes.map(({ host }) => host))}.`,
     });
-  const chosen = nodes.filter(({ host }) => hosts.length === 0 || hosts.includes(host));
+  const view = await readAll(subject, ports, signal);
+  const chosen = view.desired.nodes.filter(({ host }) => hosts.length === 0 || hosts.includes(host));
   return testOn(view, chosen, LIMIT_MS.asked, ports, signal);
 }
 

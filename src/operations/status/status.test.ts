@@ -214,7 +214,7 @@ const cases: readonly Case[] = [
     when: 'a member answers for another cluster',
     scene: { etcd: endpoints({ 'etcd-2': answering(2, { status: { clusterId: 'c9' } }) }) },
     says: [
-      'error safety.cluster-id -: members belong to etcd cluster c9, but the vault has c1',
+      'error safety.cluster-id -: members belong to etcd cluster c9, but the vault records cluster c1',
       'error status.cluster-split -: the members belong to 2 different clusters: c1, c9',
       'error status.member-down etcd-2: member etcd-2 is not healthy: it is a member of cluster c9',
     ],

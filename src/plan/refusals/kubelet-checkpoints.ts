@@ -69,14 +69,13 @@ function conflictOn(view: View, on: HostId): { on: HostId; fields: string; actio
     wanted[name] === undefined ? `delete ${name}` : `set ${name}: ${JSON.stringify(wanted[name])}`,
   );
   const steps = [
-    ...(isNode ? ['kubectl drain --ignore-daemonsets NODE'] : []),
-    'systemctl stop kubelet',
-    `rm ${found.map(({ checkpoint }) => checkpoint).join(' ')}`,
-    `in ${path} ${edits.join(', ')}`,
-    'systemctl start kubelet',
-    ...(isNode ? ['kubectl uncordon NODE'] : []),
+    ...(isNode ? ['Run kubectl drain --ignore-daemonsets NODE'] : []),
+    `On the machine, run systemctl stop kubelet, and rm ${found.map(({ checkpoint }) => checkpoint).join(' ')}`,
+    `In ${path}, ${edits.join(', ')}`,
+    'Run systemctl start kubelet',
+    ...(isNode ? ['Run kubectl uncordon NODE'] : []),
   ];
-  const action = `Restore the old value. Or change one machine at a time by hand: ${steps.join('; ')}. Then run keelson apply.`;
+  const action = `Restore the old value. Or change one machine at a time by hand. ${steps.map((step, n) => `(${n + 1}) ${step}.`).join(' ')} Then run keelson apply.`;
   return { on, fields: names.map((name) => `spec.kubelet.${name}`).join(', '), action };
 }
 

@@ -171,5 +171,5 @@ function late(node: string, drain: string, { left, held }: Round): KeelsonError 
 }
 
 export function aloneText(node: string, pods: readonly KubePodFact[]): string {
-  return `nothing would create these pods on ${node} again: ${listed(pods.map(podName), 10)}`;
+  return `no controller would recreate these pods of ${node}: ${listed(pods.map(podName), 10)}`;
 }

@@ -39,6 +39,6 @@ it('an apply that goes on with a restore says where the backup has to be, on ano
   const brought = bringData(world, {} as View, { member, members: [member], image: 'etcd' }, data);
   await expect(brought).rejects.toMatchObject({
     code: 'usage',
-    details: { action: expect.stringMatching('copy of that backup to /home/ann/lab.backup on this computer') },
+    details: { action: expect.stringMatching('copy of that backup at /home/ann/lab.backup on this computer') },
   });
 });

@@ -44,7 +44,7 @@ export const etcdMemberRemove = defineStep<NodeParams, StoredNode>({
     if (entry === 'unknown') {
       const code = 'safety.unknown-fact';
       const message = `cannot tell whether etcd counts ${host} as a member: no member that stays answers`;
-      const action = `Check that etcd runs on the machines that stay. If etcd was stopped there, add ${host} to cluster.yaml again and run keelson apply, which starts etcd. Afterwards keelson apply can remove ${host}.`;
+      const action = `Check that etcd runs on the machines that stay. If etcd was stopped there, put ${host} back into cluster.yaml and run keelson apply, which starts etcd. Afterwards keelson apply can remove ${host}.`;
       return { is: 'blocked', finding: { code, severity: 'error', message, action } };
     }
     const changes: Change[] = isLeader(view, host) ? [{ summary: 'transfer leadership to another member' }] : [];

@@ -50,7 +50,7 @@ it.each<[name: string, url: string, why: string, action: string]>([
   ['401', `${here}:8001/401/`, 'it answers 401 (HTTP)', 'username and password'],
   ['403', `${here}:8001/403/`, 'it answers 403 (HTTP)', 'username and password'],
   ['503', `${here}:8001/503/`, 'it answers 503 (HTTP)', 'when the server works'],
-  ['garbage', `${here}:8001/garbage/`, 'something else answers in its place', 'Look at what cp-0 gets'],
+  ['garbage', `${here}:8001/garbage/`, 'the answer is not from the repository', 'Check what cp-0 receives'],
   ['tls', 'https://127.0.0.1:8443/200/', 'cp-0 does not trust the server’s TLS certificate', 'update-ca-trust'],
   ['unresolved', 'http://packages.keelson.invalid/rpm/', 'cannot resolve the name packages.keelson.invalid', 'getent'],
   ['proxy-407', 'https://packages.example/rpm/', 'the proxy that dnf uses refuses the request', '/etc/dnf/dnf.conf'],

@@ -13,7 +13,7 @@ describe('a restore refuses a vault from before a rotation', () => {
     const backup = await backUp();
     sim.vault = copy;
     lose();
-    expect(await restore(backup)).toMatch(/^safety\.vault-old: .* the backup has the vault of its time/);
+    expect(await restore(backup)).toMatch(/^safety\.vault-old: .* the backup includes the vault as it was then/);
   });
 
   it.each(['service-account-key', 'encryption-key', 'all'] as const)(

@@ -137,7 +137,7 @@ async function tendsWorkloads(life: Life, ended: Applied): Promise<boolean> {
 
 /** Does what a message says that has advice of its own. Returns whether there was something to do. */
 async function followsAdvice(life: Life, action: string, host?: string): Promise<boolean> {
-  if (/(?:to cluster\.yaml again|back into cluster\.yaml),? and run keelson apply[,.] /.test(action))
+  if (/back into cluster\.yaml,? and run keelson apply[,.] /.test(action))
     return withLeavers(life) || (action.includes('under its name') && sameNames(life));
   if (host === undefined || !allListed(life.shape).includes(host)) return false;
   // A machine that has never been part of the cluster needs no repair, so such advice would be wrong for it.

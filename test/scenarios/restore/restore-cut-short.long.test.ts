@@ -71,7 +71,7 @@ it('members that the quorum needs are named when they are stopped, and cluster.y
   sim.reconfigure(configOf(shape('1')));
   expect(await planOf(sim, shape('1'))).toHaveProperty(
     'refusals.0.action',
-    expect.stringMatching('^Add etcd-1, etcd-2 to cluster.yaml again'),
+    expect.stringMatching('^Put etcd-1, etcd-2 back into cluster.yaml'),
   );
   for (const text of ['3', '1']) {
     sim.reconfigure(configOf(shape(text)));

@@ -116,7 +116,7 @@ describe('cluster.yaml lists other machines than those on which the cluster is',
     sim.reconfigure(configOf(shape(after)));
     await expect(restoreAnew(sim, shape(after), file, own)).rejects.toMatchObject({
       code: 'restore.may-live',
-      details: { action: expect.stringMatching(`^Add ${former.join(', ')} to cluster.yaml again`) },
+      details: { action: expect.stringMatching(`^Put ${former.join(', ')} back into cluster.yaml`) },
     });
     // The way that the message names.
     sim.reconfigure(configOf(shape(before)));

@@ -136,7 +136,7 @@ it('when all control planes are exchanged before apply has followed, it says how
   sim.reconfigure(configOf(after));
   const applied = await sim.clock.drive(apply(sim.process(), after), 6 * 3_600_000);
   expect(applied).toMatchObject({
-    error: { details: { action: expect.stringMatching('Add cp-0, cp-1, cp-2 to cluster.yaml again') } },
+    error: { details: { action: expect.stringMatching('Put cp-0, cp-1, cp-2 back into cluster.yaml') } },
   });
   const both = shapeOf('stacked-6+1', 'preinstalled');
   for (const shape of [both, after]) {

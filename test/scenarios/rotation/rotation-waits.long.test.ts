@@ -106,5 +106,5 @@ it.each([
     expect(ended?.outcome).toBe('done');
     expect(sim.vault.rotation === undefined || sim.vault.rotation === null).toBe(run === passes);
   }
-  expect(notes.filter((line) => line.startsWith('The rotation waits'))).toHaveLength(passes - 1);
+  expect(notes.filter((line) => line.startsWith('The rotation is paused'))).toHaveLength(passes - 1);
 });

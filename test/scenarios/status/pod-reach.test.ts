@@ -83,7 +83,7 @@ it('status names a resolver file that is gone', async () => {
   });
 });
 
-it('status names a kubelet that the API server refused to reach', async () => {
+it('status names a kubelet that the API server does not reach', async () => {
   const sim = await clusterWith((host) => (host === 'worker-2' ? 'serverTLSBootstrap: true' : ''));
   expect(await statusOf(sim)).toMatchObject({
     healthy: false,

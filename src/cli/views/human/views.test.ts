@@ -228,7 +228,7 @@ describe('status', () => {
     const silent = { ...kubernetes, asked: false, nodes, leases: [] };
     const shown = (report: typeof kubernetes): string =>
       text(statusLines({ ...clusterStatusReport, kubernetes: report }, { ...at, verbose: false }));
-    expect(shown(silent)).toMatch(/No API server is ready to tell[\s\S]*cp-0 +control-plane +not known +- +-\n/);
+    expect(shown(silent)).toMatch(/No API server is ready, so[\s\S]*cp-0 +control-plane +not known +- +-\n/);
     expect(shown({ ...silent, made: false })).toContain('Cluster lab: Kubernetes not made yet');
     expect(shown({ ...silent, made: false })).not.toContain('API SERVER');
   });
@@ -361,11 +361,13 @@ describe('runs', () => {
       const told = { ...of, process: of.process && { ...of.process, state } };
       return text([...listLines([told], 120), ...runLines(told, { ...at, verbose: false })]);
     };
-    expect(shown('dead', [opened])).toContain('its process 4711, on this computer, has ended without a word');
-    expect(shown('dead', [opened])).toContain('before its first step');
+    expect(shown('dead', [opened])).toContain(
+      'its process 4711, on this computer, has died without recording a result',
+    );
+    expect(shown('dead', [opened])).toContain('has not reached its first step');
     expect(shown('dead', [opened])).toMatch(/0\/0 +unfinished, its process is dead +ops@desk/);
     expect(shown('running', [opened, ...runEvents().slice(0, 2)])).toContain('on this computer, is at work');
-    expect(shown('unknown', [opened])).toContain('cannot be told from here');
+    expect(shown('unknown', [opened])).toContain('keelson cannot tell whether');
     expect(shown('dead', [opened, ...runEvents()])).not.toContain('4711');
   });
   it('counts as done what is done, and neither what failed nor what was cut off', () => {

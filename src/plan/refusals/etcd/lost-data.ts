@@ -85,7 +85,7 @@ function listAgain(view: View, { members, gone, former }: Losses): { action?: st
   const kept = members.length - gone.length;
   const isRestored = held.some(({ host }) => host === restoredOn(view));
   const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
-  const action = `Add ${list(held.map(({ host }) => host))} to cluster.yaml again, and run keelson apply. When etcd works, keelson apply can remove machines.`;
+  const action = `Put ${list(held.map(({ host }) => host))} back into cluster.yaml, and run keelson apply. When etcd works, keelson apply can remove machines.`;
   return helps ? { action } : {};
 }
 

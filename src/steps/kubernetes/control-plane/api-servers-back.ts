@@ -50,6 +50,6 @@ function formerAdvice(view: View): { action?: string } {
   const former = leaving.flatMap(({ host, role, replaced }) => (role === 'control-plane' && !replaced ? [host] : []));
   if (former.length === 0 || [...controlPlanes.keys()].some((host) => isKnown(view, host) && !wasCleared(view, host)))
     return {};
-  const action = `All control planes in cluster.yaml are new or were reset, and the old ones are down. Add ${former.join(', ')} to cluster.yaml again, and run keelson apply. When it has succeeded, another keelson apply can remove the old ones.`;
+  const action = `All control planes in cluster.yaml are new or were reset, and the old ones are down. Put ${former.join(', ')} back into cluster.yaml, and run keelson apply. When it has succeeded, another keelson apply can remove the old ones.`;
   return { action };
 }

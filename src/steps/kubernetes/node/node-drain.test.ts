@@ -124,7 +124,9 @@ describe('of a machine that is up', () => {
     expect(await apply(made)).toBe('done');
     const waited = made.clock.monotonicMs() - began;
     expect([evictions(made), made.podsOn(GOES).length, waited >= 60_000, waited < 120_000]).toEqual([2, 2, true, true]);
-    expect(made.notes.at(-1)).toContain(`the kubelet of ${GOES} is silent, and ends none: default/web-`);
+    expect(made.notes.at(-1)).toContain(
+      `the kubelet of ${GOES} is silent, and does not terminate these pods: default/web-`,
+    );
     expect(await verdict(made)).toBe('satisfied');
   });
 
@@ -136,7 +138,9 @@ describe('of a machine that is up', () => {
     expect(await apply(made)).toBe('done');
     const waited = made.clock.monotonicMs() - began;
     expect([evictions(made), made.podsOn(GOES).length, waited >= 60_000, waited < 120_000]).toEqual([2, 2, true, true]);
-    expect(made.notes.at(-1)).toContain(`the kubelet of ${GOES} is not ready, and ends none: default/web-`);
+    expect(made.notes.at(-1)).toContain(
+      `the kubelet of ${GOES} is not ready, and does not terminate these pods: default/web-`,
+    );
     expect(await verdict(made)).toBe('satisfied');
   });
 

@@ -12,9 +12,9 @@ it('calls no node missing while no API server answers, and says when a machine h
     const { view } = scene(runningCluster({ kube, facts: { 'cp-0': { machine } } }));
     return waitingNow(view).map(({ why }) => why);
   };
-  expect(said(1)).toEqual(['the API server refused to answer just now']);
+  expect(said(1)).toEqual(['the API server does not answer just now']);
   expect(said(80)).toEqual([
-    'the API server refused to answer just now; the machine cp-0 is overloaded (load 80 on 2 cores)',
+    'the API server does not answer just now; the machine cp-0 is overloaded (load 80 on 2 cores)',
   ]);
   const missing = kubeFacts({ nodes: { 'worker-0': null } });
   expect(waitingNow(scene(runningCluster({ kube: missing })).view)).toMatchObject([{ why: 'worker-0 has not joined' }]);
