@@ -162,7 +162,9 @@ describe('before another minor version, the plan says', () => {
     expect(await foundIn(sim, at(TO))).toEqual([
       expect.stringMatching(/^error upgrade\.webhook -: webhook dead\.example\.com .* refuses every new pod/),
       expect.stringMatching(/^error upgrade\.webhook worker-0: webhook policies\.example\.com .* its own new pods/),
-      expect.stringMatching(/^warning upgrade\.webhook worker-0: webhook careful\.example\.com .* no other pod can be created/),
+      expect.stringMatching(
+        /^warning upgrade\.webhook worker-0: webhook careful\.example\.com .* no other pod can be created/,
+      ),
     ]);
   });
 
