@@ -596,7 +596,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'list',
         summary: 'List the backups that the machines have made by themselves',
         details:
-          'This computer asks the targets of spec.backup. The cluster is not asked, so that this works when all of its machines are gone.',
+          'keelson reads the targets of spec.backup directly from this computer, so this works even when all machines are lost.',
         examples: [
           { says: 'What could be restored', line: 'keelson backup list' },
           { says: 'The newest one', line: `keelson backup list -o json | jq -r '.backups[0].name'` },
@@ -691,7 +691,7 @@ export const commands: readonly CommandSpec[] = [
     arguments: [
       {
         name: '[FILE]',
-        description: 'the backup; or latest, or a name that keelson backup list shows, which is fetched first',
+        description: 'a backup file, latest, or a name from keelson backup list; the last two are downloaded first',
         values: 'files',
       },
     ],

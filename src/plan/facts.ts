@@ -12,7 +12,7 @@ export function factProblem(refs: readonly FactRef[], view: View, on: HostId): F
     const name = typeof ref === 'string' ? ref : `${ref.fact} of ${ref.on}`;
     return refusal(
       'safety.unknown-fact',
-      `${name} could not be read: ${fact?.because ?? 'nobody asked'}`,
+      `${name} could not be read: ${fact?.because ?? 'keelson has not collected it'}`,
       on === OPERATOR ? undefined : on,
     );
   }

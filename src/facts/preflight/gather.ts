@@ -40,7 +40,7 @@ export async function gatherPreflight(
     const machine = view.facts.hosts.get(host)?.machine;
     const connection = sources.hosts.get(host);
     if (connection === undefined || machine?.is !== 'known') {
-      const because = machine?.is === 'unknown' ? machine.because : 'nobody asked';
+      const because = machine?.is === 'unknown' ? machine.because : 'keelson has not collected it';
       const code = machine?.is === 'unknown' ? machine.code : undefined;
       return [host, allUnknown({ is: 'unknown', because, ...(code === undefined ? {} : { code }) })];
     }

@@ -30,7 +30,7 @@ const managers: readonly Manager[] = [
       if (isStrict(wanted)) return true;
       // Reserved CPUs must be in the shared pool, which lacks only the exclusive CPUs of pods.
       if (entries === undefined) return false;
-      if (typeof next === 'string') return !isWithin(next, String(defaultCpuSet ?? ''));
+      if (typeof next === 'string') return !isWithin(next, textOf(defaultCpuSet));
       return typeof before === 'string' || next > before;
     },
   },
@@ -102,10 +102,14 @@ function isStrict({ cpuManagerPolicyOptions: options }: Fields): boolean {
   return isMap(options) && String(options['strict-cpu-reservation']) === 'true';
 }
 
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : '';
+}
+
 /** Returns the list of reserved CPUs, or else their number. */
 function reservedCpus({ reservedSystemCPUs, kubeReserved, systemReserved }: Fields): string | number {
   const cpus = (reserved: unknown): number => (isMap(reserved) ? (quantityValue(String(reserved.cpu)) ?? 0) : 0);
-  return String(reservedSystemCPUs ?? '') || Math.ceil(cpus(kubeReserved) + cpus(systemReserved));
+  return textOf(reservedSystemCPUs) || Math.ceil(cpus(kubeReserved) + cpus(systemReserved));
 }
 
 /** Whether `pool` has all CPUs of a list such as `0,2-3`. The kubelet writes `pool` with ranges that are as long as possible. */

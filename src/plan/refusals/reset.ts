@@ -28,7 +28,7 @@ function unknownFact(view: View, on: HostId, scope: 'cluster' | 'hosts'): Findin
   for (const name of ['record', 'machine', 'files'] as const) {
     const fact = facts?.[name];
     if (fact?.is === 'known') continue;
-    const because = fact?.because ?? 'nobody asked';
+    const because = fact?.because ?? 'keelson has not collected it';
     const code = fact?.code ?? 'safety.unknown-fact';
     const finding = refusal(code, `what is on ${on} could not be read: ${because}`, on);
     if (scope === 'hosts' || !MAY_BE_GONE.includes(code)) return finding;

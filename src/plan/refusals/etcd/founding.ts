@@ -17,7 +17,7 @@ export const founding: PlanRefusal = (view) => {
   return view.desired.members.flatMap(({ host }) => {
     const facts = view.facts.hosts.get(host);
     if (facts === undefined || facts.etcdData.is === 'unknown') {
-      const because = facts?.etcdData.is === 'unknown' ? facts.etcdData.because : 'nobody asked';
+      const because = facts?.etcdData.is === 'unknown' ? facts.etcdData.because : 'keelson has not collected it';
       return [
         refusal(
           'safety.unknown-fact',
