@@ -257,7 +257,7 @@ describe.concurrent('the checks before a drain', () => {
     await pool.create(...['a', 'b'].map((name) => make.budget('twice', { minAvailable: 0 }, name)));
     await pool.budgetsCounted();
     expect(await (await keelsonFor(plane, pool.nodes)).check()).toEqual([
-      expect.stringMatching(/^error drain\.alone: .* again: checked\/debug$/),
+      expect.stringMatching(/^error drain\.alone: no controller would recreate .*: checked\/debug$/),
       expect.stringMatching(/^error drain\.budget: checked\/twice-.* several PodDisruptionBudgets: a and b$/),
       expect.stringMatching(/^error drain\.budget: PodDisruptionBudget checked\/single allows no eviction/),
       expect.stringMatching(/^warning drain\.local-data: 1 pod .*checked\/cache-/),
