@@ -8,7 +8,7 @@ import { terminalPrompter } from './cli/prompter.ts';
 
 // Only this file and `cli/prompter.ts` use the process's streams directly. Signals and the exit code are handled only here.
 
-/** After a signal that should stop the program at once, the program has this much time to exit by itself. Then it is forced to exit. */
+/** How long keelson may take to exit by itself after a signal that should stop it at once. After this time it is forced to exit. */
 const GRACE_MS = 8000;
 
 function output(stream: NodeJS.WriteStream): Output {

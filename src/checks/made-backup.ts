@@ -8,7 +8,7 @@ export interface MadeBackup {
   name: string;
   /** The time of the backup, in ISO 8601. */
   at: string;
-  /** The member that the data was read from. */
+  /** The etcd member that the data was read from. */
   member: string;
   revision: string;
   sizeBytes: number;
@@ -16,14 +16,14 @@ export interface MadeBackup {
   targets: readonly { target: string; ok: boolean; why?: string; ahead?: string }[];
 }
 
-/** The maximum grace period after the scheduled time, before a missing backup counts as late. */
+/** The longest grace period: a backup that is still missing this long after its scheduled time counts as late. */
 const MOST_MS = 1_800_000;
 /** The clocks of machines may differ by this much. */
 const CLOCKS_MS = 30_000;
 /** A backup counts as dated in the future when its time is more than this far ahead. The backup job on the machines uses the same value. */
 const AHEAD_MS = 300_000;
 
-/** Pairs of an ssh error message and its advice. The two errors are a refused key and a changed host key of the target. */
+/** Two ssh errors from a backup target, each with its advice: the target refuses the SSH key, or its host key has changed. */
 const ACTIONS = [
   [
     /Permission denied \(/,

@@ -25,7 +25,7 @@ export interface GlobalOptions {
   color: boolean;
   yes: boolean;
   timeout?: { ms: number; text: string };
-  /** A local time of day, as `05:00`. Only the commands that disrupt nodes have this flag. */
+  /** The local time, such as `05:00`, after which work starts on no further node. Only the commands that disrupt nodes have this flag. */
   until?: string;
 }
 

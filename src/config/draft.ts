@@ -20,7 +20,7 @@ export function valueOr<T extends object, K extends keyof T, D>(section: T | und
 }
 
 export function draftOf<D extends object = ConfigDraft>(value: unknown, wrong: readonly Path[]): D {
-  // `wrong` has the paths of all values that the schema refuses. The remaining values have the right type.
+  // `wrong` lists the paths of all values that the schema refuses. The remaining values have the right type.
   if (wrong.some((path) => path.length === 0)) return {} as D;
   const copy = structuredClone(value);
   for (const path of wrong) remove(copy, path);

@@ -5,7 +5,7 @@ const DNS_NAME =
 
 export interface NamedMachine {
   readonly name: string;
-  /** An address, or a DNS name. */
+  /** The machine's IP address or DNS name. */
   readonly address: string;
 }
 

@@ -28,7 +28,7 @@ interface Kind<C, D extends object> {
   schema: z.ZodType<C>;
   jsonSchema: () => JsonSchema;
   rules: readonly ((draft: D) => readonly FieldProblem[])[];
-  /** Finds a file that is meant to be of another kind. Its fields are not checked, because all would be wrong. */
+  /** Detects a file whose `kind` is probably a misspelling of another kind. Its fields are then not checked, because all would be wrong. */
   misspeltKind?: (value: unknown) => FieldProblem | null;
 }
 
@@ -123,7 +123,7 @@ function parse<C, D extends object>(
   for (const issue of parsed.error?.issues ?? []) {
     for (const problem of fieldProblems(issue, document.value, kind.jsonSchema()))
       first.add(problem, placeOf(document.place, problem));
-    // The cross-field rules are skipped when there are this many problems, because too few valid fields remain.
+    // The cross-field rules are skipped when there are more than MAX_PROBLEMS problems, because too few valid fields remain.
     if (first.found.length > MAX_PROBLEMS) return failed(first.found, file, position);
   }
   const draft = draftOf<D>(document.value, first.wrongValues());

@@ -6,11 +6,11 @@ import type { ClusterConfig } from './schema.ts';
  * Users with slower machines raise `connect` or `nodeReady`, and the other limits follow. No limit ever shrinks.
  */
 export interface Patience {
-  /** The multiplier for a login shell, and for one request to etcd or to an API server. */
+  /** The multiplier for the timeouts of a login shell, and of one request to etcd or to an API server. */
   answers: number;
-  /** The multiplier for the start of programs, and for the waits of steps. */
+  /** The multiplier for the time that a program may take to start, and that a plan's step may wait. */
   starts: number;
-  /** The multiplier for commands on machines, some of which themselves wait for programs. */
+  /** The multiplier for the timeouts of commands on machines, some of which themselves wait for programs. */
   commands: number;
 }
 

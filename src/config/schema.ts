@@ -269,7 +269,7 @@ const Runtime = z
   })
   .meta({ description: 'The container runtime on the machines.' });
 
-// The limit is a century, which is more than anybody needs. A certificate cannot contain a date after the year 9999.
+// A certificate's validity is limited to a century, which is more than anybody needs. A certificate cannot contain a date after the year 9999.
 const validity = duration({ min: '1h', max: '876000h' });
 
 const Pki = z

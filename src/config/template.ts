@@ -24,7 +24,7 @@ export interface ClusterAnswers {
   source: 'packages' | 'bundle' | 'preinstalled';
   /** The directory of the bundle. Used only with `source: bundle`. */
   bundle?: string;
-  /** Whether the file shows every other field in a comment. */
+  /** Whether the file also lists all remaining fields, commented out. */
   full?: boolean;
 }
 
@@ -33,7 +33,7 @@ export function clusterTemplate(answers: ClusterAnswers): string {
   return `${(answers.full === true ? fullLines(answers) : shortLines(answers)).join('\n')}\n`;
 }
 
-/** Most users set these fields next. */
+/** Fields that most users set next. The short cluster.yaml template suggests them in comments. */
 const NEXT = {
   always: ['backup: { schedule: 6h, to: [{ kind: folder, path: /mnt/nas/etcd }] }', 'pki: { autoRenew: true }'],
   withNodes: ['encryption: { resources: [secrets] }', 'audit: { space: 5Gi }', 'addons: [metrics-server]'],
@@ -52,7 +52,7 @@ function shortLines(answers: ClusterAnswers): string[] {
   ];
 }
 
-/** Shows every field, with its purpose and its default or an example. */
+/** Returns the lines of the full template, which shows every field with its purpose and its default or an example. */
 function fullLines(answers: ClusterAnswers): string[] {
   const { properties = {} } = clusterJsonSchema();
   const { metadata = {}, spec = {} } = properties;
@@ -76,7 +76,7 @@ function givenSpec(answers: ClusterAnswers): Given {
     ssh: defined({ user, port: sshPort, identityFile, proxyJump }),
     software: defined({ source, bundle: source === 'bundle' ? (answers.bundle ?? './bundle') : undefined }),
     etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
-    // The mode is written explicitly, because Kubernetes will change the default, and a cluster's mode should change only on purpose.
+    // kube-proxy's mode is written explicitly, because Kubernetes will change the default, and a cluster's mode should change only on purpose.
     ...(isEtcdAlone(answers) ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),

@@ -40,7 +40,7 @@ export function cacheIntercepts({ spec }: ClusterConfig): boolean {
   return spec.kubeProxy.mode !== 'ipvs' && spec.network.withoutKubeProxy !== true;
 }
 
-/** Whether the kubelets give new pods the address of node-local-dns. */
+/** Whether the kubelets give new pods node-local-dns as their DNS server. */
 export function podsAskCache({ spec: { kubelet } }: ClusterConfig): boolean {
   return Array.isArray(kubelet.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS);
 }

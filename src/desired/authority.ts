@@ -4,7 +4,7 @@ import { tryParseCertificate } from '../model/x509.ts';
 import { mayChangeCa, type VaultState } from '../ports/vault.ts';
 
 /**
- * Returns the CA that the members must trust; null until the vault has one. Before the bootstrap the vault's CA can still be replaced: a CA in the
+ * Returns the CA that the etcd members must trust; null until the vault has one. Before the bootstrap the vault's CA can still be replaced: a CA in the
  * configuration takes precedence. If the configuration has none and etcd could not use the vault's CA, keelson creates a new CA.
  */
 export function authorityOf(

@@ -11,7 +11,7 @@ export interface BackupTarget {
   /** The target's name for people: `backup@10.0.0.9:/srv/etcd`. It contains no blanks. */
   label: string;
   kind: Target['kind'];
-  /** Further arguments that describe the target to the backup job, in the order that the job expects. */
+  /** Further command-line arguments that describe the target to the backup job, in the order that the job expects. */
   words: readonly string[];
   /** The name under which the vault stores the key or the credentials; null when the target needs none. */
   access: string | null;
@@ -21,7 +21,7 @@ export interface BackupTarget {
 export const BACKUP_SSH_KEY = 'ssh';
 /** The vault's name for the previous SSH key. It is kept for targets that do not accept the new key yet. */
 export const BACKUP_SSH_KEY_BEFORE = 'ssh-before';
-/** The vault's name for the host keys of SSH targets, as an operator's computer has recorded them. */
+/** The vault's name for the host keys of SSH targets, as recorded on a user's computer. */
 export const TARGET_HOST_KEYS = 'known_hosts of backup targets';
 
 /** The part of the configuration that describes the backup targets. */

@@ -35,12 +35,12 @@ export type BundleManifest = z.infer<typeof BundleManifest>;
 export const WAY = 'way';
 
 export interface Bundle {
-  /** Absolute path on the operator's machine. */
+  /** The bundle's absolute path on the computer that runs keelson. */
   directory: string;
   manifest: BundleManifest;
 }
 
-/** Returns the bundle whose programs the machines get, whatever the source; undefined when there is none. */
+/** Returns the bundle from which the machines get binaries: the full bundle, or the one that supplies only containerd. Undefined when there is none. */
 export function bundleIn(software: { source: string; bundle?: Bundle; runtime?: Bundle }): Bundle | undefined {
   return software.bundle ?? software.runtime;
 }

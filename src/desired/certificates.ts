@@ -34,13 +34,13 @@ interface TableRow {
   name: CertificateName;
   base: string;
   ekus: readonly ExtendedKeyUsage[];
-  /** A fixed name, or `node` for the name of the machine. */
+  /** The certificate's common name: a fixed name, or `node` for the name of the machine. */
   commonName: string;
   /** Which list of configured SANs is added to the machine's own names. */
   sans: 'server' | 'peer' | 'none';
 }
 
-// The list is kubeadm's: https://github.com/kubernetes/kubernetes/blob/v1.36.3/cmd/kubeadm/app/phases/certs/certlist.go
+// The certificates are the same as in kubeadm: https://github.com/kubernetes/kubernetes/blob/v1.36.3/cmd/kubeadm/app/phases/certs/certlist.go
 // etcd's server certificate is also a client certificate, because etcd's gRPC gateway uses it to connect to etcd's own client port.
 const table: readonly TableRow[] = [
   { name: 'etcd-server', base: 'etcd/server', commonName: 'node', ekus: ['serverAuth', 'clientAuth'], sans: 'server' },

@@ -29,7 +29,7 @@ export interface FilesConfig {
   spec: Pick<ClusterConfig['spec'], 'controlPlane' | 'audit'> & LoginConfig['spec'];
 }
 
-/** Returns a file for a component. `names` are the names of all files in `controlPlane.files`. */
+/** Describes a file that a control plane component reads. `names` are the names of all files in `controlPlane.files`. */
 export function componentFile(name: string, text: string, names: readonly string[] = []): ComponentFile {
   const words = new Set(text.split(/[^\w.-]+/));
   return {
@@ -59,7 +59,7 @@ export function fileSetsOf({ spec }: FilesConfig, given: OperatorFiles): readonl
   if (all.length === 0) return [];
   const reached = (of: ControlPlaneComponentName): ReadonlySet<string> => {
     const names = new Set((spec.controlPlane?.[of].extraArgs ?? []).flatMap(({ value }) => filesNamedIn(value)));
-    // The loop also visits the names that it adds.
+    // The loop also visits the names that it adds to the set, so files that are mentioned indirectly are found too.
     for (const name of names)
       for (const other of all.find((file) => file.name === name)?.mentions ?? []) names.add(other);
     return names;

@@ -12,7 +12,7 @@ const MIXED_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'rbac.authorization.k8s.io': ['ClusterRole', 'ClusterRoleBinding'],
 };
 
-/** Kubernetes' own API groups of which manifests have only cluster-scoped kinds. */
+/** Matches Kubernetes' own API groups whose kinds, as far as they occur in manifests, are all cluster-scoped. */
 const CLUSTER_GROUPS =
   /^(?:admissionregistration|apiextensions|apiregistration|flowcontrol\.apiserver|node|scheduling|storage)\.k8s\.io$/;
 

@@ -66,10 +66,10 @@ export function desire(
   for (const member of members) {
     if (topology === 'stacked') {
       const patches = files.patches[member.host] ?? [];
-      // Stacked members are bootstrapped in the same way as external ones.
+      // Stacked etcd members are bootstrapped in the same way as external ones.
       const founding = kubeadmConfigOf(config, member, members, token, 'founding', criSocket, patches.length > 0);
       const kubeadmConfig = { founding, running: stackedConfigOf(config, member, nodes, criSocket, files) };
-      // kubeadm issues certificates with the same fields for a control plane that joins later.
+      // A control plane that joins later gets its etcd certificates from kubeadm, with the same fields as these.
       const certificates = leavesOf(config, member);
       hosts.set(member.host, { id: member.host, member, certificates, holdsCaKey: true, kubeadmConfig, patches });
       continue;

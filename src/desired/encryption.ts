@@ -10,7 +10,7 @@ export const ENCRYPTION_FLAG = 'encryption-provider-config';
 const FILE = new RegExp(`^${paths.pkiDirectory}/encryption-(\\d+)-[0-9a-f]{8}\\.yaml$`);
 
 /**
- * Returns the path of the EncryptionConfiguration on control planes; null when API servers need none. Each state has a file of its own. So the arguments of an
+ * Returns the path of the EncryptionConfiguration on control planes; null when API servers need none. Each set of keys has its own file. So the arguments of an
  * API server prove which keys it has read, and no key disappears from a file that a server still uses.
  */
 export function encryptionFile(state: EncryptionState | undefined): string | null {
@@ -18,7 +18,7 @@ export function encryptionFile(state: EncryptionState | undefined): string | nul
   return `${paths.pkiDirectory}/encryption-${state.serial}-${digestOf(placedPart(state)).slice(-8)}.yaml`;
 }
 
-/** Returns the serial in a path that {@link encryptionFile} has made; null for any other path. */
+/** Returns the serial number of the EncryptionConfiguration in a path that {@link encryptionFile} has made; null for any other path. */
 export function serialOf(path: string): number | null {
   const serial = FILE.exec(path)?.[1];
   return serial === undefined ? null : Number(serial);

@@ -26,13 +26,13 @@ export function rotates({ keyRotation }: Rotating, name: ClusterKeyName): boolea
   return keyRotation?.others.has(name) === true;
 }
 
-/** Returns the command that continues a rotation. */
+/** Returns the command that continues a rotation of Kubernetes' CAs or service account key. */
 export function commandOf({ others, back, stolen }: KeyRotation): string {
   const flag = back === true ? ' --undo' : stolen === true ? ' --stolen' : '';
   return `keelson rotate ${[...others.keys()].map((name) => keyWords[name]).join(' ')}${flag}`;
 }
 
-/** Returns the public part of the signing key; empty when the vault has no such key. */
+/** Returns the public part of the key pair `name` that currently signs; empty when the vault has no such key. */
 export function signerOf({ clusterKeys }: Pick<Desired, 'clusterKeys'>, name: ClusterKeyName): string {
   return publicHalvesIn(clusterKeys.get(name) ?? '')[0] ?? '';
 }
@@ -42,7 +42,7 @@ export function ownHalves(desired: Pick<Desired, 'clusterKeys' | 'keyRotation'>,
   return [desired.clusterKeys.get(name), desired.keyRotation?.others.get(name)].filter((half) => half !== undefined);
 }
 
-/** Whether ca.crt has two certificates in the current pass of the rotation. */
+/** Whether ca.crt contains both the old and the new Kubernetes CA in the current pass of a CA rotation. */
 export function hasTwoCas(desired: Rotating): boolean {
   return rotates(desired, 'kubernetes-ca') && desired.keyRotation?.pass !== 'drop';
 }
@@ -68,7 +68,7 @@ export function changedByPass(desired: Rotating, manifest: string): readonly str
   });
 }
 
-/** Returns the certificate that API servers send after their own; empty when they send none. */
+/** Returns the cross-signed CA certificate that API servers send after their own during a CA rotation; empty when they send none. */
 export function chainOf({ keyRotation }: Rotating): string {
   return keyRotation?.pass === 'issue' && !formerSigns(keyRotation) ? (keyRotation.cross ?? '') : '';
 }

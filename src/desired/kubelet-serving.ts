@@ -19,7 +19,7 @@ export function kubeletsHaveOwn({ spec: { kubelet = {} } }: ServingConfig): bool
   return kubelet.serverTLSBootstrap === true || kubelet.tlsCertFile !== undefined;
 }
 
-/** Whether keelson signs the kubelets' serving certificates. By default it does when cluster.yaml names a client that verifies them. */
+/** Whether keelson signs the kubelets' serving certificates. By default it does when cluster.yaml enables hardening, monitoring or metrics-server. */
 export function signsKubelets(config: ServingConfig): boolean {
   const { pki, hardening, monitoring, addons = [] } = config.spec;
   const isVerified = hardening !== undefined || monitoring !== undefined || addons.includes('metrics-server');

@@ -15,7 +15,7 @@ export function leavingOf(config: ClusterConfig, vault: VaultState): readonly Le
   const listed = new Set<string>(config.spec.hosts.map(({ name }) => name));
   return recordedHosts(vault).flatMap((recorded): Leaving[] => {
     const replaced = listed.has(recorded.name);
-    // A name that is still in cluster.yaml matters only if its machine was replaced. In that case the old machine leaves.
+    // A recorded machine whose name is still in cluster.yaml leaves the cluster only if a new machine has replaced it under that name.
     const host = replaced ? applied.find(({ name }) => name === recorded.name) : recorded;
     const role = host === undefined ? null : roleOf(host);
     if (host === undefined || role === null || (replaced && host.replaced !== true)) return [];

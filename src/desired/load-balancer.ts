@@ -12,7 +12,7 @@ export interface BalancerHost {
   host: HostId;
   name: string;
   address: string;
-  /** The healthy machine with the highest priority holds the virtual IP. */
+  /** The machine's VRRP priority. The healthy machine with the highest priority holds the virtual IP. */
   priority: number;
   /** Whether an API server also listens on the machine. */
   controlPlane: boolean;

@@ -19,7 +19,7 @@ function claimMappings({ name = 'email', groups = 'groups' }: Login) {
 
 /**
  * Returns the AuthenticationConfiguration for `access.login`; null when the API servers need none. The file's name has a digest, so an API server's arguments
- * show which login it uses.
+ * show which OIDC settings it uses.
  */
 export function loginFile({ spec }: LoginConfig, files: OperatorFiles): { name: string; text: string } | null {
   const login = spec.access?.login;

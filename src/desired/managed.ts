@@ -41,7 +41,7 @@ const software = [
   paths.runtimeDropIn,
 ];
 
-/** The files that steps check on every machine. The list is the same for members and other machines. */
+/** The files that keelson inspects on every machine, whether or not it has an etcd member. */
 const common: ManagedPaths = {
   text: [
     paths.record,

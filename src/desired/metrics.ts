@@ -16,7 +16,7 @@ export interface MetricsUnits {
 
 export const metricsUnits: readonly MetricsUnits[] = sources.map((source) => {
   const name = `keelson-metrics-${source}`;
-  // keelson's own script runs once for each connection, so its service is a template.
+  // keelson's own metrics script runs once for each connection, so its service is a systemd template unit.
   const service = `${name}${source === 'keelson' ? '@' : ''}.service`;
   const [socketPath, servicePath] = [`${paths.unitDirectory}/${name}.socket`, `${paths.unitDirectory}/${service}`];
   return { source, socket: `${name}.socket`, socketPath, servicePath };

@@ -24,7 +24,7 @@ export function networkOf(config: ClusterConfig, software: Software, files: Oper
   return nodesOf(config).length === 0 ? [] : allStamped(manifestsOf(config, software, files));
 }
 
-/** Returns manifests that are applied together, each with its digest. */
+/** Adds the digest annotation `APPLIED` to each manifest of a group that is applied together. */
 export function allStamped(all: readonly KubeManifest[]): readonly KubeManifest[] {
   const jobs = all.filter(({ object }) => vanishes(object));
   const witness = jobs.length === 0 ? undefined : all.findLast(({ object }) => maySay(object));
@@ -60,7 +60,7 @@ function manifestsOf(config: ClusterConfig, software: Software, { manifests }: O
   if (endpoint === null) throw new Error('the configuration has no endpoint that could be read');
   const objects = flannelObjects({
     image: network.cni.image ?? FLANNEL_IMAGE,
-    // A bundle contains flannel's CNI plug-in together with the other plug-ins.
+    // With a bundle, flannel's CNI plug-in is already on the machine, because the bundle installs it with the other plug-ins.
     cniPlugin:
       software.source === 'bundle'
         ? { from: 'machine' }

@@ -11,13 +11,13 @@ export interface ComponentFile {
   mentions: readonly string[];
 }
 
-/** The content of the files that the configuration names. */
+/** The content of the local files that cluster.yaml refers to. */
 export interface OperatorFiles {
   /** The objects in the files of `network.cni.manifests`, in the order of the files. */
   manifests: readonly KubeManifest[];
   /** The patches for kubeadm. The key is the machine's name. Each machine has only its own patches, sorted by name. */
   patches: Readonly<Record<string, readonly PatchFile[]>>;
-  /** The CA certificates of registries and of the login (PEM). The keys are their paths in cluster.yaml. */
+  /** The CA certificates of registries and of the OIDC issuer (PEM). The keys are their paths in cluster.yaml. */
   certificates?: Readonly<Record<string, string>>;
   /** The files of `controlPlane.files` and `audit.policy`. */
   forComponents?: readonly ComponentFile[];

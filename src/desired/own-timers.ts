@@ -1,6 +1,6 @@
 import { paths } from './paths.ts';
 
-/** A systemd timer for work that machines do without the operator's computer. */
+/** A systemd timer for work that machines do by themselves, such as backups. */
 export interface OwnTimer {
   name: 'backup' | 'maintenance' | 'renewal';
   timer: string;

@@ -11,7 +11,7 @@ export const paths = {
   /** The path where etcd's new manifest is stored until it replaces the old one. */
   preparedManifest: '/etc/keelson/etcd.yaml',
   apiServerManifest: '/etc/kubernetes/manifests/kube-apiserver.yaml',
-  /** The path where the API server's manifest is stored while etcd's manifest is replaced. */
+  /** The path where the API server's manifest is kept out of the kubelet's sight while etcd's manifest is replaced. */
   heldApiServer: '/etc/keelson/kube-apiserver.yaml',
   // kubeadm's documentation puts this file into the kubelet's drop-in folder, with the extension .conf. keelson does not, because systemd would read it as a
   // unit file and log a warning.
@@ -56,7 +56,7 @@ export const paths = {
   keyRotation: '/etc/keelson/key-rotation.json',
   /** The file in which a node records the keys that were in use when a rotation last restarted its kubelet. */
   kubeletKeys: '/etc/keelson/kubelet-keys.json',
-  /** The copy of the vault's history of rotations and stolen keys. */
+  /** The machine's copy of the vault's history of key rotations and stolen keys. */
   history: '/etc/keelson/history.json',
   etcdPkiDirectory: '/etc/kubernetes/pki/etcd',
   kubeadmDropIn: '/etc/systemd/system/kubelet.service.d/10-kubeadm.conf',

@@ -3,7 +3,7 @@ import type { Login, RegistryServer } from '../render/registry-hosts.ts';
 import type { OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
 
-/** The name under which the vault stores the password for a host. */
+/** The name under which the vault stores the password for a registry or proxy host. */
 export function passwordName(host: string): string {
   return `login ${host}`;
 }

@@ -38,7 +38,7 @@ function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
 }
 
 /**
- * Returns `rights` without the default requests that other LimitRanges already set; `given` lists those resources by namespace. The API server applies them
+ * Returns `rights` without the default requests that other LimitRanges already set; `given` lists those resources by namespace. LimitRanges apply
  * in any order, so keelson's request could end up above another LimitRange's default limit.
  */
 export function besideDefaults(

@@ -61,7 +61,7 @@ export interface DesiredMachine {
   id: HostId;
   address: string;
   role: Role;
-  /** The host record that the machine must have. It lacks the machine-id, which only the machine knows. */
+  /** The desired host record: the file on the machine that names its cluster. It lacks the machine-id, which only the machine knows. */
   record: Omit<HostRecord, 'machineId'>;
 }
 
@@ -112,7 +112,7 @@ export interface Desired {
   rotation?: Rotation;
   /** The rotation of Kubernetes' keys; absent when none is in progress. */
   keyRotation?: KeyRotation;
-  /** How API servers encrypt objects; absent if they have never encrypted any. Changes in cluster.yaml take effect in several passes. */
+  /** How API servers encrypt objects; absent if they have never encrypted any. A change in cluster.yaml is rolled out in several passes. */
   encryption?: Encryption;
   /** The CA that the configuration names, as PEM; null when keelson creates the CA. */
   configuredCa: string | null;
@@ -132,7 +132,7 @@ export interface Desired {
   rights: readonly KubeManifest[];
   addons: readonly Addon[];
   files: OperatorFiles;
-  /** The public parts of the keys that control planes share, if the vault has them yet. During a rotation a value may contain two, the signing one first. */
+  /** The public parts of the Kubernetes CAs and service account key, if the vault has them. During a rotation a value may have two, the signing one first. */
   clusterKeys: ReadonlyMap<ClusterKeyName, string>;
   members: readonly Member[];
   /** InitConfiguration and ClusterConfiguration of each control plane, from which kubeadm makes its manifests. */

@@ -78,7 +78,7 @@ export function preflightFailure(output: string, host = ''): PreflightFailure | 
   if (checks.length === 0) return null;
   const advice = [...new Set(checks.map((check) => adviceFor(check, host)))].filter((text) => text !== '');
   const names = [...new Set(checks.map(({ name }) => name))].filter((name) => name !== 'ImagePull');
-  // If this check fails, kubeadm's phase for CoreDNS fails too.
+  // If CoreDNSMigration fails, the advice does not offer to ignore the CoreDNS checks, because kubeadm's CoreDNS phase would fail too.
   const ignorable = names.includes('CoreDNSMigration') ? names.filter((name) => !name.startsWith('CoreDNS')) : names;
   const ignore =
     ignorable.length === 0

@@ -29,7 +29,7 @@ export function eventLog({ run, clock, journal, emit, onFailure }: EventLogOptio
   let told: Promise<void> = Promise.resolve();
 
   async function record(body: RunEventBody): Promise<void> {
-    // An abandoned step may still try to record an event long after the run's end.
+    // A step that was abandoned when the run stopped may still try to record an event long after the run has ended.
     if (closed) throw new KeelsonError('interrupted', 'the run has ended');
     seq += 1;
     const event = { seq, at: clock.now().toISOString(), run, ...body } as RunEvent;

@@ -130,7 +130,7 @@ async function runAll<V>(
       );
       const step = planned === undefined ? undefined : steps.get(planned.id);
       if (planned === undefined || step === undefined) break;
-      // An unsafe step always runs alone, so the question delays no other step.
+      // A step that needs confirmation is unsafe, and so runs alone. Waiting for the user's answer therefore delays no other step.
       if (planned.id === question?.before && !(await isConfirmed(question, ctx))) return ends;
       left.delete(planned);
       step.horizon = horizonOf(planned, steps);
@@ -141,7 +141,7 @@ async function runAll<V>(
   }
 }
 
-/** A question that is interrupted counts as declined. */
+/** Asks the user to confirm a step. An interrupted question counts as declined. */
 async function isConfirmed<V>({ confirm }: NonNullable<EngineDeps['question']>, ctx: RunContext<V>): Promise<boolean> {
   return (await unlessAborted(confirm(), ctx.hard).catch(() => false)) && !ctx.cancel.aborted;
 }

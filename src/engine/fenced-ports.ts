@@ -3,7 +3,7 @@ import type { KubeApi } from '../ports/kube-api.ts';
 import type { Vault } from '../ports/vault.ts';
 import type { World } from '../ports/world.ts';
 
-/** Whether each call of a port reads or writes. The compiler requires an entry for every new call. */
+/** Marks each method of a port (the interface to etcd, Kubernetes or the vault) as a read or a write. The compiler requires an entry for every method. */
 type Calls<P> = { readonly [K in keyof P]: 'reads' | 'writes' };
 
 const etcdCalls: Calls<EtcdAdmin> = {
@@ -87,10 +87,10 @@ const vaultCalls: Calls<Vault> = {
   retire: 'writes',
 };
 
-/** The ports through which a step can write, apart from the connection to its own machine. */
+/** The interfaces through which a step can write, apart from the connection to its own machine: etcd, the Kubernetes API and the vault. */
 export type Fenced = Pick<World, 'etcd' | 'kube' | 'vault'>;
 
-/** Wraps the ports so that `mayWrite` is called before each write. If `mayWrite` rejects, the write is not made, and rejects with the same error. */
+/** Wraps etcd, Kubernetes and the vault so that `mayWrite` is called before each write. If `mayWrite` rejects, the write fails without being sent. */
 export function fencedPorts({ etcd, kube, vault }: Fenced, mayWrite: () => Promise<void>): Fenced {
   return {
     etcd: fence(etcd, etcdCalls, mayWrite),

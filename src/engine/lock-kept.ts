@@ -78,7 +78,7 @@ function askMajority(hosts: readonly LockHost[], holder: LockHolder, fenced: Rea
       } catch (error) {
         silent.push({ host: host.id, error });
       }
-      // The decision has been made, and later answers do not change it.
+      // A majority is already impossible, and later answers do not change that.
       if (lost) return;
       lost = hosts.length - others < need;
       if (lost) reject(lockLost(host.id, await holderOn(host)));

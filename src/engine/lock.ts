@@ -50,7 +50,7 @@ export async function acquireLock(
   for (let round = 1; ; round++) {
     const seen = await readStates(counting, signal);
     const attempt = tryRound(counting, seen, { owner, above }, options, signal);
-    // From the second round on, this run may already hold the lock on machines that do not count for the majority. A failed attempt must release those locks too.
+    // From the second attempt on, this run may already hold the lock on workers, which do not count for the majority. A failed attempt must release them too.
     const result = await (above > 0 ? attempt.catch(holdNothing) : attempt);
     if (result !== 'overtaken') {
       const all = await takeOthers(others, result, options, signal).catch(holdNothing);
@@ -264,7 +264,7 @@ export async function releaseLock(hosts: readonly LockHost[], run: RunId, signal
 }
 
 export interface LeftoverReport {
-  /** Machines that had commands of earlier runs, with the results of these commands. */
+  /** The machines on which commands of earlier runs were left, with the results of these commands. */
   ended: readonly { host: HostId; units: readonly RunningUnit[] }[];
   unreachable: readonly UnreachableHost[];
 }

@@ -14,7 +14,7 @@ import { awaitHosts, checkOf, interruptedWhile, noteOf, remaining, type StepRun 
 
 export type Prepared<V> = { is: 'apply'; view: V } | { is: 'satisfied' } | { is: 'refused'; error: KeelsonError };
 
-/** The decision about a step. A refusal with `by: 'rules'` may be temporary, for example while etcd elects a leader, or while a member starts after a reboot. */
+/** Whether to apply a step. A refusal by the safety rules (`by: 'rules'`) may be temporary, for example while etcd elects a leader or a member starts. */
 type Verdict<V> =
   | Exclude<Prepared<V>, { is: 'refused' }>
   | { is: 'refused'; error: KeelsonError; by: 'judge' | 'rules' };
@@ -44,7 +44,7 @@ export async function prepare<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<
 }
 
 /**
- * Decides without reading facts again. The step is applied as planned, unless a step that it depends on has changed something. In that case it is judged again
+ * Decides on a step without reading facts again. It is applied as planned, unless a step that it depends on has changed something. Then it is checked again
  * with the stored facts.
  */
 function fromKnown<V>(step: StepRun<V>, ctx: RunContext<V>): Prepared<V> {
@@ -67,7 +67,7 @@ async function refsToRead<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<read
 }
 
 /**
- * Returns the last moment at which an earlier step may have changed what a fact describes. A step on a machine changes that machine, a step of the operator
+ * Returns the last moment at which an earlier step may have changed what a fact describes. A step on a machine changes that machine, a local step
  * changes the vault, and any step may change etcd and the cluster. kubeadm's manifests also depend on the vault.
  */
 function changedAt(ref: FactRef, horizon: StepRun<unknown>['horizon']): number {
@@ -144,12 +144,12 @@ function isBlind<V>({ planned, bound }: StepRun<V>, { deps: { views, view: first
   return needsApi && views.seesCluster(first) && !views.seesCluster(view);
 }
 
-/** Whether the step applies objects to a cluster that had no API server yet when the plan was made. The plan could not know the objects of a restored backup. */
+/** Whether the step applies manifests, and the cluster had no API server when the plan was made. If so, the plan missed any objects from a restored backup. */
 function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>): boolean {
   return traitsOf(planned).appliesManifests === true && !views.seesCluster(first);
 }
 
-/** Whether this run bootstraps the cluster and has not handed it over yet. If so, the run may restart the members, because nobody uses the cluster yet. */
+/** Whether this run bootstraps the cluster, and the cluster is not released for use yet. If so, the run may restart etcd members without disturbing anybody. */
 function foundingRun<V>(ctx: RunContext<V>, view: V): boolean {
   return ctx.deps.views.isBootstrapping(ctx.deps.view, view);
 }

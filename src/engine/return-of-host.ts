@@ -33,7 +33,7 @@ export interface Absence {
   /** The pause before the first check: a machine that is shutting down still answers for a little while. */
   pauseMs: number;
   note: (text: string) => void;
-  /** Whether the step has already succeeded without the machine. If so, the wait ends. */
+  /** Whether the step has already succeeded without the unreachable machine. If so, the wait for that machine ends. */
   needless?: () => Promise<boolean>;
 }
 

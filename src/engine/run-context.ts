@@ -27,7 +27,7 @@ export interface RunContext<V> {
   fenced: Set<HostId>;
   /** Machines that became unreachable during this run, even if they answer again. */
   lost: Set<HostId>;
-  /** Rejects when this run no longer has the lock: see `lockKept`. */
+  /** Rejects when this run no longer holds the cluster's lock: see `lockKept`. */
   kept: () => Promise<void>;
 }
 
@@ -47,7 +47,7 @@ export function machineOf<V>(ctx: RunContext<V>, id: HostId): Machine {
 }
 
 /**
- * Returns the ports for a step. All of them refuse writes after the run has lost its lock. The step's machine checks the run's fencing number itself. For etcd,
+ * Returns the interfaces that a step uses. All refuse writes after the run has lost its lock. The step's machine checks the fencing number itself. For etcd,
  * the API servers and the vault, `kept` checks the lock before each write.
  */
 export function worldFor<V>(ctx: RunContext<V>, step: StepId, on: HostId): World {

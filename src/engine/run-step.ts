@@ -96,7 +96,7 @@ async function applyOnce<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Prom
 /** Decides whether to try the step again. `prepare` reads the facts before each new attempt. */
 async function afterError<V>(step: StepRun<V>, ctx: RunContext<V>, thrown: unknown): Promise<StepEnd | 'again'> {
   ctx.hard.throwIfAborted();
-  // The step was waiting on the `idle` signal, which the first Ctrl-C aborts.
+  // The first Ctrl-C has interrupted the step while it was only waiting (on the `idle` signal), so the step is not retried.
   if (ctx.cancel.aborted && thrown instanceof Error && thrown.cause === ctx.cancel.reason) {
     const message = thrown instanceof KeelsonError ? thrown.message : 'interrupted while it waited';
     return { outcome: 'failed', error: inStep(new KeelsonError('interrupted', message), step) };
@@ -125,7 +125,7 @@ function endedBy<V>(step: StepRun<V>, ctx: RunContext<V>, thrown: unknown): Step
   return giveUp(step, error);
 }
 
-/** Returns the unreachable machines that explain the error. All machines are checked if the step runs on the operator's computer or reads facts of etcd. */
+/** Returns the unreachable machines that explain the error. All machines are checked if the step runs on the user's computer or reads etcd's state. */
 async function goneAt<V>(step: StepRun<V>, ctx: RunContext<V>, error: KeelsonError): Promise<readonly HostId[]> {
   const { machines } = ctx.deps;
   const host = error.details.host ?? step.planned.on;

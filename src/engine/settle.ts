@@ -7,7 +7,7 @@ import { awaitHosts, checkOf, interruptedWhile, remaining, type StepRun } from '
 
 const SETTLE_POLL = { from: 50, to: 400 };
 /**
- * After this time, the run reports what the step is waiting for. After this time, the first Ctrl-C also ends the wait of a safe step, because the wait may
+ * Once a step has waited this long, the run reports what it is waiting for. From then on, the first Ctrl-C also ends a safe step's wait, which may
  * never succeed.
  */
 const PATIENCE_MS = 10_000;

@@ -10,7 +10,7 @@ export interface StepRun<V> {
   planned: PlannedStep;
   bound: BoundStep<V>;
   /**
-   * For each machine, and for the operator: when it was last changed by a step that this step depends on, directly or indirectly. The values are logical times
+   * For each machine, and for the vault: when it was last changed by a step that this step depends on, directly or indirectly. The values are logical times
    * from `ViewStore.mark`.
    */
   horizon: ReadonlyMap<HostId, number>;
@@ -32,7 +32,7 @@ export function newStepRun<V>(planned: PlannedStep, bound: BoundStep<V>): StepRu
   return { planned, bound, horizon: new Map(), appliedAt: 0, applies: 0, failures: 0, losses: 0, graceUntil: 0 };
 }
 
-/** Judges the step. If a fact that the step depends on is unknown, the step is blocked, as in a plan. */
+/** Checks whether the step is needed, satisfied or blocked. As during planning, the step is blocked if a fact that it depends on is unknown. */
 export function checkOf<V>({ planned, bound }: StepRun<V>, view: V, { problem }: Views<V>): Check {
   const finding = problem(bound.reads, view, planned.on);
   return finding === null ? bound.judge(view) : { is: 'blocked', finding };

@@ -19,7 +19,7 @@ import type { Step, StoredParams } from '../steps/lib/types.ts';
 import type { Views } from './views.ts';
 
 export interface EngineLimits {
-  /** The number of steps that may run at the same time on all machines together. Steps on the operator's computer run one at a time. */
+  /** The number of steps that may run at the same time on all machines together. Steps on the user's computer run one at a time. */
   steps: number;
   /** The number of steps that may run at the same time on one machine. */
   stepsPerHost: number;
@@ -31,7 +31,7 @@ export interface EngineLimits {
   patience?: number;
 }
 
-/** The ports that an operation needs: adapters in a real run, the simulation in a test. */
+/** The interfaces to the outside world that an operation needs: real adapters in a run, and the simulation in a test. */
 export interface Ports {
   machines: ReadonlyMap<HostId, Machine>;
   etcd: EtcdAdmin;
@@ -43,7 +43,7 @@ export interface Ports {
   /** Caches results, so that later runs need not read them from the machines again. */
   cache: Cache;
   runStore: RunStore<RunEvent, Plan>;
-  /** The bundle's own kubeadm on the operator's machine; null if it cannot run there. */
+  /** Runs the software bundle's kubeadm on the user's computer; null if it cannot run there. */
   bundleKubeadm: ReadHost | null;
   /** Queries the cluster's DNS during a run. If absent, the run's report says nothing about DNS. */
   dns?: AskDns;
@@ -56,13 +56,13 @@ export type ReadFacts<V> = (refs: readonly FactRef[] | 'all', seen: V | null, si
 
 export interface EngineDeps<V = View> extends Omit<Ports, 'runStore' | 'bundleKubeadm' | 'cache' | 'dns'> {
   cluster: string;
-  /** The holder that is stored in the lock: run, fencing number, command, user, operator. */
+  /** The identity that this run has stored in the cluster's lock: its id, fencing number, command, user and computer. */
   holder: LockHolder;
-  /** The machines that count for the lock. The run has locked a majority of them. */
+  /** The machines that count for the lock's majority. The run has locked more than half of them. */
   locks: readonly LockHost[];
   /** Machines on which the lock was taken. Any other machine is locked before the first write there. */
   locked: readonly HostId[];
-  /** The view from which the plan was made. */
+  /** The desired state and the facts from which the plan was made. */
   view: V;
   readView: ReadFacts<V>;
   views: Views<V>;
@@ -73,7 +73,7 @@ export interface EngineDeps<V = View> extends Omit<Ports, 'runStore' | 'bundleKu
   /** Receives each event once, in order, after the event was written to the journal. */
   emit: (event: RunEvent) => void;
   limits: EngineLimits;
-  /** A step that is not safe, and begins only if `confirm` resolves to true. Otherwise the run ends as cancelled. */
+  /** An unsafe step that needs the user's confirmation. It begins only if `confirm` resolves to true; otherwise the run ends as cancelled. */
   question?: { before: StepId; confirm: () => Promise<boolean> };
 }
 

@@ -7,7 +7,7 @@ import { clusterOf } from '../state/cluster-view.ts';
 import { isControlPlane } from '../state/control-plane.ts';
 import { suspects } from './connection.ts';
 
-/** The operations that the engine needs on a view. There is one implementation for clusters on machines, and one for an etcd on Kubernetes. */
+/** The engine's operations on a view (desired state and facts). There is one implementation for clusters on machines, and one for an etcd on Kubernetes. */
 export interface Views<V> {
   /** Returns a copy of `old` in which the facts in `refs` are taken from `fresh`. */
   readonly merge: (old: V, fresh: V, refs: readonly FactRef[]) => V;
@@ -20,7 +20,7 @@ export interface Views<V> {
   readonly suspects: (view: V, refs: readonly FactRef[] | 'all') => ReadonlySet<HostId>;
   /** Whether the cluster may already be in use. */
   readonly inUse: (view: V) => boolean;
-  /** Whether the run that began with the view `first` bootstraps the cluster, and has not handed it over yet. If so, nobody uses the cluster yet. */
+  /** Whether the run that began with the view `first` bootstraps the cluster, and the cluster is not released for use yet. */
   readonly isBootstrapping: (first: V, now: V) => boolean;
   /** Whether a machine was rebooted between the two views. */
   readonly isRebooted: (first: V, now: V) => boolean;

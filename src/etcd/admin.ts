@@ -39,7 +39,7 @@ import { lookAtCertificate } from './served.ts';
 export interface EtcdAdminOptions extends CallLimits {
   dial: Dial;
   credentials: CredentialsSource;
-  /** Client credentials for a rotation of etcd's CA. They come from the CA that is not the signing CA at present. */
+  /** Client credentials for a rotation of etcd's CA. Of the old and the new CA, they come from the one that does not sign at present. */
   otherCredentials?: OtherCredentialsSource;
 }
 
@@ -72,7 +72,7 @@ interface Lost {
 /** The timeout for calls that rewrite the whole database. A slow disk writes 10 MB per second, and the largest database has 8 GB. */
 const WHOLE_DATABASE_MS = 900_000;
 
-/** The timeout for a hash. The member reads its whole database for it, but most of the database is in memory. */
+/** The timeout for etcd's HashKV call. The member reads its whole database for it, but most of the database is in memory. */
 const HASH_MS = 60_000;
 
 class Unreadable extends Error {}
@@ -272,7 +272,7 @@ export function createEtcdAdmin(options: EtcdAdminOptions): OpenEtcdAdmin {
     envelopes: (endpoint, { prefix, after, limit }, signal) =>
       call(endpoint, signal, {
         method: KV.method.range,
-        // The digit 0 is the character that follows the slash.
+        // The range ends at the prefix with its final `/` replaced by `0`, the next ASCII character. So it covers all remaining keys with the prefix.
         message: { key: bytes(`${after}\0`), rangeEnd: bytes(`${prefix.slice(0, -1)}0`), limit: BigInt(limit) },
         read: toEnvelopes,
         needsLeader: true,

@@ -23,7 +23,7 @@ const grpcCode = {
 
 interface KnownRefusal {
   code: number;
-  /** The beginning of the error's text. Absent when the code alone is enough. */
+  /** The beginning of etcd's error message. Absent when the gRPC code alone identifies the error. */
   text?: string;
   reason: EtcdFailure;
 }

@@ -54,7 +54,7 @@ export class GrpcBroken extends Error {
 }
 
 export interface GrpcSession {
-  /** Rejects with the signal's reason. */
+  /** Calls a method that answers with one message. If the signal is aborted, rejects with the signal's reason. */
   readonly unary: Unary;
   readonly stream: ServerStream;
   readonly close: () => void;

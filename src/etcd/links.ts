@@ -90,7 +90,7 @@ export function createLinks(from: { dial: Dial; credentials: CredentialsSource }
     signal: AbortSignal,
     reached: () => void,
   ): Promise<({ is: 'link' } & HeldLink) | Failed> {
-    // The key also contains the machine, because loopback addresses are the same on all machines.
+    // The connection's key includes the machine, because a loopback address means a different member on each machine.
     const place = `${endpoint.host} ${placeOf(endpoint)}`;
     const entry = entries.get(place) ?? start(place, endpoint);
     entry.users += 1;

@@ -25,7 +25,7 @@ export interface AuditEvent {
   code?: number;
   sourceIPs: readonly string[];
   userAgent?: string;
-  /** The person and the computer that ran keelson: `dora@laptop`. The request states this itself, so it is read only for keelson's own user. */
+  /** The person and the computer that ran keelson: `dora@laptop`. Any client could claim this, so it is read only from keelson's own requests. */
   operator?: string;
   /** The id that `keelson runs` shows, if keelson sent the request during a run. */
   run?: string;
@@ -46,7 +46,7 @@ const Logged = z.object({
   responseStatus: z.object({ code: z.number().optional() }).optional(),
 });
 
-/** Parses the lines that `auditEvents` prints. A request that was logged at several stages counts once. `damaged` counts the lines that are no events. */
+/** Parses the lines that `auditEvents` prints. A request that was logged at several stages counts once. `damaged` counts the lines that are not events. */
 export function parseAuditEvents(lines: readonly string[], host: HostId): { events: AuditEvent[]; damaged: number } {
   const events = new Map<string, AuditEvent>();
   let damaged = 0;

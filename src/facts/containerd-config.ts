@@ -17,7 +17,7 @@ export interface ContainerdConfig {
   cniPlugins: readonly string[];
   /** Directories with settings of registries; empty when the text has no such setting. */
   registryFolders: readonly string[];
-  /** Whether pods get their images through the transfer service. That service misreads a list of registry directories as one path. Known only in a dump. */
+  /** Whether containerd pulls pods' images through its transfer service, which misreads a list of registry directories as one path. Known only from a dump. */
   pullsByTransfer: boolean;
   /** Whether the file itself configures registry mirrors, in the deprecated form. containerd then ignores the registry folders. */
   namesMirrors: boolean;
@@ -74,7 +74,7 @@ const CRI_PLUGINS: readonly string[] = [
   'io.containerd.cri.v1.images',
 ];
 
-/** containerd 2.1 and later pulls through the transfer service unless one of these differs. See `CheckLocalImagePullConfigs` in its source. */
+/** containerd 2.1 and later pulls through its transfer service only if these settings have these values. See `CheckLocalImagePullConfigs` in its source. */
 const FOR_TRANSFER: Readonly<Record<string, unknown>> = {
   'cri.use_local_image_pull': false,
   'cri.disable_snapshot_annotations': true,

@@ -1,17 +1,17 @@
 import { isMap, parseJson } from '../model/fields.ts';
 
-/** A marker in etcd that records how its objects are encrypted. A restore brings back the backup's marker. */
+/** A marker in etcd that records how the Kubernetes objects are encrypted at rest. A restore brings back the backup's marker. */
 export interface EncryptionNote {
-  /** The serial number and the wanted key from the vault's encryption state, at the time when this marker was written. */
+  /** Copies of `serial` and `wanted` from the vault's `EncryptionState`, from the time when this marker was written to etcd. */
   serial: number;
   wanted: string | null;
   /** The keys with which objects may be encrypted, by name. Each is encrypted in the same way as the vault. */
   keys: Readonly<Record<string, string>>;
   /** A digest that changes when the vault's encryption state or its recipients change. */
   digest: string;
-  /** Identifies the encryption setting with which all objects were last verified to be stored. */
+  /** Identifies the encryption setting for which keelson last verified that all objects in etcd are stored with it. */
   proved: string | null;
-  /** The members whose database may still contain old copies of objects from before that verification. */
+  /** The etcd members whose database may still contain copies of objects from before the verification in `proved`. */
   uncleared: readonly string[];
 }
 

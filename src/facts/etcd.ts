@@ -57,7 +57,7 @@ async function readEndpoint(
     return { status, members: failed, linearizableRead: failed, alarms: [] };
   }
   const leaderless = status.value.leaderId === null;
-  // The key of the linearizable read need not exist.
+  // The linearizable read tests the quorum even if its key does not exist, so it also fetches the encryption state.
   const key = secretKeysFile(desired.config) === null ? ENCRYPTION_KEY : SECRET_KEYS;
   const [members, read, acceptsOther] = await Promise.all([
     etcd.members(endpoint, signal, { linearizable: false }),

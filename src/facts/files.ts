@@ -43,7 +43,7 @@ export const filesProbe = defineProbe<FilesFact>({
   },
 });
 
-/** Separates the components' files from the other entries, so that a component file named `ca.crt` is not mistaken for the control plane's CA. */
+/** Separates the extra files of control plane components from the other entries, so that a component's `ca.crt` is not mistaken for the cluster's CA. */
 function listed(all: readonly DirectoryEntry[]): Pick<FilesFact, 'entries' | 'fileSets'> {
   const prefix = `${paths.componentFiles}/`;
   const fileSets = all

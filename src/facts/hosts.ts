@@ -45,11 +45,11 @@ export interface HostSources {
   /** Caches results, so that later runs need not read them from the machines again. */
   cache: Cache;
   clock: Clock;
-  /** Runs the bundle's own kubeadm on the operator's machine, for machines that have no kubeadm yet; null if it cannot run there. */
+  /** Runs the software bundle's kubeadm on the user's computer, for machines that have no kubeadm yet; null if it cannot run there. */
   bundleKubeadm: ReadHost | null;
 }
 
-/** The content of the cache; null until it is needed. */
+/** The cached program versions and manifests of all machines. `kept` is null until the cache is first read. */
 export interface Memory {
   kept: ReadonlyMap<HostId, Remembered> | null;
 }
@@ -144,7 +144,7 @@ async function readHost(
   return withBundleKubeadm(sources, desired, id, facts as Partial<HostFacts>, signal);
 }
 
-/** Generates the manifests for a machine that has no kubeadm yet. Uses the bundle's kubeadm on the operator's computer, and does nothing if it cannot run there. */
+/** Generates the manifests for a machine that has no kubeadm yet. Uses the bundle's kubeadm on the user's computer, and does nothing if it cannot run there. */
 async function withBundleKubeadm(
   sources: HostSources,
   desired: Desired,

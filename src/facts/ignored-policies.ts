@@ -5,7 +5,7 @@ import { listFacts } from '../ports/kube-list.ts';
 
 /** Matches the images of programs that enforce NetworkPolicies, also beside flannel. */
 const ENFORCES = /network-?polic|kube-router|calico|cilium|antrea/;
-/** A sample of the policies is enough for a warning. A large cluster has thousands. */
+/** The maximum number of NetworkPolicies to list. A sample is enough for a warning, and a large cluster has thousands. */
 const MOST = 20;
 
 /**

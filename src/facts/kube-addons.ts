@@ -20,9 +20,9 @@ export interface KubeAddonsFact {
   takenOver: ReadonlyMap<string, string>;
   /** The API server's message for each object that it has refused to return. Such an object may exist, and may be taken over. */
   unread: ReadonlyMap<string, string>;
-  /** The remaining objects of named add-ons that cluster.yaml no longer lists, in the order of deletion. */
+  /** The leftover objects of built-in add-ons that were removed from cluster.yaml, in the order of deletion. */
   left: readonly KubeObject[];
-  /** The named add-ons that cluster.yaml no longer lists, but that stay, because somebody has also applied this object with kubectl. */
+  /** The built-in add-ons that were removed from cluster.yaml but are not deleted, because somebody has also applied their `object` with kubectl. */
   kept: readonly { name: string; object: KubeObject; manager: string }[];
 }
 
@@ -32,7 +32,7 @@ interface ReadAddons {
   fact: KubeAddonsFact;
   changes: readonly (readonly [string, KubeChangeFact])[];
   workloads: readonly KubeWorkloadFact[];
-  /** The workloads that a rotation restarts because they have loaded the CA. Workloads that are down are left out, so that they cannot block the rotation. */
+  /** The add-on workloads that a CA rotation restarts, because they have loaded the CA. Those that are down are left out, so that they cannot block it. */
   clients: readonly KubeObject[];
 }
 

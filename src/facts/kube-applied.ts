@@ -31,7 +31,7 @@ export function askFor(manifests: readonly KubeManifest[], kube: KubeApi, call: 
     try {
       return { sent, got: silent.get(kind) ?? (await kube.get(call, refOf(sent))) };
     } catch (error) {
-      // The group of a custom resource always has a dot.
+      // Only a timeout for a custom resource is tolerated. Its API group always has a dot.
       if (!(error instanceof KeelsonError) || error.code !== 'kube.timeout' || !sent.apiVersion.includes('.'))
         throw error;
       const got = unanswered(error);

@@ -66,7 +66,7 @@ export function dnsFact(deployment: KubeObject | null, { pods: listed, budgets }
   };
 }
 
-/** A budget without a selector covers no pod. */
+/** Whether a PodDisruptionBudget covers pods with these labels. A budget without a selector covers no pod. */
 function covers(budget: KubeObject, labels: Readonly<Record<string, string>>): boolean {
   const { selector } = (budget.spec ?? {}) as { selector?: LabelSelector };
   return selector !== undefined && selects(selector, labels);

@@ -24,7 +24,7 @@ export async function withDryRuns(
   const changes = await pLimit(AT_A_TIME).map(cluster.changes, async ([key, change]) => {
     const earlier = before?.cluster?.changes?.get(key);
     if (earlier !== undefined && versionOf(earlier) === versionOf(change)) return [key, earlier] as const;
-    // A Job that was deleted after it finished is missing even when nothing has changed.
+    // A missing object gets a dry run only for a plan, and not if it is a Job that is deleted after it finishes: such a Job is missing anyway.
     if (change.live === null && (before !== null || vanishes(change.sent))) return [key, change] as const;
     try {
       // After one request without an answer the others are not sent, because each could take the whole timeout.
@@ -45,7 +45,7 @@ function versionOf({ sent, live }: KubeChangeFact): string {
 async function tried(change: KubeChangeFact, kube: KubeApi, call: KubeCall): Promise<KubeChangeFact> {
   const { kind, metadata } = change.sent;
   const dryRun = await kube.preview(call, change.sent);
-  // The API server accepts a quota that is below the current usage, and does not warn.
+  // The namespace's usage is read too, because the API server accepts a ResourceQuota below the current usage without a warning.
   const used =
     kind === 'ResourceQuota' && dryRun.is === 'ok' ? await readQuotaUse(kube, call, metadata.namespace) : null;
   return { ...change, dryRun, ...(used === null ? {} : { used }) };

@@ -7,7 +7,7 @@ import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { askFor, foundIn } from './kube-applied.ts';
 import { keyOf } from './kube-refs.ts';
 
-/** Reads the Jobs and pods that an earlier keelson has created from hooks that must not run. The keys are those of their manifests. */
+/** Reads the Jobs and pods that an older keelson wrongly created from Helm or Argo CD hooks, such as uninstall hooks. The map has their manifests' keys. */
 export async function readHooks(
   { config, files, addons }: Desired,
   kube: KubeApi,

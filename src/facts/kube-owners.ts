@@ -16,7 +16,7 @@ const MARKS =
 /** The field managers of tools that people use. Other managers are programs of the cluster, such as kubeadm or an operator, whose defaults a user's file may change. */
 const TOOLS = /^(?:kubectl|terraform|hashicorp|pulumi|openapi-generator|before-first-apply)/i;
 
-/** Whether keelson has applied the object, or somebody has handed it over with the annotation. */
+/** Whether keelson has applied the object, or somebody has handed it over to keelson by setting the annotation `keelson.dev/applied`. */
 export function isKeelsons(found: KubeObject): boolean {
   const isOwn = ({ manager, operation }: FieldOwner) => manager === FIELD_MANAGER && operation === 'Apply';
   return found.metadata.annotations?.[APPLIED] !== undefined || ownersOf(found).some(isOwn);

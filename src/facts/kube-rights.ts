@@ -16,7 +16,7 @@ import type { KubeClusterFact, KubeRightFact } from './types.ts';
 
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
-/** Bindings are queried by name, not by label. Otherwise a user could keep their permissions by removing the label from a binding. */
+/** The list requests for the objects that keelson manages. Role bindings are listed by name, so that removing their label cannot preserve a permission. */
 const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
   ...['Namespace', 'ResourceQuota'].map((kind) => ({
     kind: { apiVersion: 'v1', kind },
@@ -37,7 +37,7 @@ type Rights = Pick<KubeClusterFact, 'rights' | 'otherDefaults'>;
 
 /** Reads the role bindings, namespaces, quotas and limit ranges that keelson manages. Returns null when the API server does not list them. */
 export async function readRights({ rights, addons }: Desired, kube: KubeApi, call: KubeCall): Promise<Rights | null> {
-  // Other LimitRanges matter only if keelson sets default requests itself.
+  // LimitRanges that are not keelson's are listed only if keelson sets default requests itself, because only then can they conflict.
   const hasDefaults = rights.some(({ object }) => object.kind === LIMIT_RANGE.kind);
   const ranges = { kind: LIMIT_RANGE, select: hasDefaults ? {} : { labels: RIGHTS } };
   const lists = await pLimit(AT_A_TIME).map([ranges, ...queries], async ({ kind, select }) => ({
@@ -61,7 +61,7 @@ export async function readRights({ rights, addons }: Desired, kube: KubeApi, cal
       found.set(key, { object, digest: kept ? (object.metadata.annotations?.[APPLIED] ?? '') : '' });
     }
   }
-  // A namespace may exist without keelson's label.
+  // A configured namespace may exist without keelson's label, so namespaces that the lists have missed are read by name.
   const unlisted = rights.filter(({ object }) => object.kind === 'Namespace' && !found.has(keyOf(object)));
   const answers = await askFor(unlisted, kube, call);
   if (answers.some(({ got }) => got.is === 'refused')) return null;
@@ -69,7 +69,7 @@ export async function readRights({ rights, addons }: Desired, kube: KubeApi, cal
   return { rights: found, ...(otherDefaults.size === 0 ? {} : { otherDefaults }) };
 }
 
-/** Returns, by namespace, the resources for which these LimitRanges set a default request. The API server derives that default from any bound. */
+/** Returns, by namespace, the resources for which these LimitRanges set a default request. The API server also derives one from `min` or `max`. */
 function defaultsIn(ranges: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
   const given = new Map<string, readonly string[]>();
   for (const {

@@ -12,7 +12,7 @@ export interface KubeTrustFact {
   ofPods: readonly string[];
   /** The CAs that extension API servers trust, for clients and for the front proxy; null when they are not published. */
   ofExtensions: string | null;
-  /** The workloads of kubeadm and of the pod network, each with the rotation for which its pods have restarted. */
+  /** The workloads of kubeadm and of the pod network, each with the CA rotation for which its pods were last restarted. */
   workloads: readonly { ref: KubeRef; restartedFor: string }[];
   /** The Secrets whose token was not signed by the current signing key. */
   oldTokens: readonly KubeRef[];
@@ -36,16 +36,16 @@ export const EXTENSION_TRUST: KubeRef = {
   namespace: 'kube-system',
   name: 'extension-apiserver-authentication',
 };
-/** The annotation of a pod template that restarts its pods in a rotation. The workload itself gets it when all pods have restarted. */
+/** The annotation that keelson sets on a pod template to restart its pods in a CA rotation. The workload itself gets it when all pods have restarted. */
 export const RESTARTED_FOR = 'keelson.dev/rotation';
-/** The annotation on cluster-info that records since when new pods trust both CAs. */
+/** The annotation on the cluster-info ConfigMap that records since when new pods trust both the old and the new CA of a rotation. */
 export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
 /**
  * The annotation with the start time of the last completed rotation. An older backup does not have it. Both cluster-info and kubeadm-config have
  * it: earlier versions of keelson read only cluster-info, which `kubeadm init` replaces in a restore on new machines.
  */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
-/** The line of a kubeconfig with the CAs, in base64. */
+/** Matches the line of a kubeconfig that contains the CAs in base64. */
 export const AUTHORITY_LINE = /^( *certificate-authority-data: *)(\S+)/m;
 
 export function dataIn(object: KubeObject): Readonly<Record<string, string | undefined>> {

@@ -36,7 +36,7 @@ const requests: readonly (readonly [Power, group: string, resources: readonly st
   ['runs-pods', 'batch', ['cronjobs', 'jobs'], WRITES],
 ];
 
-/** Every API server restores these roles when it starts. */
+/** The powers of Kubernetes' default ClusterRoles. They are fixed, because every API server restores these roles when it starts. */
 const BUILT_IN: readonly (readonly [string, Power])[] = [
   ['/cluster-admin', 'everything'],
   ['/admin', 'runs-pods'],

@@ -22,7 +22,7 @@ export const manifestsProbe = defineProbe<ManifestsFact>({
   },
   parse: ([running, founding], desired, on, _trip, known = nothingRemembered) => {
     const host = desired.hosts.get(on);
-    // The machine has no etcd member in the configuration.
+    // The machine has no etcd member in the configuration, so no etcd manifest is generated for it.
     if (host === undefined) return { running: NO_KUBEADM, founding: NO_KUBEADM };
     if (running === undefined) throw new UnreadableFact('a command that reads files on the machine returned no result');
     return {
@@ -32,7 +32,7 @@ export const manifestsProbe = defineProbe<ManifestsFact>({
   },
 });
 
-/** The configuration and the patches from which a manifest is made. */
+/** The kubeadm configuration and the patches from which etcd's static pod manifest is generated. */
 type Source = Pick<DesiredHost, 'kubeadmConfig' | 'patches'>;
 type Phase = keyof DesiredHost['kubeadmConfig'];
 

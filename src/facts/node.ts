@@ -17,7 +17,7 @@ export const nodeProbe = defineProbe<NodeFact | null>({
   parse: ([answer, certificates]) => (answer === undefined ? null : nodeIn(answer, certificates)),
 });
 
-/** The names of kubeconfigs by path. */
+/** Maps the path of each kubeconfig in /etc/kubernetes to its name, without `.conf`. */
 const kubeconfigs = new Map(componentKubeconfigs.map((name) => [`/etc/kubernetes/${name}.conf`, name]));
 
 /** Parses the answers to `nodeState`, and to `certificatesIn` for the kubeconfigs. */

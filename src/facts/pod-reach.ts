@@ -71,7 +71,7 @@ export async function gatherPodReach(
 async function kubeletProblemOf(kube: KubeApi, call: KubeCall, node: string): Promise<string | null> {
   try {
     const answer = await kube.kubeletHealth(call, node);
-    // Other refusals concern the API server itself.
+    // Only this error means that the API server cannot reach the kubelet. Other refusals concern the API server itself.
     return answer.is === 'refused' && answer.message.includes(UNREACHED) ? answer.message.replace(UNREACHED, '') : null;
   } catch (error) {
     if (error instanceof KeelsonError && error.code === 'kube.timeout') return TIMED_OUT;
@@ -122,7 +122,7 @@ async function testOn(
   const config = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
   if (config === undefined) return null;
   const { clusterDNS = [], resolvConf = '' } = settingsOf(config);
-  // `status` has another finding for a CoreDNS without ready pods.
+  // DNS is not tested from the machine when CoreDNS has no ready pods, because `keelson status` reports that in another finding.
   const isAsked = servers.size > 0 || pod !== undefined;
   const own = clusterDNS.filter((address) => isAsked && parseIp(address) !== null).slice(0, 1);
   const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);

@@ -5,7 +5,7 @@ import type { ReadCommand } from '../ports/command.ts';
 import type { ReadHost, ReadResult } from '../ports/host.ts';
 import type { Remembered } from './version-cache.ts';
 
-/** The operator's time (ms since 1970) before and after the round trip that returned the results. */
+/** This computer's time (ms since 1970) before and after the round trip that returned the results. */
 export interface RoundTrip {
   sentAt: number;
   receivedAt: number;

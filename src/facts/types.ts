@@ -47,7 +47,7 @@ export interface MachineFacts {
   rebootUnknown?: string;
   /** Programs that keelson needs, but that are missing on the machine. */
   missingTools: readonly string[];
-  /** The machine's clock minus the operator's, in milliseconds, corrected by half of the round trip. */
+  /** The machine's clock minus this computer's, in milliseconds, corrected by half of the round trip. */
   clockSkewMs: number;
   /** Whether root may lower oom_score_adj. This is false in some machines that are containers, and the container runtime must then not try it. */
   mayLowerOomScore: boolean;
@@ -68,7 +68,7 @@ export interface FilesFact {
   /** Content of the managed text files; never of private keys. */
   text: ReadonlyMap<string, string>;
   entries: readonly DirectoryEntry[];
-  /** The directories in `paths.componentFiles`; absent if there are none. */
+  /** The directories with extra files for control plane components (in `paths.componentFiles`); absent if there are none. */
   fileSets?: readonly string[];
   /** SHA-256 of the SubjectPublicKeyInfo for each readable private key. */
   publicKeys: ReadonlyMap<string, string>;
@@ -103,7 +103,7 @@ export interface UnitFacts {
 
 export interface ToolFact {
   path: string;
-  /** The version without a leading v. */
+  /** The program's version, without a leading v. */
   version: string;
   /** Identifies the program's file. As long as the stamp is unchanged, the version is unchanged too. */
   stamp: string;
@@ -124,9 +124,9 @@ export type RuntimeFact =
       disablesCri?: boolean;
       /** The directories in which containerd looks for CNI plug-ins. */
       cniPlugins?: readonly string[];
-      /** Directories with settings of registries. */
+      /** The directories in which containerd looks for the settings of image registries. */
       registryFolders?: readonly string[];
-      /** Whether pods get their images through the transfer service, which reads only one such folder. */
+      /** Whether containerd pulls pods' images through its transfer service, which reads only one of the `registryFolders`. */
       pullsByTransfer?: boolean;
       /** Whether containerd's own configuration contains registry mirrors. */
       namesMirrors?: boolean;
@@ -157,7 +157,7 @@ export interface ManifestsFact {
 interface Kept {
   /** Earlier data that restores have moved aside. Each name begins with the id of the cluster that the data belongs to. */
   kept?: readonly string[];
-  /** The tokens of restores whose restored data no etcd has used yet. */
+  /** The ids (tokens) of restores whose data is in this directory, but has not been used by etcd yet. */
   restored?: readonly string[];
   /** The id of the etcd cluster that the restored data replaces. Set only until the vault has recorded the id of the restored cluster. */
   insteadOf?: string;
@@ -279,7 +279,7 @@ export interface HostFacts {
   units: Fact<ReadonlyMap<string, UnitFacts>>;
   tools: Fact<ReadonlyMap<string, ToolFact>>;
   runtime: Fact<RuntimeFact>;
-  /** Image references in the kubelet's namespace; null without a running runtime. */
+  /** The images in the containerd namespace that the kubelet uses; null when the container runtime is not running. */
   images: Fact<readonly string[] | null>;
   manifests: Fact<ManifestsFact>;
   etcdProcess: Fact<EtcdProcessFact>;
@@ -359,7 +359,7 @@ export interface KubePodFact {
 export interface KubeDnsFact {
   /** The pods that run, or will run. `node` is null until the scheduler has chosen a node. */
   pods: readonly { name: string; uid: string; node: string | null; ready: boolean }[];
-  /** The uids of pods that the scheduler placed on the same node again after keelson had evicted one to spread them. See `keelson.dev/placed-together`. */
+  /** The uids of CoreDNS pods that ended up on one node again after keelson had evicted one to spread them. See `keelson.dev/placed-together`. */
   together: string;
   replicas: number;
   /** The number of replicas that kubeadm or the user has set. It differs from `replicas` after keelson has scaled the Deployment. */
@@ -385,15 +385,15 @@ export interface KubeLeaseFact {
 export interface KubeProxyFact {
   /** The KubeProxyConfiguration, as text from kube-proxy's ConfigMap. */
   config: string;
-  /** Digest of the configuration that keelson has written; empty when keelson has written none. */
+  /** Digest of the kube-proxy configuration that keelson has written; empty when keelson has written none. */
   changed: string;
-  /** Digest of the configuration for which the pods were last restarted. */
+  /** Digest of the configuration for which kube-proxy's pods were last restarted. */
   rolled: string;
-  /** Digest of the configuration with which the pods on all nodes are known to run. */
+  /** Digest of the configuration with which kube-proxy is known to run on all nodes. */
   runs: string;
-  /** The number of pods that must still restart, or have not run for long enough. */
+  /** The number of kube-proxy pods that must still restart, or have not run for long enough. */
   pending: number;
-  /** The image that the pods run. */
+  /** The image that kube-proxy's pods run. */
   image?: string;
 }
 
@@ -406,7 +406,7 @@ export interface KubeWorkloadFact {
   wanted: number;
   /** The number of ready pods. */
   ready: number;
-  /** Set for an add-on, without which the cluster still works. */
+  /** Set if the workload belongs to an add-on. The cluster works without such a workload. */
   addon?: true;
 }
 
@@ -447,13 +447,13 @@ export interface KubeClusterFact {
   applied: ReadonlyMap<string, string>;
   /** The objects of the pod network and of add-ons, and the namespaces and quotas, that are missing or differ. Absent when there are none. */
   changes?: ReadonlyMap<string, KubeChangeFact>;
-  /** The Jobs and pods that an earlier keelson has created from hooks that must not run. Absent when there are none. */
+  /** The Jobs and pods that an older keelson wrongly created from Helm or Argo CD hooks, such as uninstall hooks. Absent when there are none. */
   hooks?: ReadonlyMap<string, KubeObject>;
   /** The existing role bindings, namespaces, quotas and limit ranges that keelson manages. */
   rights: ReadonlyMap<string, KubeRightFact>;
   /** For each namespace, the resources for which LimitRanges other than keelson's set default requests. */
   otherDefaults?: ReadonlyMap<string, readonly string[]>;
-  /** Absent when the cluster has no add-ons, and cluster.yaml lists none. */
+  /** The state of the add-ons' objects. Absent when the cluster has no add-ons, and cluster.yaml lists none. */
   addons?: KubeAddonsFact;
   /** The DaemonSets and Deployments of kubeadm, the pod network and the add-ons. A workload is left out until its controller has seen it. */
   workloads: readonly KubeWorkloadFact[];
@@ -474,7 +474,7 @@ export interface EtcdEndpointFacts {
   /** A linearizable read through this member. If it succeeds, the member takes part in a quorum. */
   linearizableRead: Reply<true>;
   alarms: readonly string[];
-  /** Whether the member accepts certificates of the other CA, which is not the signing CA at present. Read only during a rotation of etcd's CA. */
+  /** Whether the member accepts certificates of the CA (old or new) that does not sign at present. Read only during a rotation of etcd's CA. */
   acceptsOther?: Reply<boolean>;
   /** A digest of the encryption keys for Secrets, read from the copy of these keys that is stored in etcd. */
   secretKeys?: string;

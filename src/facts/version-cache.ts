@@ -23,7 +23,7 @@ export const nothingRemembered: Remembered = { tools: new Map(), manifests: [], 
 export function rememberedOf({ tools, manifests, components }: HostFacts): Remembered {
   const made = manifests.is === 'known' ? [manifests.value.running, manifests.value.founding] : [];
   return {
-    // `held` is not cached, because the machine reports it each time.
+    // Whether a package is on hold (`held`) is not cached, because the machine reports it each time.
     tools: new Map(
       tools.is !== 'known'
         ? []

@@ -17,9 +17,9 @@ export interface WaitingClaim extends Waiting {
 export interface WaitingNamespace extends Waiting {
   /** The namespace controller's message if it cannot find out which kinds exist. */
   discovery: string | null;
-  /** The controller's message about finalizers of objects in the namespace. */
+  /** The namespace controller's message about finalizers of objects in the namespace. */
   contentFinalizers: string | null;
-  /** The controller's message about objects that are left, or that it cannot delete. */
+  /** The namespace controller's message about objects that are left, or that it cannot delete. */
   content: string | null;
   /** The finalizers of the namespace itself, without the one of Kubernetes. */
   finalizers: readonly string[];
@@ -27,7 +27,7 @@ export interface WaitingNamespace extends Waiting {
 
 export interface DeadApiService {
   name: string;
-  /** The Service that should answer, as `namespace/name`. */
+  /** The Service behind the APIService, as `namespace/name`. */
   service: string;
 }
 
@@ -44,7 +44,7 @@ export interface WaitingObjects {
 }
 
 const PAGE = 500;
-/** Limits the time that a large cluster takes. The server filters Services and namespaces, but cannot filter claims by their phase. */
+/** The maximum number of pages to list, which limits the time in a large cluster. The server filters Services and namespaces, but not claims by phase. */
 const MOST_PAGES = 4;
 
 type List = (kind: KubeKind, selection?: KubeSelection) => Promise<readonly KubeObject[] | null>;
@@ -124,7 +124,7 @@ async function claimsWithoutClass(list: List): Promise<readonly WaitingClaim[] |
   return pending.flatMap((claim) => {
     const older = claim.metadata.annotations?.['volume.beta.kubernetes.io/storage-class'];
     const className = older ?? (claim as ClaimShape).spec?.storageClassName ?? null;
-    // An empty name asks for a volume that somebody creates by hand.
+    // An empty `storageClassName` asks for a volume that somebody creates by hand, so it needs no StorageClass.
     const isServed = className === null ? hasDefault : className === '' || names.has(className);
     return isServed ? [] : [{ ...waiting(claim), className }];
   });

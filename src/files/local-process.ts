@@ -10,7 +10,7 @@ export interface LocalProcess {
   machineId?: string | undefined;
   /** Empty on a Mac. */
   bootId: string;
-  /** `pid:[4026531836]`; empty on a Mac. Records by older versions of keelson do not have it. */
+  /** The pid namespace, such as `pid:[4026531836]`; empty on a Mac. Records by older versions of keelson do not have it. */
   pidNamespace?: string | undefined;
   pid: number;
   /** The start time in clock ticks since boot (field 22 of /proc/PID/stat). On a Mac, the start date. */
@@ -84,7 +84,7 @@ function isOfThisComputer(other: LocalProcess, own: LocalProcess): boolean {
 function look(pid: number, proc: string): { start: string; ended: boolean } | null {
   const self = linkOf(`${proc}/self`);
   if (self === '') return lookWithPs(pid);
-  // This /proc belongs to another pid namespace, where the same pids belong to other processes.
+  // If /proc/self is not this process's pid, /proc belongs to another pid namespace, where the same pids mean other processes.
   if (self !== String(process.pid)) return null;
   const text = textOf(`${proc}/${pid}/stat`);
   if (text === '') return null;

@@ -19,7 +19,7 @@ export const KNOWN_HOSTS = 'known_hosts';
 const PREFIX = 'keelson-backups-';
 /** The timeout of a job, longer than any real one takes. */
 const MOST_MS = 6 * 3_600_000;
-/** Starts the job only when the guard knows its process group. If keelson is killed before that, the job never starts. */
+/** Starts the backup job only once the clean-up script (guard-job.sh) knows its process group. If keelson is killed first, the job never starts. */
 const WHEN_GUARDED = 'read -r _ && exec sh "$@" </dev/null';
 
 /**

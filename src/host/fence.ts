@@ -10,7 +10,7 @@ import { diskFull } from './disk-full.ts';
 
 export interface Fenced {
   argv: readonly [string, ...string[]];
-  /** Returns the result of the command itself. Throws when the fence has refused the command. */
+  /** Returns the result of the wrapped command. Throws when the fencing wrapper has refused the command, for example because this run has lost the lock. */
   readonly resultOf: (result: CommandResult) => CommandResult;
 }
 

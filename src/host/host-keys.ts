@@ -12,11 +12,11 @@ import { sshError } from './ssh-failure.ts';
 import { checkTarget, jumpsOf, type SshTarget } from './ssh-target.ts';
 
 export interface ScannedHost {
-  /** Null for a jump host, because cluster.yaml has no name for it. */
+  /** The machine's name. Null for a jump host, because cluster.yaml has no name for it. */
   host: HostId | null;
   /** The address in the form that a user would pass to ssh. */
   place: string;
-  /** The fingerprint that the configuration expects. */
+  /** The host key fingerprint that cluster.yaml expects. */
   expected?: string;
   result:
     | {

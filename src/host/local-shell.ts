@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import type { RunLocally } from '../ports/world.ts';
 
-/** The end of a command's output that is kept, in characters. */
+/** How many characters are kept from the end of a command's output. */
 const KEPT = 64 * 1024;
-/** A process that the command has left in the background keeps the pipes open, so the last output is awaited only briefly. */
+/** How long to wait for more output after a command has exited. The wait is short, because a background process of the command may keep the pipes open. */
 const LAST_OUTPUT_MS = 1_000;
 
 /**

@@ -6,12 +6,12 @@ import type { CommandResult } from '../ports/host.ts';
 import type { WriteBinding } from '../ports/machine.ts';
 import type { ShellRequest } from './remote-shell.ts';
 
-/** Returns the unit's name without `.service`. `n` is the number of the long command within the step, starting with 1. */
+/** Returns the name of a long command's systemd unit, without `.service`. `n` counts the long commands of the step, starting with 1. */
 export function unitName(binding: WriteBinding, n: number): string {
   return `keelson-${binding.run}-${binding.step}${n === 1 ? '' : `-${n}`}`;
 }
 
-/** Returns the script that the unit runs, with the script's arguments. */
+/** Returns the script that a long command's systemd unit runs, with the script's arguments. */
 function unitScript({ outputLimit, timeoutMs, argv }: ShellRequest): string {
   const args = [String(Math.ceil(outputLimit / 512)), (timeoutMs / 1000).toFixed(1), ...argv];
   return `set -- ${args.map(quote).join(' ')}\n${shellFile(import.meta.url, './run-unit.sh')}\n`;

@@ -22,7 +22,7 @@ export interface Master {
   readonly mayHaveEnded: () => Promise<void>;
   /** Removes and returns the oldest reason why the machine could not open a forwarded connection. */
   readonly takeForwardFailure: () => { code: string; text: string } | undefined;
-  /** The session of the command that was started together with the connection. */
+  /** The ssh session of the first command, which was started together with the connection. */
   readonly first: Channel;
   readonly openChannel: (command: string) => Channel;
   readonly control: (action: 'forward', forward: string, signal: AbortSignal) => Promise<{ ok: boolean; text: string }>;

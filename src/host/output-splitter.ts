@@ -1,4 +1,4 @@
-/** A line that the shell's loop prints: `MARKER WORD VALUE`. */
+/** A line that keelson's command loop on the machine prints to delimit the output of commands: `MARKER WORD VALUE`. */
 export interface MarkedLine {
   word: string;
   value: string;

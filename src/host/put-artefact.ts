@@ -26,7 +26,7 @@ const MINUTE = 60_000;
 const SHORT = { timeoutMs: MINUTE, outputLimit: 64 * 1024 };
 
 export interface ArtefactCalls {
-  /** Runs a request without checking the fencing number. */
+  /** Runs a request on the machine without checking that this run still holds the lock (its fencing number). */
   readonly look: (
     use: 'main' | 'bulk',
     request: ShellRequest,
@@ -101,7 +101,7 @@ export async function putArtefact(
   return 'written';
 }
 
-/** Returns the temporary path. It is the same for each attempt of a run, so that the next attempt replaces the file. */
+/** Returns the temporary path of a file transfer. It is the same for each attempt of a run, so that the next attempt replaces the file. */
 function temporaryFor(path: string, run: string): string {
   const slash = path.lastIndexOf('/');
   const name = createHash('sha256').update(path).digest('hex').slice(0, 16);

@@ -59,7 +59,7 @@ interface Pending {
   settle: (outcome: CommandResult | KeelsonError) => void;
 }
 
-/** How long a command may continue after its timeout. `timeout` sends SIGKILL after two seconds. */
+/** How long keelson waits for a command's result after its timeout. On the machine, `timeout` sends SIGKILL after two seconds. */
 const GRACE_MS = 10_000;
 /** The limit for output that arrives while no request is running. */
 const IDLE_LIMIT = 64 * 1024;

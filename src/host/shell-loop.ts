@@ -9,7 +9,7 @@ const PROXIES = ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_P
 /** The proxy settings, which some sites need, as separate arguments of `env`. A variable that is not set adds no argument. */
 const PROXY_ARGUMENTS = PROXIES.map((name) => `\${${name}:+"${name}=$${name}"}`).join(' ');
 
-/** The start of the greeting that is printed before the loop starts. It is visible in the machine's process list. */
+/** The start of the greeting that the remote shell prints before keelson's command loop starts. It is visible in the machine's process list. */
 const HELLO = 'keelson-hello';
 
 export interface Bootstrap {
@@ -25,7 +25,7 @@ export interface Bootstrap {
   opening: Buffer;
 }
 
-/** Returns the command and the input that start the loop. They work with any login shell, PATH and environment. `token` is hexadecimal. */
+/** Returns the command and the input that start keelson's command loop. They work with any login shell and environment. `token` is hexadecimal. */
 export function bootstrap(token: string, marker: string, become: 'sudo' | undefined): Bootstrap {
   const loop = Buffer.from(shellFile(import.meta.url, './shell-loop.sh'));
   const greeting = `${HELLO}-${token}`;

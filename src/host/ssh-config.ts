@@ -80,7 +80,7 @@ export function targetOptions(target: SshTarget, settings: SshSettings, recorded
   if (target.identityFile !== undefined) {
     const file = expandHome(target.identityFile);
     options.push('-o', `IdentityFile=${value(file)}`);
-    // Otherwise ssh would first offer all keys of the agent, and sshd might close the connection before this key is tried.
+    // Without `IdentitiesOnly`, ssh would first offer all keys of the agent, and sshd might close the connection before this key is tried.
     if (existsSync(file)) options.push('-o', 'IdentitiesOnly=yes');
   }
   // If a key is recorded for the machine, or configured in cluster.yaml, ssh ignores all other known_hosts files.
@@ -90,7 +90,7 @@ export function targetOptions(target: SshTarget, settings: SshSettings, recorded
   return options;
 }
 
-/** Cached, because each login needs the keys of the same known_hosts file. */
+/** Parses a known_hosts file and caches the result, because each login needs the keys of the same file. */
 const keysIn = remembered(parseKnownHosts, 4);
 
 /** Returns the machine's keys from the cluster's known_hosts file. */

@@ -3,7 +3,7 @@ import type { HostId } from '../model/ids.ts';
 import { recordedKeys } from './ssh-config.ts';
 import type { SshTarget } from './ssh-target.ts';
 
-/** Returns the error for an address at which another machine of the cluster answers. Returns null if `shown`, a text with fingerprints, has no such key. */
+/** Returns the error for an address at which another machine of the cluster answers; null if the fingerprints in `shown` match no other machine's host key. */
 export function swappedAddress(
   host: HostId,
   shown: string,

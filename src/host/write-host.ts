@@ -25,9 +25,9 @@ export function nextPause(last: { pauseMs: number; pollMs: number }, elapsedMs: 
   const usual = Math.min(POLL_MS.longest, last.pauseMs * POLL_MS.growth);
   return Math.max(usual, Math.min(4 * last.pollMs, elapsedMs / 10, POLL_MS.longestIfSlow));
 }
-/** How long a unit may take after its timeout: ten seconds to be killed, and a little more to report that. */
+/** How long a command's systemd unit may take after its timeout: ten seconds to be killed, and a little more to report that. */
 const OVERDUE_MS = 20_000;
-/** A week. Node's timers cannot be much longer. */
+/** The upper limit of a command's extended timeout: a week. Node's timers cannot be much longer. */
 const LONGEST_MS = 7 * 86_400_000;
 
 export function createWriteHost(
@@ -94,7 +94,7 @@ export function createWriteHost(
   }
 
   /**
-   * Tries to stop a unit. If the machine does not answer now, the next run finds the unit.
+   * Tries to stop a long command's systemd unit. If the machine does not answer now, the next run finds the unit.
    *
    * The stop command waits for the machine's lock file. Otherwise it could overtake a start command that is still running, and the unit would start afterwards.
    */

@@ -16,7 +16,7 @@ export interface Said {
 
 export type Json = Readonly<Record<string, unknown>>;
 
-/** Returns null when the text is not a JSON object. */
+/** Parses a JSON object. Returns null when the text is not one. */
 export function jsonOf(text: string): Json | null {
   const value = parseJson(text);
   return isMap(value) ? value : null;

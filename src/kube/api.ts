@@ -67,7 +67,7 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     return asking.ask(call, { ...request, maxBytes, repeatable });
   }
 
-  /** For a resource that will be removed, adds who wrote its first 500 objects. Skips subresources: listing their parent would count as a new use. */
+  /** Adds who wrote the first 500 objects of a deprecated API that will be removed. Skips subresources: listing their parent would count as a new use. */
   async function withWritten(call: KubeCall, use: KubeDeprecatedUse): Promise<KubeDeprecatedUse> {
     const { apiVersion, resource: plural, removedIn } = use;
     if (removedIn === '' || plural.includes('/')) return use;
@@ -100,7 +100,7 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
   ): Promise<KubeApplied> {
     const resolved = await kinds.resolve(call, object);
     if (resolved.is !== 'ok') return resolved;
-    // The body is JSON, which is also valid YAML. Some older servers do not know the media type for JSON.
+    // The body is JSON, which is also valid YAML. It is sent as YAML, because some older servers do not know the media type for a JSON apply patch.
     const body = bodyOf('application/apply-patch+yaml', object, object.kind);
     const query = queryOf({ fieldManager: FIELD_MANAGER, ...options });
     const path = objectPath(object.apiVersion, resolved.resource, object.metadata) + query;

@@ -115,7 +115,7 @@ export function createAsking(options: LinksOptions & CallLimits, userAgent: () =
   };
 }
 
-/** Returns null when the server has not asked for a retry. The statuses are those that client-go retries. */
+/** Returns the seconds to wait before a retry; null when the server has not asked for one. Like client-go, retries only after 429 and 5xx. */
 function secondsUntilRetry(answer: Answer): number | null {
   const { retryAfterSeconds } = retryAfter(answer);
   if (retryAfterSeconds === undefined || (answer.status !== 429 && answer.status < 500)) return null;

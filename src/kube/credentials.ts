@@ -2,7 +2,7 @@ import type { Secret } from '../model/secret.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { Clock } from '../ports/clock.ts';
 
-/** All fields are PEM. */
+/** keelson's credentials as a client of the API servers, all in PEM. */
 export interface KubeCredentials {
   /** The CA that must have signed the API servers' certificates. */
   ca: string;

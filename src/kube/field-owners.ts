@@ -6,7 +6,7 @@ import { type FieldOwner, type Fields, isApplier, isItem, ownersOf } from '../mo
 // `kubectl apply -k`, removed settings would stay in the object. These functions transfer such fields to keelson. client-go's package csaupgrade solves the
 // same problem for the change from client-side to server-side apply.
 
-/** Metadata is not taken over. kubectl and GitOps tools keep their labels and annotations, because they use them to find their objects. */
+/** The `managedFields` entry that keelson does not take over. kubectl and GitOps tools keep their labels and annotations, to find their objects. */
 const METADATA = 'f:metadata';
 
 /** Returns new `managedFields` in which `manager` owns the fields that kubectl or a GitOps tool has applied. Returns null when there are no such fields. */

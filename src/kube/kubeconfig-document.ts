@@ -92,7 +92,7 @@ export function checkEntries(files: readonly Kubeconfig[], entry: KubeconfigEntr
     );
 }
 
-/** Finds the item that kubectl uses: the one in the first file that has an item with this name. */
+/** Finds the cluster, user or context that kubectl uses: the one in the first kubeconfig file that has an item with this name. */
 export function holderOf<File extends Kubeconfig>(
   files: readonly File[],
   list: KubeconfigList,

@@ -21,7 +21,7 @@ export interface KubeconfigEntry {
   cluster: string;
   /** The name of the context and of the user's entry. */
   context: string;
-  /** `https://HOST:PORT`. */
+  /** The API server's URL: `https://HOST:PORT`. */
   server: string;
   /** PEM. */
   ca: string;

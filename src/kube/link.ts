@@ -4,7 +4,7 @@ import { userAgentOf } from '../model/user-agent.ts';
 
 export interface Ask {
   method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
-  /** The path with its query. */
+  /** The request's URL path, including the query string. */
   path: string;
   headers?: Readonly<Record<string, string>>;
   body?: { type: string; text: string };

@@ -20,7 +20,7 @@ export interface Links {
    * is open. Rejects with the errors of `openTls`.
    */
   readonly acquire: (host: HostId, signal: AbortSignal, reached: () => void) => Promise<HeldLink>;
-  /** Makes later calls ask for new credentials, and open new connections. Running calls go on. */
+  /** Makes later API requests fetch new credentials and open new connections. Requests that are in progress continue. */
   readonly renew: () => void;
   /** Closes all connections at once. */
   readonly close: () => void;
@@ -73,7 +73,7 @@ export function createLinks({ dial, credentials, clock }: LinksOptions): Links {
     };
   }
 
-  /** Returns the idle connections that can still be used, and closes the other idle ones. */
+  /** Returns the idle connections to this control plane's API server that can still be used, and closes its other idle connections. */
   function usable(host: HostId): Kept[] {
     const now = clock.now().getTime();
     const all = idle.get(host) ?? [];

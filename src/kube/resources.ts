@@ -1,7 +1,7 @@
 import type { KubeKind } from '../model/kube-object.ts';
 
 export interface Resource {
-  /** The name in paths: `daemonsets`. */
+  /** The plural resource name in API paths, such as `daemonsets`. */
   plural: string;
   namespaced: boolean;
 }

@@ -26,7 +26,7 @@ export async function applyWhole(
   if (live.is !== 'ok' || managedFields === null) return apply(object);
   const { resourceVersion } = live.object.metadata;
   const { resourceVersion: seen } = object.metadata;
-  // If the caller's resourceVersion is outdated, nothing is taken over. The plain apply then lets the server report the conflict.
+  // If the caller's resourceVersion is outdated, no field ownership is taken over. The plain apply then lets the server report the conflict.
   if (seen !== undefined && seen !== resourceVersion) return apply(object);
   const taken = await patch(refOf(object), { metadata: { resourceVersion, managedFields } });
   if (taken.is === 'absent') return apply(object);

@@ -7,7 +7,7 @@ import { chainsTo, type ParsedCertificate, tryParseCertificate } from './x509.ts
 // signs anything, by the rules of Go's Certificate.Verify with that CA as a root. Go does not check the signature of a root certificate.
 // https://github.com/golang/go/blob/go1.26.0/src/crypto/x509/verify.go
 
-/** Names and purposes of a certificate that exists, or is still to be issued. */
+/** The DNS names, IP addresses and extended key usages of a leaf certificate that exists or is still to be issued. */
 export interface LeafNames {
   dns: readonly string[];
   ips: readonly string[];

@@ -32,7 +32,7 @@ export interface RunProcess {
   pidStart: string;
 }
 
-/** Written to the journal before the run takes the lock, so that every lock has a journal. */
+/** The first event of a run. It is written to the journal before the run takes the lock, so that every run that holds a lock has a journal. */
 export interface RunOpened {
   type: 'run.opened';
   command: string;

@@ -43,7 +43,7 @@ export interface KubeObject extends KubeKind {
 const BY_SERVER = ['managedFields', 'resourceVersion', 'generation', 'uid', 'creationTimestamp', 'selfLink'];
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Returns the object without the fields that the server writes, without kubectl's copy of it, and without the `ignored` annotations. */
+/** Returns the object without the fields that the API server writes, kubectl's last-applied-configuration annotation, and the `ignored` annotations. */
 export function withoutServerFields(
   { status: _status, ...object }: KubeObject,
   ignored: readonly string[],

@@ -39,7 +39,7 @@ export function bindingText({ binding, namespace }: Grant): string {
   return namespace === undefined ? binding : `${namespace}/${binding}`;
 }
 
-/** Returns a test for whether one of these manifests gives a grant. */
+/** Returns a predicate that says whether a RoleBinding or ClusterRoleBinding in these manifests contains a given grant. */
 export function grantedBy(manifests: readonly { object: KubeObject }[]): (grant: Grant) => boolean {
   const keyOf = (grant: Grant): string => JSON.stringify([bindingText(grant), grant.role.name, subjectText(grant)]);
   const keys = new Set(manifests.flatMap(({ object }) => grantsIn(object).map(keyOf)));

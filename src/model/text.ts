@@ -25,7 +25,7 @@ export function withoutPasswords(text: string): string {
   return text.replaceAll(PASSWORD, '$1[redacted]@');
 }
 
-/** A key without an END line matches only up to the first non-key character, so the rest of a diff stays visible. Encrypted keys have two headers. */
+/** Matches PEM private keys (also with encryption headers) and age identities. Without an END line, the match ends at the first non-key character. */
 const PRIVATE_KEY =
   /-----BEGIN [A-Z ]*PRIVATE KEY-----(?:(?:[\s\w+/=\\#-]|Proc-Type: 4,|DEK-Info: [\w-]+,)*?-----END [A-Z ]*PRIVATE KEY-----|[\s\w+/=\\-]*)|AGE-SECRET-KEY-[A-Z0-9-]+/g;
 

@@ -23,7 +23,7 @@ export function userAgentOf({ operator, run }: Sender): string {
 
 const SENDER = new RegExp(String.raw`^${FIELD_MANAGER}/\S* \(operator ([\w.@%-]+)(?:; run ([\w-]+))?\)$`);
 
-/** Reads what {@link userAgentOf} has written. Any other User-Agent has no sender. */
+/** Parses the user and the run ID from a User-Agent that {@link userAgentOf} has built. Returns an empty object for any other User-Agent. */
 export function senderIn(userAgent: string): Sender {
   const [, encoded, run] = SENDER.exec(userAgent) ?? [];
   if (encoded === undefined) return {};

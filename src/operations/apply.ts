@@ -23,7 +23,7 @@ export interface Asks {
    * machines to remove, unless there is only one.
    */
   name?: (host: HostId) => Promise<boolean>;
-  /** Confirms, during the run, that the last control plane gets a newer minor version. Without this callback the run goes on. */
+  /** Asks, during an upgrade, whether the last control plane may get the newer minor version. Without this callback the upgrade continues unasked. */
   lastControlPlane?: LastControlPlane;
 }
 
@@ -76,7 +76,7 @@ async function runPlans(target: Target, request: ApplyRequest): Promise<RunRepor
         note?.(before === null ? 'Nothing was changed.' : 'Nothing more was changed.');
         return null;
       }
-      // A plan that was approved earlier allows only its own steps, and no further run.
+      // With a saved plan (`approved`), only that plan's steps may run, so no follow-up plan is made.
       const more = plan.later !== undefined && approved === undefined;
       if (!isSaved) isSaved = await saveFirst(target, planned, request, signals.cancel);
       const held: RunReport | null = before;
@@ -121,7 +121,7 @@ export async function preview(
   return { ...planned.report, unfit, ...(planned.saveFirst === undefined ? {} : { savesFirst: true }) };
 }
 
-/** Returns what to plan. For a saved plan, the flags with which it was made are used. */
+/** Converts the flags of `apply` into the request for the planner. For a saved plan, the flags with which that plan was made are used. */
 function applying({
   approved,
   restartFounding,
@@ -180,7 +180,7 @@ async function isWanted(
   return true;
 }
 
-/** Makes the backup that the plan needs, and prints its path. Returns whether the plan needs one. */
+/** Backs up etcd if the plan needs a backup before its first step, and prints the backup's path. Returns whether the plan needs one. */
 async function saveFirst(
   { name }: Target,
   planned: Planned,

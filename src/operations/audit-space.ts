@@ -10,7 +10,7 @@ import { diskSpace } from '../ports/commands/preflight/preflight.ts';
 import { auditGrows } from '../state/audit-log.ts';
 import type { MadePlan } from './run/run.ts';
 
-/** Compares `spec.audit.space` with the control planes' disks, if the plan switches the audit log on or enlarges it. Certificate renewals only warn. */
+/** Checks that `spec.audit.space` fits on the control planes' disks if the plan enables or enlarges the audit log. Certificate renewals only warn. */
 export async function findAuditSpace(
   { result, view }: MadePlan,
   { machines }: Pick<Ports, 'machines'>,

@@ -108,7 +108,7 @@ export function unreached(view: View, host: HostId): Finding[] {
   return [finding(fact.code ?? 'check.unknown', 'error', said(fact.because), { host, action: fact.action })];
 }
 
-/** Whether a finding is only a consequence of an unreachable machine, which is already reported. */
+/** Whether a finding is only a consequence of an unreachable machine that `lost` already reports. */
 function explained({ code, host }: Finding, lost: readonly Finding[]): boolean {
   return lost.some((found) => found.host === host && (code === 'safety.unknown-fact' || code === found.code));
 }

@@ -15,7 +15,7 @@ import { fileToReplace } from './open/paths.ts';
 export type { ClusterAnswers, ConfigProblem, EtcdClusterAnswers };
 export { endpointFor };
 
-/** The default versions. All tests use them. */
+/** The default versions of Kubernetes and etcd for `keelson init`. All tests use them. */
 export const DEFAULT_KUBERNETES_VERSION = DEFAULT_VERSION;
 export const DEFAULT_ETCD_VERSION = `v${ownEtcd(DEFAULT_VERSION)}`;
 

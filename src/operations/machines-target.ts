@@ -82,7 +82,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
 
 type PlannedIntent = IntentOf<'apply' | 'back-up' | 'reboot' | 'revoke' | 'rotate'>;
 
-/** Returns the intent, in which `--only` and `--except` have become the list of machines that they leave out. */
+/** Converts a request into the planner's intent. `--only` and `--except` become a list of the machines that they exclude. */
 async function intentOf(
   context: Context,
   wanted: Exclude<Wanted, { kind: 'reset' }>,

@@ -192,7 +192,7 @@ export async function runReset(
 ): Promise<Ran | 'nothing-to-do'> {
   const reached = resetPorts(ports, request.intent);
   const listed = lockedBy(subject, reached);
-  // If cluster.yaml lists only new machines, the old ones have the cluster's lock and its fencing number.
+  // If cluster.yaml lists only new machines, the old machines are locked too, because they store the cluster's lock and its fencing number.
   const isElsewhere =
     request.intent.scope === 'cluster' && !request.approved.steps.some(({ on }) => listed.includes(on));
   const lockOn = isElsewhere ? [...reached.machines.keys()] : listed;

@@ -44,7 +44,7 @@ export async function withRevocation(
     const error = asKeelsonError(thrown);
     const { findings = [] } = error.details;
     const isRefused = findings.length > 0 && !findings.some(({ code }) => DOUBTS.test(code));
-    // A saved plan allows only its own steps.
+    // With a saved plan (`approved`), no separate plan revokes the permissions, because only the saved plan's steps may run.
     const left =
       isRefused && request.approved === undefined ? await revokeAlone(target, revocation, request) : revocation.left();
     throw left.length === 0 ? error : withWarning(error, rightsKept(left));

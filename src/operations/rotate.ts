@@ -21,7 +21,7 @@ import type { Target } from './target.ts';
 export type RotatedName = 'etcd-ca' | (typeof keyWords)[keyof typeof keyWords] | 'encryption-key' | 'all';
 
 export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
-  /** By default etcd's CA. It is replaced first. The keys of Kubernetes follow, and share their passes. The encryption key comes last. */
+  /** The keys to rotate; by default etcd's CA. The order is: etcd's CA, then the Kubernetes keys together in the same passes, then the encryption key. */
   names?: readonly RotatedName[];
   /** Whether to undo the rotation that is in progress, and return to the previous keys. */
   undo?: boolean;
@@ -189,7 +189,7 @@ const GOES_ON =
 const THIEF_HAS_BOTH =
   'The thief may have the new keys of the rotation in progress, too. keelson finishes that rotation, and then begins a new one.';
 
-/** Returns the rotations of CAs and of the service accounts' key. An undo concerns only the one that is in progress. */
+/** Returns the requested rotations of the CAs and the service account key. With `undo`, returns only the rotation that is in progress. */
 async function signersOf(
   target: Target,
   { names = ['etcd-ca'], undo, stolen, note }: Pick<RotateRequest, 'names' | 'undo' | 'stolen' | 'note'>,
@@ -226,7 +226,7 @@ function waitsFor(behind: readonly Finding[]): string {
   return ['', 'The rotation is paused before its last pass. Run the same command to continue it.', ...lines].join('\n');
 }
 
-/** `away` has the findings about workers that do not answer. */
+/** Returns the error for a rotation pass that could not be verified as complete. `away` has the findings about unreachable workers. */
 function notProved(away: readonly Finding[]): KeelsonError {
   const hosts = away.flatMap(({ host }) => host ?? []);
   if (hosts.length > 0)

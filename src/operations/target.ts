@@ -33,7 +33,7 @@ export interface Target extends AsyncDisposable {
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
   /** Returns the intent that continues the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
-  /** Returns the work that is needed if these keys were stolen. Absent for an etcd on Kubernetes, whose vault has no history. */
+  /** Returns the keys to record as stolen and to rotate after a theft of `names`. Absent for an etcd on Kubernetes, whose vault has no key history. */
   readonly theft?: (names: readonly KeyName[]) => Promise<TheftWork | null>;
   /** Returns the names of machines that have not answered yet. */
   readonly waitsFor: () => readonly string[];
@@ -61,13 +61,13 @@ export interface TargetBackup extends Omit<BackupRequest, 'configuration'> {
 }
 
 export type Wanted =
-  /** `held` comes from a saved plan, in which `choice` has become a list of machines. */
+  /** Applies cluster.yaml. `held` lists the machines that are not upgraded. A saved plan has it in place of `choice` (`--only` and `--except`). */
   | { kind: 'apply'; restartFounding?: true; choice?: MachineChoice; held?: readonly HostId[] }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
   | { kind: 'back-up' }
   /** Reboots machines. `hosts` is used only if `which` is `named`. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
-  /** Runs the next pass of a rotation. */
+  /** Runs the next pass of a CA or key rotation. */
   | IntentOf<'rotate'>
   /** Resets the old members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
   | { kind: 'reset'; hosts: readonly string[]; except: readonly string[] };

@@ -14,7 +14,7 @@ export interface SigningCa {
   privateKey: KeyObject;
   /** DER of the CA's name. It must be copied byte for byte, because verifiers compare the encoded names. */
   subject: Uint8Array;
-  /** Empty when the certificate has none. */
+  /** The CA's subject key identifier; empty if its certificate has none. */
   subjectKeyId: Uint8Array;
   /** After this time, no certificate of this CA is accepted. */
   notAfter: Date;

@@ -23,7 +23,7 @@ export async function writeClientFiles(
     key: join(folder, `${name}.key`),
   };
   const isNew = (await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined;
-  // The working directory is often a git checkout, and without this file "git add ." would add the key.
+  // A new directory gets a .gitignore, because the working directory is often a git checkout, where "git add ." would add the private key.
   if (isNew) await replaceFile(join(folder, '.gitignore'), '*\n', { mode: 0o644 });
   await replaceFile(files.ca, ca, { mode: 0o644 });
   // The key is written first. So when another program sees the new certificate, the matching key already exists.

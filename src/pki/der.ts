@@ -23,7 +23,7 @@ export function setOf(...parts: readonly Uint8Array[]): Uint8Array {
   return element(0x31, ...parts.toSorted((a, b) => Buffer.compare(a, b)));
 }
 
-/** An unsigned number, most significant byte first. */
+/** Encodes an unsigned number, given with its most significant byte first, as a DER INTEGER. */
 export function integer(magnitude: Uint8Array): Uint8Array {
   let from = 0;
   while (from < magnitude.length - 1 && magnitude[from] === 0) from++;
@@ -47,7 +47,7 @@ export function bitString(bytes: Uint8Array, unusedBits = 0): Uint8Array {
 export const derTrue = element(0x01, Uint8Array.of(0xff));
 export const derNull = element(0x05);
 
-/** PrintableString if the text allows it, else UTF8String, by the same rule as in Go's encoding/asn1. */
+/** Encodes a text as a PrintableString if possible, else as a UTF8String, by the same rule as Go's encoding/asn1. */
 export function text(value: string): Uint8Array {
   return element(/^[A-Za-z0-9 '()+,\-./:=?]*$/.test(value) ? 0x13 : 0x0c, new TextEncoder().encode(value));
 }

@@ -31,7 +31,7 @@ const EPHEMERAL_SECONDS = 600;
 export function createIssuer(options: IssuerOptions): Issuer {
   const random = options.randomBytes ?? randomBytes;
   const newKey = options.makeKeyPair ?? makeKeyPair;
-  // Cached, because one CA signs many leaves, and parsing a CA and comparing its key costs as much as a signature.
+  // A cache of parsed CAs. One CA signs many leaves, and parsing a CA and comparing its key costs as much as a signature.
   const opened = new WeakMap<Secret, { certificate: string; ca: SigningCa }>();
 
   function openCa(pair: CertificatePair): SigningCa {
@@ -112,9 +112,9 @@ export interface ClientSubject {
   organizations?: readonly string[];
 }
 
-/** keelson as a client of etcd. */
+/** The certificate subject with which keelson connects to etcd. */
 export const etcdClient: ClientSubject = { commonName: 'keelson' };
-/** keelson as a client of the Kubernetes API. RBAC does not limit this group, so that keelson can also repair broken roles. */
+/** The certificate subject with which keelson calls the Kubernetes API. RBAC does not limit its group, so that keelson can also repair broken roles. */
 export const kubernetesClient: ClientSubject = { commonName: OWN_USER, organizations: ['system:masters'] };
 
 /** Issues a client certificate that exists only in memory and expires after ten minutes. */

@@ -9,11 +9,11 @@ import { bitString, derTrue, element, integer, octetString, oid, sequence, setOf
 // Go's x509.CreateCertificate.
 
 export interface ToBeSigned {
-  /** 8 bytes, the first below 0x80. */
+  /** The certificate's serial number: 8 bytes, the first below 0x80. */
   serial: Uint8Array;
   /** DER of the signature's AlgorithmIdentifier. */
   signatureAlgorithm: Uint8Array;
-  /** DER of the whole Name. */
+  /** The issuer's whole X.509 Name, in DER. */
   issuer: Uint8Array;
   subject: Uint8Array;
   notBefore: Date;
@@ -44,7 +44,7 @@ export function subjectName(name: { commonName: string; organizations: readonly 
   return sequence(setOf(...name.organizations.map((o) => sequence(organization, text(o)))), cn);
 }
 
-/** `authorityKeyId` is the subject key id of another CA that signs this one; empty for a CA that signs itself. */
+/** Returns the extensions of a CA certificate. `authorityKeyId` is the subject key id of the CA that signs it; empty for a self-signed CA. */
 export function caExtensions(
   spki: Uint8Array,
   name: string,

@@ -3,7 +3,7 @@ import type { Step, StoredParams } from '../steps/lib/types.ts';
 
 /** A step that may be needed. The planner keeps only the steps that are needed now. */
 export interface Candidate {
-  /** The name of this candidate within its list. */
+  /** The name by which other candidate steps in the same list refer to this one in `needs`. */
   key: string;
   kind: string;
   on: HostId;

@@ -40,7 +40,7 @@ import type { Intent, PlannedStep } from './types.ts';
 type Kind = Pick<PlannedStep, 'kind'>;
 
 interface Reason {
-  /** The reason applies to plans that have one of these steps. By default it applies to all plans of `apply`. */
+  /** This reason for a follow-up plan applies only to plans with one of these step kinds. By default it applies to all plans of `apply`. */
   after?: readonly Kind[];
   /** Returns the work that is left; false when there is none. */
   left: (view: View, intent: Intent) => Later | false;
@@ -80,7 +80,7 @@ const reasons: readonly Reason[] = [
   { after: [apiServersBack], left: (view) => when('an API server is ready', joiningOrLeaving(view)) },
   { left: whenKubeletsAreInstalled },
   { after: UPGRADING, left: whenUpgraded },
-  // kubeadm writes only one of two CAs into the kubeconfigs of a new control plane.
+  // During a CA rotation a join needs a follow-up plan, because kubeadm writes only one of the two CAs into the kubeconfigs of a new control plane.
   {
     after: [controlPlaneJoin],
     left: ({ desired }) => hasTwoCas(desired) && when('the new control planes have joined'),
@@ -106,21 +106,21 @@ export function laterOf(steps: readonly Kind[], view: View, intent: Intent): Lat
   return undefined;
 }
 
-/** The keys that a restored backup needs are known only when etcd runs with its data. */
+/** Whether another pass of the encryption at rest may follow. After a restore it may, because the keys that the data needs are known only when etcd runs. */
 function hasNextPass(view: View): boolean {
   const state = nextPass(view)?.state ?? recordedEncryption(view);
   return state !== undefined && !(isLastState(view.desired, state) && view.desired.cluster.seed === null);
 }
 
-/** Whether a pass of the encryption cannot begin or end because etcd does not answer, as with expired certificates. */
+/** Whether a pass of the encryption at rest cannot begin or end because etcd does not answer, for example when its certificates have expired. */
 function awaitsEtcd(view: View): boolean {
   const { desired } = view;
   if (noteIn(view) !== undefined || desired.controlPlanes.size === 0 || hasOwnKeys(desired)) return false;
-  // Only etcd knows whether the last pass is complete.
+  // Only keelson's encryption note in etcd shows whether the last pass is complete, so any cluster that uses encryption waits for etcd.
   return recordedEncryption(view) !== undefined || wantedResources(desired).length > 0;
 }
 
-/** Returns the machines that can join or leave only while an API server answers. A dead etcd machine needs none. */
+/** Returns the machines that can join or leave only while an API server answers. A dead etcd machine can leave without an API server. */
 function joiningOrLeaving(view: View): readonly HostId[] {
   const joining = view.desired.nodes.filter(({ host }) => !isKnown(view, host));
   const leaving = view.desired.leaving.filter(({ host, role }) => role !== 'etcd' || !isSilent(view, host));
@@ -149,7 +149,7 @@ function whenUpgraded(view: View, intent: Intent): Later | false {
   return when(isWhole ? 'the whole cluster has the new version' : 'the upgrades of this plan are done', joining);
 }
 
-/** The settings of a restored cluster can be compared with cluster.yaml only when an API server runs. */
+/** Whether the cluster is being rebuilt from a backup. Its settings can then be compared with cluster.yaml only once an API server runs. */
 function isRestored({ desired }: View): boolean {
   return desired.cluster.seed !== null && desired.nodes.length > 0;
 }

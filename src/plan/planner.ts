@@ -57,7 +57,7 @@ function planFor(view: View, intent: Intent, policy: Policy, config: Digest, now
     const hosts = new Set(early.map((f) => f.host));
     return { ok: false, refusals: unique(early), warnings: leftOut, wanted: steps.filter((s) => !hosts.has(s.on)) };
   }
-  // The first steps of a rotation change the vault. The engine checks the safety rules after these steps, and so does the planner.
+  // A rotation's first steps change the vault. So the safety rules are checked against the state after these steps, as the engine does during the run.
   const atRisk =
     intent.kind === 'rotate'
       ? stages.find((stage) => drafts.some((d) => d.step.risk !== 'safe' && stage.candidates.includes(d.candidate)))
@@ -164,7 +164,7 @@ function ruleFindings(steps: readonly PlannedStep[], view: View, policy: Policy)
   const later = behindJoins(steps);
   const careful = steps.filter((s) => s.risk !== 'safe' && !later.has(s.id));
   const found = careful.slice(0, 1).flatMap((step) => policy.rules.flatMap((rule) => rule(step, view)));
-  // Members may be unhealthy because of damaged certificates, which the plan replaces first.
+  // Unhealthy etcd members do not refuse the plan if it first replaces damaged certificates, which may be the cause.
   const mends = steps.some(
     (s) => s.kind === etcdCertificates.kind && s.risk === 'safe' && hasRepairableCertificates(view, s.on),
   );
@@ -187,7 +187,7 @@ const OF_HEALTH: ReadonlySet<ErrorCode> = new Set(['safety.quorum', 'safety.othe
 function leavingIn(steps: readonly PlannedStep[], view: View): readonly LeavingMachine[] {
   return view.desired.leaving
     .filter(({ host, role, replaced }) => {
-      // A dead load balancer machine has no steps itself: the other machines remove it from their configuration.
+      // A dead load balancer machine counts as leaving although it has no steps itself: the other machines remove it from their configuration.
       const forgotten = role === 'load-balancer' && isSilent(view, host);
       return steps.some(
         (step) =>

@@ -4,7 +4,7 @@ import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
 
-/** Returns the refusals of the intent's workflow. While the vault cannot be read, only that is reported, because the other refusals depend on the vault. */
+/** Returns the reasons to refuse the whole plan for this intent. If the vault cannot be read, only that is reported, because the other checks need it. */
 export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   const sealed = vault(view, intent);
   if (sealed.length > 0) return sealed;

@@ -8,7 +8,7 @@ import { type Finding, finding } from '../model/finding.ts';
 
 type Warning = (settings: KubeletSettings, config: ClusterConfig) => readonly { message: string; action: string }[];
 
-/** Source: DefaultEvictionHard in pkg/kubelet/eviction of Kubernetes. */
+/** The signals for which the kubelet has a default hard eviction threshold. Source: DefaultEvictionHard in pkg/kubelet/eviction of Kubernetes. */
 const DEFAULT_SIGNALS = [
   'memory.available',
   'nodefs.available',
@@ -32,7 +32,7 @@ const partialEviction: Warning = ({ fields, isKnown }) => {
   ];
 };
 
-/** A link-local address belongs to a node-local DNS cache. Any other address may be the user's own DNS server, so it gets only a warning. */
+/** Warns if `clusterDNS` has neither the cluster's DNS Service nor a link-local address (a node-local cache). Only a warning: it may be the user's own DNS. */
 const otherDns: Warning = ({ fields: { clusterDNS }, isKnown }, config) => {
   if (!Array.isArray(clusterDNS) || clusterDNS.length === 0 || !isKnown('clusterDNS')) return [];
   if (!config.spec.hosts.some(({ roles }) => roles.includes('control-plane'))) return [];

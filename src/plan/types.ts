@@ -14,7 +14,7 @@ export type Intent =
    * an earlier, interrupted restore has another token and is not used, because clients have seen newer data since.
    */
   | { kind: 'restore'; backup: BackupToRestore; destroyed: readonly HostId[]; word?: string }
-  /** Makes the members' data readable without a quorum (`begin`), or cleans up afterwards (`end`). `destroyed` has the same meaning as in a restore. */
+  /** Makes the etcd members' data readable without a quorum (`begin`), or cleans up afterwards (`end`). `destroyed` lists machines declared lost. */
   | { kind: 'survivors'; work: 'begin' | 'end'; destroyed?: readonly HostId[] }
   /** Makes a backup now, on a machine, in the same way as a scheduled backup. */
   | { kind: 'back-up' }
@@ -34,9 +34,9 @@ export type Intent =
       stolen?: true;
       theft?: readonly KeyId[];
     }
-  /** Deletes the data that restores have moved aside. */
+  /** Deletes the old etcd data that restores have moved aside. */
   | { kind: 'discard-old' }
-  /** Puts back the data that an unfinished restore has moved aside. */
+  /** Puts back the etcd data that an unfinished restore has moved aside. */
   | { kind: 'put-back' }
   /**
    * Resets machines. The scope `cluster` resets all machines that are not in `except`, and retires the vault if no machine is left. The scope `hosts` resets
@@ -57,9 +57,9 @@ export interface BackupToRestore {
   createdAt: string;
   revision: string;
   etcdVersion: string;
-  /** The machine whose member the data comes from. */
+  /** The machine from whose etcd member the backup was taken. */
   member?: string;
-  /** Absent in backups of older versions. */
+  /** The keys that the cluster used when the backup was made. Absent in backups by older versions of keelson. */
   keys?: BackupKeys;
 }
 
@@ -83,7 +83,7 @@ export interface PlannedStep {
   needs: readonly StepId[];
   /** Why the planner has added the step at this position, in a few words. */
   why: string;
-  /** For a disruptive step: the number of voters that stay up, and the number that the quorum needs. */
+  /** For a disruptive step: the number of etcd voters that stay up, and the number that the quorum needs. */
   quorum?: { stay: number; need: number };
   /** The disruption budget that the step shares with others. It is not part of ids and digests, because it changes only how fast a plan runs, not what it does. */
   budget?: DisruptionBudget;

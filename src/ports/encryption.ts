@@ -13,13 +13,13 @@ export interface EncryptionState {
   /** The target key for encryption. It differs from `writes` until all API servers can decrypt with it. */
   wanted: string | null;
   resources: readonly Encryptable[];
-  /** The serial at which the current way of writing objects began. A verification of the stored objects from before that serial does not count. */
+  /** The `serial` at which API servers began to encrypt objects as they do now. An earlier verification of the objects stored in etcd does not count. */
   since: number;
   /** Present from the first pass of `keelson rotate encryption-key` to the end of its last one. */
   rotation?: { begunAt: string; stolen?: true };
 }
 
-/** The vault's record without its keys. `sha256` is the digest of the control planes' EncryptionConfiguration. */
+/** The vault's record of the encryption at rest, without the keys. `sha256` is the digest of the control planes' EncryptionConfiguration. */
 export type Encryption = EncryptionState & { sha256: string };
 
 export interface EncryptionRecord {
@@ -28,7 +28,7 @@ export interface EncryptionRecord {
   keys: ReadonlyMap<string, Secret>;
 }
 
-/** Returns the vault's record after a change. It never loses a key. Throws when the state is older than the current one, or names an unknown key. */
+/** Returns the vault's encryption record after a change. No key is ever dropped. Throws if the state is older than the current one, or names an unknown key. */
 export function changedRecord(
   present: EncryptionRecord | null | undefined,
   state: EncryptionState,
@@ -42,12 +42,12 @@ export function changedRecord(
   return { state, keys };
 }
 
-/** Returns the part of a state that is in the control planes' file, with its fields in a fixed order. */
+/** Returns the fields of an encryption state that are written to the control planes' EncryptionConfiguration file, in a fixed order. */
 export function placedPart({ serial, reads, writes, wanted, resources, since }: EncryptionState): EncryptionState {
   return { serial, reads, writes, wanted, resources, since };
 }
 
-/** The start of the first line in the control planes' file. The rest of that line has the state, so that a lost vault can be recovered from the file. */
+/** How the first line of the EncryptionConfiguration file begins. The rest of the line has the encryption state, so that a lost vault can be recovered. */
 export const ENCRYPTION_MARK = '# Written by keelson. ';
 
 /**
@@ -75,7 +75,7 @@ export function encryptionIn(record: EncryptionRecord): Encryption {
   return { ...record.state, sha256: encryptionText(record).sha256() };
 }
 
-/** Returns the prefix that the values of such objects must have in etcd. It is empty for unencrypted objects. */
+/** Returns the prefix that the values of this resource's objects must have in etcd. It is empty for unencrypted objects. */
 export function envelopeOf({ writes, resources }: EncryptionState, resource: Encryptable): string {
   return resources.includes(resource) ? `k8s:enc:secretbox:v1:${writes}:` : '';
 }

@@ -40,13 +40,13 @@ export interface MemberStatus {
   clusterId: string;
   /** Null when the member sees no leader. */
   leaderId: string | null;
-  /** Without a leading v: `3.6.8`. */
+  /** The member's etcd version, without a leading v: `3.6.8`. */
   version: string;
   /** The version of the data's format: `3.6.0`. Absent before etcd 3.6. */
   storageVersion?: string;
   dbSizeBytes: number;
   dbSizeInUseBytes: number;
-  /** Absent before etcd 3.6. */
+  /** The size limit of the member's database. Absent before etcd 3.6. */
   quotaBytes?: number;
   raftTerm: string;
   raftIndex: string;
@@ -79,7 +79,7 @@ export interface AddedMember {
 
 export interface EtcdAlarm {
   memberId: string;
-  /** etcd's own names. An alarm that keelson does not know is `ALARM-` and its number. */
+  /** The alarm type, as etcd names it. A type that keelson does not know is `ALARM-` and its number. */
   type: 'NOSPACE' | 'CORRUPT' | `ALARM-${number}`;
 }
 
@@ -114,9 +114,9 @@ export interface ServedCertificate {
 
 /** A copy of a member's whole database, as `etcdctl snapshot save` writes it. */
 export interface EtcdSnapshot {
-  /** The size includes the SHA-256 at the end. */
+  /** The size of the snapshot, including the SHA-256 at its end. */
   sizeBytes: number;
-  /** Can be read once. Throws when the member ends the stream before the copy is complete. */
+  /** The snapshot's bytes, which can be read only once. Reading throws when the member ends the stream before the copy is complete. */
   content: AsyncIterable<Uint8Array>;
 }
 
@@ -130,7 +130,7 @@ export interface ReadConsistency {
  * call rejects with the signal's reason. When the client certificate cannot be obtained, it rejects with that error.
  */
 export interface EtcdAdmin {
-  /** The member answers from its own state, with or without quorum. */
+  /** Returns the member's status. The member answers from its own state, with or without quorum. */
   readonly status: (endpoint: EtcdEndpoint, signal: AbortSignal) => Promise<Reply<MemberStatus>>;
   readonly members: (
     endpoint: EtcdEndpoint,
@@ -154,7 +154,7 @@ export interface EtcdAdmin {
     page: { prefix: string; after: string; limit: number },
     signal: AbortSignal,
   ) => Promise<Reply<readonly EtcdEnvelope[]>>;
-  /** Returns the revision of the write. */
+  /** Writes a key, and returns the revision of the write. */
   readonly put: (endpoint: EtcdEndpoint, key: string, value: string, signal: AbortSignal) => Promise<Reply<string>>;
   /** Writes a key that expires after the given number of seconds. */
   readonly putFor: (
@@ -164,7 +164,7 @@ export interface EtcdAdmin {
     seconds: number,
     signal: AbortSignal,
   ) => Promise<Reply<string>>;
-  /** Returns whether the key existed. */
+  /** Deletes a key, and returns whether it existed. */
   readonly remove: (endpoint: EtcdEndpoint, key: string, signal: AbortSignal) => Promise<Reply<boolean>>;
   /**
    * Adds a learner. The new etcd must then be started with the member list from the answer. Fails with `unhealthy-cluster` when too few members are connected

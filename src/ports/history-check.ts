@@ -17,13 +17,13 @@ import type { KeyRotationRecord } from './key-rotation.ts';
 import { type RotationRecord, rankOf } from './rotation.ts';
 
 // People keep the vault in git, and copy it with programs that delete nothing. So any file can be missing, left over or
-// reverted. These functions compare the files with the history, so that such a file is never mistaken for the current state.
+// reverted. These functions compare the files with the vault's rotation history, so that such a file is never mistaken for the current state.
 
 /** The files of a vault that rotations change. */
 export interface RotatedFiles {
   rotation: RotationRecord | null;
   keyRotation: KeyRotationRecord | null;
-  /** The content of each key's public file. */
+  /** The content of each key's public file (a CA certificate or a public key), by key name. */
   halves: ReadonlyMap<KeyName, string>;
 }
 
@@ -62,7 +62,7 @@ function fileOf({ to }: PastRotation): string {
   return to.some((id) => nameOfKey(id) === 'etcd-ca') ? 'rotation.age' : 'key-rotation.age';
 }
 
-/** A record may be ahead of the history, because it is written first. */
+/** Returns why a rotation's record file is missing or older than the vault's history says. A record may be newer than the history, as it is written first. */
 function recordProblem({ rotations }: History, entries: readonly PastRotation[]): string | undefined {
   for (const known of rotations.filter(({ ended }) => ended !== true)) {
     const entry = entries.find((one) => isSameRotation(one, known));
@@ -73,7 +73,7 @@ function recordProblem({ rotations }: History, entries: readonly PastRotation[])
   return undefined;
 }
 
-/** A key's files may be behind the record, because they are written last. */
+/** Returns why a key's files contradict the vault's rotation records or history. The files may be older than a record, because they are written last. */
 function keyProblem(
   history: History,
   entries: readonly PastRotation[],

@@ -24,17 +24,17 @@ export interface Theft {
   keys: readonly KeyId[];
 }
 
-/** Every rotation of a CA or of the service account key, and every theft. Machines and backups have a copy. */
+/** The record of every rotation of a CA or of the service account key, and of every key theft. Machines and backups have a copy. */
 export interface History {
-  /** Rises when a rotation begins or ends, and with each theft. */
+  /** A counter that increases when a rotation begins or ends, and with each recorded key theft. */
   serial: number;
   rotations: readonly PastRotation[];
   thefts: readonly Theft[];
 }
 
-/** Says which keys a backup belongs to. A restore decides from this before it stops anything. */
+/** The keys that the cluster used when a backup was made. A restore checks them before it stops anything. */
 export interface BackupKeys {
-  /** The keys that the cluster trusted. */
+  /** The keys that the cluster trusted when the backup was made. */
   inUse: readonly KeyId[];
   /** Whose keys encrypt objects in etcd: those of the vault, those of the user's own EncryptionConfiguration, or none. */
   encryption: 'vault' | 'own' | 'none';
@@ -54,7 +54,7 @@ export function nameOfKey(id: KeyId): KeyName {
   return id.slice(0, id.indexOf(':')) as KeyName;
 }
 
-/** Returns the history's entry for the record of a rotation. */
+/** Converts the vault's record of a rotation into an entry of the rotation history. */
 export function entryFor(record: AnyRecord): PastRotation {
   const idsOf = (side: 'former' | 'next') =>
     'keys' in record

@@ -27,7 +27,7 @@ export interface ReadHost {
 
 /** A large file that is streamed: a program or an image archive of the bundle. */
 export interface Artefact {
-  /** Path on the operator's machine. */
+  /** Path on the user's computer. */
   source: string;
   /** Returns the content to send when it is only a part of `source`. */
   content?: () => AsyncIterable<Uint8Array>;
@@ -49,15 +49,15 @@ export interface WriteHost extends ReadHost {
   readonly putArtefact: (artefact: Artefact, signal: AbortSignal) => Promise<'unchanged' | 'written'>;
 }
 
-/** The holder of the lock: the run, its operator, its command and start time. The process fields let a later run check whether the holder's process is dead. */
+/** The holder of the lock: the run, its user, its command and start time. The process fields let a later run check whether the holder's process is dead. */
 export interface LockHolder {
   run: RunId;
   /** The command that the holder runs: `apply`. */
   command: string;
   user: string;
-  /** The operator machine's host name. */
+  /** The host name of the computer on which the lock's holder runs keelson. */
   operator: string;
-  /** /etc/machine-id of the operator's machine. */
+  /** /etc/machine-id of the computer on which the lock's holder runs keelson. */
   operatorMachineId: string;
   operatorBootId: string;
   /** The pid namespace of `pid`. Older versions of keelson do not write this field. */
@@ -79,7 +79,7 @@ export interface RunningUnit {
 }
 
 export interface LockState {
-  /** 0 when the machine has never been locked. */
+  /** The machine's fencing number; 0 when the machine has never been locked. */
   fence: number;
   holder: LockHolder | null;
   /** The last write that the machine received, and how it ended. `exitCode` is absent while the write runs, or after a power failure. */
@@ -88,12 +88,12 @@ export interface LockState {
 }
 
 /**
- * How long a {@link LockMark} may be relied on, counted from the request for it. The limit is needed because the operator's computer can sleep between reading
+ * How long a {@link LockMark} may be relied on, counted from the request for it. The limit is needed because the user's computer can sleep between reading
  * the mark and writing. A run that takes over a lock waits this long, so that the previous holder cannot write any more.
  */
 export const MARK_HOLDS_MS = 3_000;
 
-/** The fencing number and the holder of a machine, without the rest of {@link LockState}. */
+/** The fencing number and the lock holder of a machine, without the rest of {@link LockState}. */
 export interface LockMark {
   fence: number;
   /** The run that holds the lock on this machine; null when the lock is free. */
@@ -112,7 +112,7 @@ export interface LockHost {
   /** Whether the machine counts for the majority that the lock needs. Default: true. */
   readonly counts?: boolean;
   readonly state: (signal: AbortSignal) => Promise<LockState>;
-  /** Reads only the fencing number and the holder. This is faster than `state`, because it needs only shell built-ins on the machine. */
+  /** Reads only the fencing number and the lock's holder. This is faster than `state`, because it needs only shell built-ins on the machine. */
   readonly mark: (signal: AbortSignal) => Promise<LockMark>;
   /**
    * Takes the lock if it is free (or held by `insteadOf`) and `holder.fence` is above the machine's fencing number. Otherwise returns the state, which names
@@ -126,6 +126,6 @@ export interface LockHost {
    * If another run has taken the lock in the meantime, changes nothing and returns the state.
    */
   readonly raise: (fence: number, from: Superseded, signal: AbortSignal) => Promise<'raised' | LockState>;
-  /** Waits for the units of earlier runs, and stops them at the deadline. Returns how each unit ended, and removes the units' records. */
+  /** Waits for the systemd units of earlier runs, and stops them at the deadline. Returns how each unit ended, and removes the units' records. */
   readonly settleUnits: (deadlineMs: number, signal: AbortSignal) => Promise<readonly RunningUnit[]>;
 }

@@ -4,7 +4,7 @@ import type { ExtendedKeyUsage, KeyAlgorithm } from '../model/x509.ts';
 /** A certificate and the private key that belongs to it, both PEM as kubeadm writes them. */
 export interface CertificatePair {
   certificate: string;
-  /** `EC PRIVATE KEY` or `RSA PRIVATE KEY`. */
+  /** The private key, as a PEM block of type `EC PRIVATE KEY` or `RSA PRIVATE KEY`. */
   key: Secret;
 }
 
@@ -36,7 +36,7 @@ export interface LeafSpec {
 /** The names and the purpose of a leaf certificate: everything that does not depend on when the certificate is issued. */
 export type WantedLeaf = Pick<LeafSpec, 'commonName' | 'ekus' | 'dns' | 'ips'>;
 
-/** The paths of the user's own CA on the operator's machine. */
+/** The paths of the user's own CA on the user's computer. */
 export interface CaFiles {
   certificate: string;
   key: string;

@@ -10,7 +10,7 @@ export interface NextKeys {
    * trust only the old CA keep working. Absent when the old key may be stolen.
    */
   cross?: string;
-  /** Whether the rotation began after a theft. Only then is it certain that the thief does not have the next keys. */
+  /** Whether the rotation began after a key theft. Only then is it certain that the thief does not have the next keys. */
   stolen?: true;
 }
 
@@ -29,7 +29,7 @@ export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
   others: ReadonlyMap<ClusterKeyName, string>;
 }
 
-/** Returns the pairs that sign in the current pass. `public` has all trusted public halves, the signing one first, as in the file on the machines. */
+/** Returns the key pairs that sign in the rotation's current pass. `public` has all trusted public halves, the signing one first, as on the machines. */
 export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName, ClusterKey> {
   return new Map(
     [...record.keys].map(([name, { former, next }]) => {
@@ -39,7 +39,7 @@ export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName
   );
 }
 
-/** Returns the pair that does not sign in the current pass; null when this key is not being replaced, or when its private half is lost. */
+/** Returns the key pair that does not sign in the rotation's current pass; null when this key is not being replaced, or when its private half is lost. */
 export function otherIn(record: KeyRotationRecord | null | undefined, name: ClusterKeyName): ClusterKey | null {
   if (record === null || record === undefined || record.keyLost === true) return null;
   return record.keys.get(name)?.[formerSigns(record) ? 'next' : 'former'] ?? null;
@@ -65,7 +65,7 @@ export function begunRecord(
   return { pass: 'trust', begunAt, keys: new Map(pairs), ...rest };
 }
 
-/** Returns the record in the state `to`. Throws `vault.conflict` when that state is neither the current one nor a valid next one. */
+/** Returns the rotation's record in the state `to`. Throws `vault.conflict` when that state is neither the current one nor a valid next one. */
 export function movedRecord(record: KeyRotationRecord | null | undefined, to: RotationState): KeyRotationRecord {
   if (record === null || record === undefined) throw conflict('No rotation of Kubernetes’ keys is in progress.');
   if (!isSameState(record, to) && !mayFollow(record, to))
@@ -73,7 +73,7 @@ export function movedRecord(record: KeyRotationRecord | null | undefined, to: Ro
   return { ...record, ...to };
 }
 
-/** Returns the keys to keep when a rotation ends early because no machine is left. These are the keys that currently sign. */
+/** Returns the final record of a key rotation that ends early because no machine is left. The keys that currently sign are kept. */
 export function cutShort(record: KeyRotationRecord): KeyRotationRecord {
   return { ...record, pass: 'drop', ...(formerSigns(record) ? { back: true } : {}) };
 }

@@ -49,11 +49,11 @@ export interface KubeConflict {
 export type KubeGot = { is: 'ok'; object: KubeObject } | KubeAbsent | KubeUnknownKind | KubeRefused;
 
 export interface KubeSelection {
-  /** All namespaces when absent. */
+  /** The namespace to list; all namespaces when absent. */
   namespace?: string;
-  /** `node-role.kubernetes.io/control-plane`, `app in (a, b)`: the API's own syntax. */
+  /** A label selector in the API's own syntax, such as `node-role.kubernetes.io/control-plane` or `app in (a, b)`. */
   labels?: string;
-  /** `spec.nodeName=worker-1`. Which fields can be selected depends on the kind. */
+  /** A field selector, such as `spec.nodeName=worker-1`. Which fields can be selected depends on the kind. */
   fields?: string;
 }
 
@@ -64,7 +64,7 @@ export interface KubePageQuery extends KubeSelection {
   continue?: string;
 }
 
-/** `expired`: the previous page is too old, because etcd was compacted since (by default after five minutes). Start again. */
+/** One page of a list. `expired`: the `continue` token is too old, because etcd was compacted since (by default after five minutes). Start the list again. */
 export type KubePage =
   | { is: 'ok'; objects: readonly KubeObject[]; resourceVersion: string; continue: string | null }
   | { is: 'expired'; message: string }
@@ -92,7 +92,7 @@ export type KubeCreated =
   | KubeUnknownKind
   | KubeRefused;
 
-/** `pending`: the deletion has started, but finalizers or a grace period still keep the object. */
+/** The result of a deletion. `pending`: the deletion has started, but finalizers or a grace period still keep the object. */
 export type KubeRemoved = { is: 'ok'; pending: boolean } | KubeAbsent | KubeConflict | KubeUnknownKind | KubeRefused;
 
 export interface KubeRemoval {
@@ -123,7 +123,7 @@ export interface KubeEviction {
 }
 
 export interface KubeLogQuery {
-  /** May be left out when the pod has only one container. */
+  /** The container whose log is read. May be left out when the pod has only one container. */
   container?: string;
   /** The maximum number of lines, from the end of the log. */
   tailLines: number;
@@ -137,13 +137,13 @@ export interface KubeLogQuery {
 export type KubeLog = { is: 'ok'; text: string } | KubeAbsent | KubeRefused;
 
 export interface KubeCheck {
-  /** `etcd`, `poststarthook/rbac/bootstrap-roles`. */
+  /** The name of the `/readyz` check, such as `etcd` or `poststarthook/rbac/bootstrap-roles`. */
   name: string;
-  /** The server's explanation: `reason withheld`. */
+  /** The API server's explanation of the check's result, such as `reason withheld`. */
   said: string;
 }
 
-/** `status` is the server's own verdict: 200 when it is ready, 500 when it is not. */
+/** The result of `/readyz`. `status` is the API server's HTTP status: 200 when it is ready, 500 when it is not. */
 export type KubeReadiness =
   | { is: 'ok'; ready: boolean; status: number; failing: readonly KubeCheck[]; passing: readonly string[] }
   | KubeRefused;
@@ -169,7 +169,7 @@ export interface KubeWritten {
 export type KubeDeprecatedUses = { is: 'ok'; uses: readonly KubeDeprecatedUse[] } | KubeRefused;
 
 export interface KubeVersion {
-  /** With a leading v: `v1.36.3`. */
+  /** The API server's version, with a leading v: `v1.36.3`. */
   gitVersion: string;
   major: string;
   minor: string;
@@ -180,7 +180,7 @@ export type KubeVersionAnswer = ({ is: 'ok' } & KubeVersion) | KubeRefused;
 /** A client certificate with which keelson tests whether a server authenticates it. */
 export interface KubeVisitor {
   client: CertificatePair;
-  /** The port of the machine's kubelet, which is asked instead of its API server. */
+  /** If set, the client certificate is tested against the machine's kubelet on this port, instead of against its API server. */
   kubeletPort?: number;
   /** The user name that the client sends when it acts as the front proxy. */
   forUser?: string;

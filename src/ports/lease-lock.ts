@@ -7,7 +7,7 @@ import { type LockHolder, type LockHost, type LockState, MARK_HOLDS_MS } from '.
 import type { KubeApi, KubeCreated, KubePatched, KubeRef } from './kube-api.ts';
 
 export interface LeaseLockOptions {
-  /** The API's name in messages and plans. */
+  /** The name under which the Kubernetes API appears in messages and plans, in place of a machine's name. */
   id: HostId;
   /** The namespace of the Lease. */
   namespace: string;
@@ -90,7 +90,7 @@ export function leaseLock({ id, namespace, name, kube, clock }: LeaseLockOptions
       await clock.sleep(MARK_HOLDS_MS, signal);
       return 'raised';
     },
-    // A Lease has no units to wait for, because every write is a single API request.
+    // Unlike on a machine, an earlier run leaves no systemd units to wait for, because every write is a single API request.
     settleUnits: async () => [],
   };
 }

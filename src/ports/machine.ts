@@ -8,7 +8,7 @@ export interface WriteBinding {
   fence: number;
 }
 
-/** One machine as operations pass it to the engine. Plans and checks only get `read`. */
+/** A machine, as an operation passes it to the engine that runs the steps. Planning and checks get only `read`, so they cannot change the machine. */
 export interface Machine {
   readonly id: HostId;
   readonly read: ReadHost;

@@ -19,7 +19,7 @@ export interface RotationState {
 export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 'outright'> {
   /** ISO 8601. */
   begunAt: string;
-  /** PEM of the CA that does not sign at present. */
+  /** PEM of the rotation's CA (old or new) that does not sign in the current pass. */
   other: string;
   /** Set when the old CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
@@ -71,14 +71,14 @@ export function formerSigns({ pass, back }: RotationState): boolean {
   return pass === 'trust' || back === true;
 }
 
-/** Returns the certificate that must be appended to each leaf in the current pass; empty when there is none. */
+/** Returns the cross-signed CA certificate to append to each leaf certificate in the current pass of a CA rotation; empty when there is none. */
 export function chainIn(rotation: (RotationState & { cross?: string }) | null | undefined): string {
   return rotation?.cross === undefined || formerSigns(rotation) ? '' : rotation.cross;
 }
 
 export function authoritiesIn(record: RotationRecord): Authorities {
   const { former, cross, pass, back } = record;
-  // The last pass of a rollback omits the chain: keelson then tests who still trusts the next CA directly, and the chain would make every member accept it.
+  // The last pass of a rollback omits the cross-signed certificate: keelson then tests who still trusts the next CA, and every member would accept that chain.
   const isCrossSigned = cross !== undefined && !(pass === 'drop' && back === true);
   const next = isCrossSigned ? { ...record.next, chain: cross } : record.next;
   const [signs, other] = formerSigns(record) ? [former, next] : [next, former];

@@ -39,14 +39,14 @@ export function mayChangeCa({ phase }: EtcdRecord, inventory: Inventory | null |
 
 /** The backup from which a cluster is rebuilt, on machines without any data of the cluster. */
 export interface Seed {
-  /** Path of the backup on the operator's computer. */
+  /** Path of the backup on the user's computer. */
   file: string;
   /** Checksum of etcd's data in the backup. */
   sha256: string;
   sizeBytes: number;
   createdAt: string;
   revision: string;
-  /** Without a leading v. */
+  /** The backup's etcd version, without a leading v. */
   etcdVersion: string;
   /** The number by which the restore raises etcd's revision. It is the same for all members. */
   bump: number;
@@ -64,9 +64,9 @@ export interface ClusterIdentity {
   etcd: EtcdRecord;
   /** The backup from which the cluster is being rebuilt. Present until the first apply has finished. */
   seed?: Seed;
-  /** The same as `Inventory.drains`. It is stored here too, because the inventory does not exist until the first apply has finished. */
+  /** Whether API servers keep serving briefly at shutdown (`Inventory.drains`). Also stored here, as no inventory exists until the first apply finishes. */
   drains?: true;
-  /** Absent until the first rotation or theft. */
+  /** The history of key rotations and key thefts. Absent until the first one. */
   history?: History;
 }
 
@@ -82,7 +82,7 @@ export interface ClusterKey {
 
 /** The SSH settings for one machine. */
 export interface InventoryLogin {
-  /** The address at which the operator reaches the machine. Set when it differs from the address for other machines. */
+  /** The address at which the user's computer reaches the machine. Set when it differs from the address that other machines use. */
   address?: string | undefined;
   user?: string | undefined;
   port?: number | undefined;
@@ -95,7 +95,7 @@ export interface InventoryHost {
   address: string;
   machineId: string;
   roles: readonly string[];
-  /** The settings that differed from `spec.ssh` when the configuration was applied. */
+  /** The machine's SSH settings that differed from `spec.ssh` when the configuration was applied. */
   ssh?: InventoryLogin;
   /** Set when this machine is permanently gone, and another machine will take over its name and role. */
   replaced?: true;
@@ -149,7 +149,7 @@ export interface Inventory {
   reboot?: RebootRequest;
 }
 
-/** The machines that the vault knows, unencrypted. */
+/** The machines that the vault has recorded. These records are not encrypted. */
 export interface RecordedMachines {
   inventory?: Inventory;
   /**
@@ -172,16 +172,16 @@ export function recordedHosts({ inventory, joining = [] }: RecordedMachines): re
 export interface Reseal {
   add: readonly string[];
   remove: readonly string[];
-  /** The user's own recipients. After the change, at least one of them must still be a recipient, so that users cannot lock themselves out. */
+  /** The user's own age recipients. After the change, at least one of them must still be a recipient, so that users cannot lock themselves out. */
   own: readonly string[];
-  /** Whether cluster.yaml lists one of the user's own recipients. If so, the list in cluster.yaml is complete. */
+  /** Whether cluster.yaml lists one of the user's own age recipients. If so, the list of recipients in cluster.yaml is complete. */
   listed: boolean;
 }
 
 export type VaultState =
   | { is: 'absent' }
   | (RecordedMachines & {
-      /** The vault's files exist, but the identity that decrypts them is missing. The unencrypted files can still be read. */
+      /** The vault's files exist, but the age identity that decrypts them is missing. The unencrypted files can still be read. */
       is: 'sealed';
       code: 'vault.identity-missing' | 'vault.identity-wrong';
       because: string;
@@ -198,7 +198,7 @@ export type VaultState =
       told?: ToldSettings;
       /** All recipients who can decrypt the vault and backups at present. */
       recipients?: readonly string[];
-      /** For each name in `backupAccess`, a digest of the key or credential. */
+      /** A digest of each key or password that {@link Vault.backupAccess} returns, by name. */
       backupAccess?: ReadonlyMap<string, string>;
       /** The rotation of etcd's CA, while it is in progress. `caCertificate` then contains all trusted CAs, the signing one first. */
       rotation?: Rotation;
@@ -216,7 +216,7 @@ export interface VaultCreated {
 }
 
 /**
- * The cluster's vault on the operator's machine. Every write is atomic: after a crash either the old or the new content exists. Calls reject with:
+ * The cluster's vault on the user's computer. Every write is atomic: after a crash either the old or the new content exists. Calls reject with:
  * - `vault.unreadable`, `vault.version` or `vault.ca-mismatch` for damaged files
  * - `vault.busy` while another process writes
  * - the `code` of {@link VaultState} for a write to a sealed vault
@@ -279,7 +279,7 @@ export interface Vault {
   readonly storeClusterKey: (name: ClusterKeyName, key: ClusterKey) => Promise<void>;
   /** Returns the pair that signs. During a rotation, `public` also contains the other trusted half. Rejects with `vault.absent` when the vault has no such key. */
   readonly clusterKey: (name: ClusterKeyName) => Promise<ClusterKey>;
-  /** Returns the pair that does not sign at present; null when this key is not being replaced. */
+  /** Returns the key pair that does not sign in the current pass of a key rotation; null when this key is not being replaced. */
   readonly otherClusterKey: (name: ClusterKeyName) => Promise<ClusterKey | null>;
   /** Begins a rotation of Kubernetes' keys. Rejects with `vault.conflict` while any rotation is in progress. */
   readonly beginKeyRotation: (next: NextKeys) => Promise<void>;

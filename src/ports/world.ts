@@ -10,20 +10,20 @@ import type { Vault } from './vault.ts';
 export interface Turn {
   /** Names of things that only one step at a time may disturb, such as a PodDisruptionBudget that allows few disruptions. */
   shares: readonly string[];
-  /** The number of steps that may have a turn at the same time, including this one. */
+  /** The number of steps that may disrupt their machines at the same time, including this one. */
   atOnce: number;
 }
 
-/** Runs a line of shell on the operator's computer, in the directory of cluster.yaml, with more environment variables. */
+/** Runs a line of shell on the user's computer, in the directory of cluster.yaml, with more environment variables. */
 export type RunLocally = (
   line: string,
   environment: Readonly<Record<string, string>>,
   signal: AbortSignal,
 ) => Promise<CommandResult>;
 
-/** Everything that a step may use while it applies. */
+/** Everything that a step may use while it runs. */
 export interface World {
-  /** The step's own machine. A step that runs on the operator's computer must not use it. */
+  /** The step's own machine. A step that runs on the user's computer must not use it. */
   readonly host: WriteHost;
   readonly etcd: EtcdAdmin;
   readonly kube: KubeApi;

@@ -2,7 +2,7 @@ import { yamlText } from './yaml.ts';
 
 const READS = ['get', 'list', 'watch'];
 
-/** Kubernetes' own programs, and all programs that run in pods. A rule matches users and groups together, so they need a rule each. */
+/** Kubernetes' components, and everything that runs in pods. An audit rule with users and groups requires both to match, so each gets its own rule. */
 const programs = [
   { users: ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler'] },
   { userGroups: ['system:nodes', 'system:serviceaccounts'] },
@@ -30,7 +30,7 @@ export const AUDIT_POLICY = yamlText({
   omitStages: ['RequestReceived'],
   omitManagedFields: true,
   rules: [
-    // kubectl opens these connections with the verb get.
+    // exec, attach and port-forward need a rule of their own, because kubectl opens these connections with the verb `get`.
     { level: 'Metadata', resources: [{ group: '', resources: ['pods/exec', 'pods/attach', 'pods/portforward'] }] },
     ...programs.map((who) => ({ level: 'None', ...who, verbs: [...READS] })),
     { level: 'Metadata', resources: [{ group: '', resources: ['secrets'] }] },

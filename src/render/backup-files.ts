@@ -9,7 +9,7 @@ export interface BackupSettings {
   member: string;
   /** Path of containerd's socket. */
   socket: string;
-  /** Programs that are needed to send backups to the targets. */
+  /** The programs that the job needs to send backups to the backup targets. */
   needs: readonly string[];
   keep: { last?: number | undefined; daily?: number | undefined; weekly?: number | undefined };
   /** The arguments for each target: its name, its kind, and the arguments of that kind. No argument contains a space. */

@@ -38,7 +38,7 @@ ${config.mayLowerOomScore ? '' : '  # This machine may not lower any oom_score_a
 `;
 }
 
-/** containerd's default is a list of two directories. When it pulls for a pod, it treats that list as one path, and finds no mirror, account or CA. */
+/** Sets `config_path` to one directory. containerd's default lists two, but pulls for pods treat that list as one path, and find no mirror, login or CA. */
 const REGISTRY_FOLDER = `
 [plugins.'io.containerd.cri.v1.images'.registry]
   config_path = '/etc/containerd/certs.d'

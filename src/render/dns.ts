@@ -19,7 +19,7 @@ export function isDnsBudget({ namespace, name }: { namespace?: string; name: str
   return namespace === DNS_BUDGET.metadata.namespace && name === DNS_BUDGET.metadata.name;
 }
 
-/** Annotation of the CoreDNS Deployment: `2 to 5` says that keelson has set 5 replicas, and that somebody else had set 2. */
+/** Annotation of the CoreDNS Deployment: `2 to 5` says that keelson has set 5 replicas, and that somebody else had set 2 before. */
 export const DNS_SCALED = 'keelson.dev/scaled';
 
 /**
@@ -28,10 +28,10 @@ export const DNS_SCALED = 'keelson.dev/scaled';
  */
 export const DNS_SERVICE_KEPT = 'keelson.dev/service-settings';
 
-/** The name tells kubeadm the patch's target and its type. */
+/** The file name of the patch for the CoreDNS Deployment. kubeadm reads the patch's target and type from the name. */
 export const DNS_PATCH_FILE = 'corednsdeployment+json.json';
 
-/** The settings that an upgrade keeps. Image, ports, probes and security context are left out, because they belong to the version of CoreDNS. */
+/** The CoreDNS settings that an upgrade keeps. Image, ports, probes and security context are left out, because they depend on the version of CoreDNS. */
 const KEPT = {
   deployment: ['strategy', 'minReadySeconds'],
   metadata: ['labels', 'annotations'],
@@ -64,7 +64,7 @@ export function dnsUpgradePatch(deployment: KubeObject, service: KubeObject | nu
   const pod = spec?.template?.spec;
   const container = pod?.containers?.find(({ name }) => name === 'coredns');
   const scaled = deployment.metadata.annotations?.[DNS_SCALED];
-  // If the annotation is there, an interrupted run may have replaced the Service already.
+  // The Service settings saved in the annotation take precedence, because an interrupted run may already have replaced the Service.
   const kept =
     deployment.metadata.annotations?.[DNS_SERVICE_KEPT] ?? (service === null ? undefined : settingsOf(service));
   const annotations = { [DNS_SCALED]: scaled, [DNS_SERVICE_KEPT]: kept };
@@ -82,7 +82,7 @@ function settingsOf({ metadata: { labels, annotations }, spec }: KubeObject): st
   return JSON.stringify({ metadata: { labels, annotations }, spec });
 }
 
-/** The operation `add` also replaces a field that exists. */
+/** Returns a JSON patch operation for each of the fields `names` that `from` has. The operation `add` also replaces a field that exists. */
 function added(at: string, from: Fields | undefined, names: readonly string[]): readonly Fields[] {
   return names.flatMap((name) =>
     from?.[name] === undefined ? [] : [{ op: 'add', path: `${at}/${name}`, value: from[name] }],

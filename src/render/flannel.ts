@@ -83,7 +83,7 @@ function networkConfig(podSubnets: readonly string[]): Record<string, unknown> {
     throw new Error(`flannel takes one pod subnet of each family; these are "${podSubnets.join(',')}"`);
   }
   return {
-    // IPv4 is on by default, and flannel then requires an IPv4 network.
+    // flannel enables IPv4 by default, and then requires an IPv4 network. So an IPv6-only cluster has to disable it.
     ...(version4.length === 0 ? { EnableIPv4: false } : { Network: version4[0] }),
     ...(version6.length === 0 ? {} : { EnableIPv6: true, IPv6Network: version6[0] }),
     Backend: { Type: 'vxlan' },

@@ -121,7 +121,7 @@ function serverLine({ name, address, port }: HaproxyServer): string {
   return `  server ${name} ${urlHost(address)}:${port}\n`;
 }
 
-/** Returns the names of the API servers in a configuration. */
+/** Returns the names of the API servers in a haproxy.cfg. */
 export function haproxyServers(config: string): readonly string[] {
   return [...config.matchAll(/^ {2}server (\S+) /gm)].map(([, name = '']) => name);
 }

@@ -23,7 +23,7 @@ export interface KeepalivedConfig {
   hosts: readonly KeepalivedHost[];
   /** Network interface of this machine that carries the virtual IP. */
   interface: string;
-  /** The interface on which the machines receive each other's adverts. keepalived binds its sockets to it. */
+  /** The interface on which the machines receive each other's VRRP adverts. keepalived binds its sockets to it. */
   heardOn: string;
   /** The VRRP router id, 1 to 255. It must be unique on the network segment. */
   virtualRouterId: number;

@@ -18,11 +18,11 @@ export interface KubeadmNode {
   /** All labels of the node. The kubelet gets only the labels that it may set itself; an administrator sets the others (`labelsByWriter`). */
   labels: Labels;
   kubeletExtraArgs: readonly NameValue[];
-  /** Names of kubeadm's checks: `Swap`, `NumCPU`. */
+  /** The names of kubeadm's preflight checks whose errors are ignored, such as `Swap` or `NumCPU`. */
   ignorePreflightErrors: readonly string[];
   /** The directory on the machine with patches such as `kube-apiserver0+merge.yaml`. */
   patchesDirectory?: string;
-  /** The factor by which kubeadm's timeouts grow. If it is absent, kubeadm has its defaults. */
+  /** The factor by which kubeadm's timeouts are multiplied. If it is absent, kubeadm uses its defaults. */
   patience?: number;
 }
 
@@ -59,7 +59,7 @@ export interface KubeadmCluster {
   kubernetesVersion: string;
   /** The API endpoint as `host:port`, such as `10.77.0.100:8443`. */
   controlPlaneEndpoint: string;
-  /** kubeadm's names for the algorithms: `ECDSA-P256`, `RSA-2048`. */
+  /** The key algorithm, as kubeadm names it: `ECDSA-P256`, `RSA-2048`. */
   encryptionAlgorithm: string;
   certificateValiditySeconds: number;
   caCertificateValiditySeconds: number;

@@ -11,7 +11,7 @@ export interface EtcdKubeadmConfig {
   criSocket: string;
   /** A version such as `v1.36.3`. It is always set, because kubeadm would otherwise look up the newest version on the internet. */
   kubernetesVersion: string;
-  /** kubeadm's names for the algorithms: `ECDSA-P256`, `RSA-2048`. */
+  /** The key algorithm, as kubeadm names it: `ECDSA-P256`, `RSA-2048`. */
   encryptionAlgorithm: string;
   dataDir: string;
   imageRepository?: string;

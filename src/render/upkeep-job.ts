@@ -15,7 +15,7 @@ export interface SpaceBounds {
 const PROGRAM = wholeShellFile(import.meta.url, './jobs/upkeep-job.sh');
 
 /**
- * Returns the script for a machine's scheduled maintenance and certificate renewal, which works without the operator's computer. The thresholds are written
+ * Returns the script for a machine's scheduled maintenance and certificate renewal, which works without the user's computer. The thresholds are written
  * into the script, not into its settings file, because a machine may briefly have a new script with old settings.
  */
 export function upkeepJob({ defaultQuota, largePercent, freePercent, fullPercent }: SpaceBounds): string {

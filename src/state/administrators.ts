@@ -8,7 +8,7 @@ export const SYSTEM_NAMESPACE = 'kube-system';
 /** The subjects that are highly privileged in every kubeadm cluster. */
 const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-controller-manager']);
 
-/** Returns the grants, except those of Kubernetes itself, of `access.admins`, and of the manifests of the pod network and the add-ons. */
+/** Returns the RBAC grants, except those of Kubernetes itself, of `access.admins`, and of the manifests of the pod network and the add-ons. */
 export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
   const isOfFile = grantedBy([...desired.network, ...desired.addons.flatMap(({ manifests }) => manifests)]);
   const admins = new Set(
@@ -22,12 +22,12 @@ function isBuiltIn({ subject: { kind, name, namespace }, binding }: LiveGrant): 
   return namespace === SYSTEM_NAMESPACE && binding === `system:controller:${name}`;
 }
 
-/** Whether the grant is equivalent to `cluster-admin`, whatever the name of its role. */
+/** Whether the RBAC grant is equivalent to `cluster-admin`, whatever the name of its role. */
 export function allowsEverything({ power, namespace }: LiveGrant): boolean {
   return power === 'everything' && namespace === undefined;
 }
 
-/** Returns the grants that give all permissions, or a way to escalate to them, to somebody whom cluster.yaml does not name as an administrator. */
+/** Returns the RBAC grants that give all permissions, or a way to escalate to them, to somebody whom cluster.yaml does not name as an administrator. */
 export function otherAdministrators(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
   const great = grants.filter(
     ({ power, namespace = SYSTEM_NAMESPACE }) => power !== 'less' && namespace === SYSTEM_NAMESPACE,

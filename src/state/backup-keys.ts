@@ -8,7 +8,7 @@ import { historyOf, keysInUse, namesOf } from './history.ts';
 
 export function backupKeysOf(view: View): BackupKeys {
   const { desired } = view;
-  // The vault comes first, because cluster.yaml may have an edit that is not applied.
+  // The vault's encryption state takes precedence over cluster.yaml, because cluster.yaml may have an edit that has not been applied yet.
   const encryption = encryptionFile(desired.encryption) !== null ? 'vault' : hasOwnKeys(desired) ? 'own' : 'none';
   return { inUse: keysInUse(desired), encryption, history: historyOf(view) };
 }
@@ -23,9 +23,9 @@ export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean
   if (keys === undefined) return false;
   const { serial, rotations } = historyOf(view);
   const known = [...keysInUse(view.desired), ...rotations.flatMap(({ from, to }) => [...from, ...to])];
-  // etcd's data has its own copy of the encryption keys.
+  // Encryption keys that the vault does not know are ignored, because the backup's etcd data contains its own copy of them.
   if (keys.inUse.every((id) => known.includes(id) || nameOfKey(id) === 'encryption-key')) return false;
-  // Rotations by older versions of keelson are not recorded in the history.
+  // Timestamps are compared too, because the vault's history does not record rotations by older versions of keelson.
   const times = [
     inventoryIn(view)?.appliedAt ?? createdAt,
     replacedAt(view.desired, 'kubernetes-ca'),

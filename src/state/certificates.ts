@@ -13,7 +13,7 @@ import { endsSoon } from './renewal.ts';
 export interface LeafProblem {
   /**
    * The kind of problem. `damaged`: the certificate and its key cannot be used for a TLS handshake. `expired`: the certificate has expired, by both the
-   * operator's and the machine's clock. `foreign`: another CA signed the certificate. `exposed`: other users could read the key. `other`: the certificate
+   * user's and the machine's clock. `foreign`: another CA signed the certificate. `exposed`: other users could read the key. `other`: the certificate
    * works, but differs from the wanted one.
    */
   is: 'damaged' | 'expired' | 'foreign' | 'exposed' | 'other';
@@ -55,7 +55,7 @@ function missingPart(files: FilesFact, { certPath, keyPath }: CertificateSpec): 
   const text = files.text.has(certPath);
   const [certificate, key] = [files.at.get(certPath), files.at.get(keyPath)];
   if (!text && !isThere(files, keyPath)) return { is: 'damaged', why: 'it does not exist' };
-  // A symbolic link may lead to a good certificate that etcd can read.
+  // A symbolic link does not count as damaged, because it may lead to a good certificate that etcd can read.
   if (!text) return { is: isNoFile(certificate) ? 'other' : 'damaged', why: 'the certificate is missing' };
   if (key?.is !== 'file') return { is: isNoFile(key) ? 'other' : 'damaged', why: 'its private key is missing' };
   return null;
@@ -119,7 +119,7 @@ function caProblem(view: View, on: HostId): LeafProblem | null {
   return more ? { is: 'other', why: 'it holds more than this cluster’s CA' } : null;
 }
 
-/** Whether the file holds only CAs of the rotation in progress. The file may still have the content of another pass. */
+/** Whether the machine's CA file holds only the CAs of the rotation in progress. The file may still have the content of another pass of that rotation. */
 function isOfRotation({ desired: { rotation, caCertificate } }: View, text: string): boolean {
   if (rotation === undefined || caCertificate === null) return false;
   const known = [...certificatesIn(caCertificate), ...certificatesIn(rotation.other)];
@@ -213,7 +213,7 @@ export function hostOf(view: View, on: HostId): DesiredHost {
   return host;
 }
 
-/** When the facts were read, in milliseconds since 1970, by the operator's clock. */
+/** When the facts were read, in milliseconds since 1970, by the clock of the user's computer. */
 export function readAt(view: View, on: HostId): number {
   const fact = view.facts.hosts.get(on)?.files;
   return fact?.is === 'known' ? Date.parse(fact.at) : 0;

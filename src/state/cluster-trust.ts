@@ -9,9 +9,9 @@ import { markOn } from './key-files.ts';
 
 /** The changes that the cluster's objects still need in the current pass of a key rotation. */
 export interface TrustLacks {
-  /** Whether the pods of some namespace get other CAs than the current pass requires. */
+  /** Whether the pods of some namespace get other CA certificates than the current pass of the key rotation requires. */
   pods: boolean;
-  /** Whether extension API servers lack a CA (`few`), or trust one that was dropped (`many`). API servers only ever add CAs there. */
+  /** Whether the CA bundle for extension API servers lacks a CA (`few`), or still has a dropped one (`many`). API servers only ever add CAs to that bundle. */
   extensions: 'few' | 'many' | null;
   /** The workloads of kubeadm and of the pod network whose pods have to restart. */
   workloads: readonly KubeRef[];
@@ -21,7 +21,7 @@ export interface TrustLacks {
 
 const NOTHING: TrustLacks = { pods: false, extensions: null, workloads: [], tokens: [] };
 
-/** Returns the changes that the cluster's objects still need; null when the objects have not been read, as in the plan of the first pass. */
+/** Returns the changes that the cluster's objects still need in a key rotation; null when the objects have not been read, as in the plan of its first pass. */
 export function trustLacks(view: View): TrustLacks | null {
   const { desired } = view;
   const { keyRotation, clusterKeys } = desired;
@@ -90,7 +90,7 @@ export function isClusterInfoOld(view: View): boolean {
 
 /**
  * Returns the start time of the last finished rotation of Kubernetes' keys; null if there was none. The vault's history
- * records it. A rotation by an older keelson shows only in the names of the CAs, and in the control planes' marks.
+ * records it. A rotation by an older keelson shows only in the names of the CAs, and in the rotation marker files of the control planes.
  */
 export function lastRotationOf(view: View): string | null {
   const { desired } = view;

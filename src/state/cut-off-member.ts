@@ -13,8 +13,8 @@ export function isCutOff(view: View, on: HostId): boolean {
 }
 
 /**
- * Whether the member still has to restart in the last pass, when the old CA's key is lost. keelson may have no certificate for a test, so it uses files: the
- * restart is prepared before the member gets the new CA, and the prepared manifest stays until the restart.
+ * Whether the member has yet to restart in the last pass of a rotation whose old CA key is lost. keelson may have no certificate for a test, so it uses files:
+ * the restart is prepared before the member gets the new CA, and the prepared manifest stays until the restart.
  */
 export function awaitsLastRestart({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;

@@ -15,7 +15,7 @@ export function encryptionFilesIn({ entries }: FilesFact): readonly string[] {
   return entries.map(({ path }) => path).filter((path) => serialOf(path) !== null);
 }
 
-/** Whether the machine has the EncryptionConfiguration for the vault's current state, with the right content. */
+/** Whether the machine has the EncryptionConfiguration for the vault's current encryption state, with the right content. */
 export function hasEncryptionFile({ desired: { encryption } }: View, files: FilesFact): boolean {
   const path = encryptionFile(encryption);
   const fact = path === null ? undefined : files.at.get(path);
@@ -33,7 +33,7 @@ export function namedFiles({ text }: FilesFact): readonly (string | null)[] {
   });
 }
 
-/** Whether a manifest of the machine's API server refers to an EncryptionConfiguration that does not match the vault's state. */
+/** Whether a manifest of the machine's API server refers to an EncryptionConfiguration that does not match the vault's encryption state. */
 export function namesOtherFile({ desired: { encryption } }: View, files: FilesFact): boolean {
   const own = (path: string | null): string | null => (path !== null && serialOf(path) !== null ? path : null);
   return encryption !== undefined && namedFiles(files).some((path) => own(path) !== encryptionFile(encryption));

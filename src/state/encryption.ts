@@ -18,7 +18,7 @@ export type EncryptionPass = (typeof encryptionPasses)[number];
 export interface NextPass {
   pass: EncryptionPass;
   state: EncryptionState;
-  /** The name of the key that this pass creates. */
+  /** The name of the encryption key that this pass creates. */
   creates?: string;
 }
 
@@ -33,7 +33,7 @@ export function hasOwnKeys({ config }: Desired): boolean {
   return config.spec.controlPlane?.apiServer.extraArgs.some(({ name }) => name === ENCRYPTION_FLAG) === true;
 }
 
-/** Returns the vault's encryption state. It differs from the desired one in a plan that begins another pass. */
+/** Returns the encryption state that the vault has recorded. It differs from the desired state in a plan that begins another encryption pass. */
 export function recordedEncryption({ facts: { vault } }: View): Encryption | undefined {
   return vault.is === 'known' && vault.value.is === 'open' ? vault.value.encryption : undefined;
 }
@@ -66,13 +66,13 @@ export function writesAsWanted(desired: Desired, { writes, wanted, resources }: 
   return resources.join() === asked.join() && (asked.length === 0 || writes === wanted);
 }
 
-/** Whether no pass has to follow this state. */
+/** Whether this encryption state is final: objects are written as cluster.yaml requires, and API servers have no unused keys. */
 export function isLastState(desired: Desired, state: EncryptionState): boolean {
   return writesAsWanted(desired, state) && state.reads.every((name) => name === state.writes);
 }
 
 /**
- * Returns the state with the keys that etcd's data needs; the same object when nothing is missing. Keys are missing after the restore of a backup from before a
+ * Returns `state` with the keys that etcd's data needs; the same object when nothing is missing. Keys are missing after the restore of a backup from before a
  * rotation. The note is ahead of the vault when an old copy of the vault has restored a backup on new machines.
  */
 export function withKeysOf(note: EncryptionNote | null, state: EncryptionState): EncryptionState {
@@ -86,7 +86,7 @@ export function withKeysOf(note: EncryptionNote | null, state: EncryptionState):
 }
 
 /**
- * Returns the pass that can begin now; null when none is needed, or the current one is not complete. `rotation` asks for a new key. `unique` becomes part of a
+ * Returns the encryption pass that can begin now; null if none is needed or the current one is incomplete. `rotation` asks for a new key. `unique` is part of a
  * new key's name, so that two copies of the vault never give different keys the same name.
  */
 export function nextPass(view: View, rotation?: EncryptionState['rotation'], unique = 'new'): NextPass | null {
@@ -97,7 +97,7 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
   const servers = possibleServers(view);
   const serial = Math.max(now.serial, note?.serial ?? 0) + 1;
   let state = withKeysOf(note, now);
-  // All passes wait for an upgrade, except the one without which no API server can read a restored backup.
+  // During a Kubernetes upgrade no encryption pass begins, except one that adds decryption keys: API servers need those to read a restored backup.
   if (versionChangeOf(view) !== null) return state.reads.length > now.reads.length ? { pass: 'read', state } : null;
   // Another copy of the vault has switched the encryption off. The first API server that restarts must not write objects that the others cannot read.
   if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
@@ -113,7 +113,7 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
     const writes = resources.length === 0 ? null : state.wanted;
     return { pass: 'write', state: { ...state, serial, writes, wanted: writes, resources, since: serial }, ...made };
   }
-  // Additional decryption keys are harmless, so this pass has no preconditions.
+  // Additional decryption keys are harmless, so the pass `read` has no preconditions.
   if (state !== now) return { pass: 'read', state, ...made };
   if (!isComplete || !writesAsWanted(desired, now) || isLastState(desired, now) || !isProved(view, now)) return null;
   return {
@@ -129,13 +129,13 @@ function haveNoKeys({ desired, facts }: View): boolean {
   });
 }
 
-/** Returns the pass to which a state belongs. */
+/** Returns the pass (`read`, `write` or `drop`) to which an encryption state belongs. */
 export function passOf(desired: Desired, state: EncryptionState): EncryptionPass {
   if (!writesAsWanted(desired, state)) return 'read';
   return isLastState(desired, state) ? 'drop' : 'write';
 }
 
-/** Describes what is still missing in the current pass. */
+/** Describes what is still missing in the current pass of an encryption change. */
 export function encryptionLacks(view: View, state: EncryptionState): readonly string[] {
   const isWaiting = writesAsWanted(view.desired, state) && !isProved(view, state);
   return [...serversBehind(view), ...(isWaiting ? ['some objects in etcd may not have been rewritten yet'] : [])];
@@ -145,11 +145,11 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
   const isRebuilt = cluster.seed !== null && !isBootstrapped(cluster.phase) && config.spec.etcd.topology === 'external';
-  // The result must be the same before and after the first pass has begun, because the follow-up plan is announced before that, and the steps are listed after.
+  // The result must not change when the first encryption pass begins, because the follow-up plan is announced before that, and the steps are listed after it.
   return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }
 
-/** Returns the state in which API servers get none of the vault's keys. The vault keeps the keys for later backups. */
+/** Returns the encryption state in which API servers get none of the vault's keys. The vault keeps the keys for later backups. */
 export function switchedOff({ serial }: EncryptionState): EncryptionState {
   return { ...NONE, serial: serial + 1, since: serial + 1 };
 }

@@ -37,7 +37,7 @@ export function presentEtcd(view: View, on: HostId): string | null {
   return version !== null && parseVersion(version) !== null ? version : null;
 }
 
-/** Returns the machines that leave the cluster, and still answer with etcd's manifest. */
+/** Returns the machines that are leaving the cluster, and still have a running etcd member or etcd's manifest. */
 export function leavingMembers(view: View): readonly HostId[] {
   return view.desired.leaving.map(({ host }) => host).filter((on) => presentEtcd(view, on) !== null);
 }

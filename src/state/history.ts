@@ -9,7 +9,7 @@ import { clusterKeyNames } from '../ports/vault.ts';
 
 const NAMES: readonly KeyName[] = ['etcd-ca', ...clusterKeyNames, 'encryption-key'];
 
-/** The vault's keys, as `Desired` and an open vault both have them. */
+/** The fields that describe the vault's keys. Both `Desired` and the state of a decrypted vault have them. */
 export interface Keys extends Pick<Desired, 'clusterKeys' | 'rotation' | 'keyRotation' | 'encryption'> {
   caCertificate?: string | null;
 }
@@ -18,7 +18,7 @@ export function historyOf({ facts: { vault } }: View): History {
   return (vault.is === 'known' && vault.value.is === 'open' ? vault.value.identity.history : undefined) ?? NO_HISTORY;
 }
 
-/** Returns the copy of the history on a machine; null if there is none. */
+/** Returns a machine's copy of the history of key rotations and thefts; null if there is none. */
 export function historyOn({ facts }: View, on: HostId): History | null {
   const files = facts.hosts.get(on)?.files;
   const text = files?.is === 'known' ? files.value.text.get(paths.history) : undefined;
@@ -82,7 +82,7 @@ export function theftWork(history: History, keys: Keys, names: readonly KeyName[
   };
 }
 
-/** Whether both members of a two-member etcd may restart, although etcd stops meanwhile. A stolen CA must not wait for a third machine. */
+/** Whether both members of a two-member etcd may restart, although that interrupts etcd. Replacing a stolen CA must not wait until a third member is added. */
 export function mayStopEtcd(view: View): boolean {
   const { desired } = view;
   if (desired.members.length !== 2 || desired.rotation === undefined) return false;

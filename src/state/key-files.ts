@@ -14,7 +14,7 @@ import { factOf } from './fact.ts';
 
 // These functions find a control plane's outdated files, during and after a rotation of Kubernetes' keys.
 
-/** The content of `paths.keyRotation`, by which an old copy of the vault is recognised. */
+/** The content of the marker file `paths.keyRotation`, which records a key rotation on a control plane. keelson uses it to recognise an outdated vault. */
 export interface RotationMark extends RotationState {
   begunAt: string;
   stolen?: true;
@@ -22,7 +22,7 @@ export interface RotationMark extends RotationState {
   keys: Partial<Record<ClusterKeyName, readonly string[]>>;
 }
 
-/** Returns a machine's mark; null when it has none, or when its files are unknown. */
+/** Returns the content of a machine's key rotation marker file; null when it has none, or when its files are unknown. */
 export function markOn({ facts }: View, on: HostId): RotationMark | null {
   const files = facts.hosts.get(on)?.files;
   const mark = parseJson(files?.is === 'known' ? (files.value.text.get(paths.keyRotation) ?? '') : '');
@@ -34,7 +34,7 @@ export function isRotated(view: View, on: HostId): boolean {
   return view.desired.keyRotation !== undefined || factOf(view, on, 'files').text.has(paths.keyRotation);
 }
 
-/** Returns the files that a control plane has only because of the current pass. The mark comes first, because it must exist before any key changes. */
+/** Returns the files that a control plane needs only for the current pass of a key rotation. The marker file is first: it must exist before any key changes. */
 export function rotationFiles({ desired }: View): readonly { path: string; content: string; mode: string }[] {
   const { keyRotation, clusterKeys } = desired;
   if (keyRotation === undefined) return [];
@@ -54,7 +54,7 @@ export function rotationFiles({ desired }: View): readonly { path: string; conte
   ];
 }
 
-/** Whether ca.crt keeps a single certificate for now. The second is added once the controller manager has restarted with its own file for the signing CA. */
+/** Whether ca.crt still keeps one CA in the pass `trust` of a rotation. The second is added once the controller manager runs with its own signing CA file. */
 export function keepsOneCa(view: View, on: HostId): boolean {
   const present = factOf(view, on, 'files').text.get(paths.kubernetesCa);
   return view.desired.keyRotation?.pass === 'trust' && present === signerOf(view.desired, 'kubernetes-ca');
@@ -83,7 +83,7 @@ export function readersOfChangedKeys(view: View, on: HostId): readonly Component
   return text.get(files.public) === wanted && !getsOtherKubeletCas(view, on) ? [] : ['kube-apiserver'];
 }
 
-/** An API server reads the CAs with which it verifies kubelets only when it starts. Kubelets change their certificates in the second pass. */
+/** Whether an API server must restart for other kubelet CAs, which it reads only at its start. Not in a rotation's pass `trust`: kubelets change CA later. */
 function getsOtherKubeletCas(view: View, on: HostId): boolean {
   const { text } = factOf(view, on, 'files');
   const verifies =

@@ -10,7 +10,7 @@ import { newerThan } from './fact.ts';
 
 const ARGUMENTS = /^(KUBELET_KUBEADM_ARGS=)"?(.*?)"?[ \t\r]*$/m;
 
-/** Returns kubeadm's flags file after `change`. Returns null if that changes nothing, if the file is missing, or if kubeadm may be writing it. */
+/** Returns the kubelet's flags file, as edited by `change`. Returns null if that changes nothing, if the file is missing, or if kubeadm may be writing it. */
 function changedFlags(
   { desired, facts }: View,
   on: HostId,
@@ -22,7 +22,7 @@ function changedFlags(
   if (node.value?.kubeconfigs.has('kubelet') !== true || node.value.kubeadmPids.length > 0) return null;
   const [fact, text = ''] = [files.value.at.get(paths.kubeletFlags), files.value.text.get(paths.kubeletFlags)];
   const flags = ARGUMENTS.exec(text)?.[2];
-  // kubeadm writes no quotes among the flags, and somebody's own quoting is left alone.
+  // Flags with quotes or backslashes are left alone: kubeadm writes none, so somebody has edited the file by hand.
   if (fact?.is !== 'file' || flags === undefined || /["'\\]/.test(flags)) return null;
   const next = change(flags, wanted);
   if (next === flags) return null;
@@ -73,7 +73,7 @@ export function flannelAddress(view: View, on: HostId): string | undefined {
   return `${key}-overwrite` in annotations ? undefined : annotations[key];
 }
 
-/** Returns the flags file with the address of cluster.yaml, if it has another one. The second address of a dual-stack node stays. */
+/** Returns the kubelet's flags file with the node address from cluster.yaml, if the file has another one. The second address of a dual-stack node stays. */
 export function flagsWithAddress(view: View, on: HostId): FileSpec | null {
   return changedFlags(view, on, (flags, { address }) => flags.replace(NODE_IP, address));
 }

@@ -19,9 +19,9 @@ export interface KubeletLacks {
   certificate: boolean;
   /** Whether the kubelet has not restarted since kubelet.conf has changed. */
   restart: boolean;
-  /** Whether the pods may still have tokens of the other key. A kubelet that starts gets new tokens for all its pods. */
+  /** Whether pods may still have tokens signed with the rotation's other service account key. A kubelet that starts gets new tokens for all its pods. */
   tokens: boolean;
-  /** The files that only an earlier pass needed. */
+  /** The files that only an earlier pass of the key rotation needed. */
   left: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export function kubeletLacks(view: View, on: HostId): KubeletLacks {
   };
 }
 
-/** Whether a leaving control plane may still hand out tokens and CAs of the previous pass. If so, kubelets and pods get new ones only in the next plan. */
+/** Whether a leaving control plane may still hand out tokens and CAs of a key rotation's previous pass. If so, kubelets and pods wait for the next plan. */
 export function formerKeyStillSigns(view: View): boolean {
   const { keyRotation, leaving } = view.desired;
   if (keyRotation?.pass !== 'issue' || situationOf(view).etcd === 'stopped') return false;

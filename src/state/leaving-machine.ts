@@ -30,7 +30,7 @@ export function isSilent({ desired, facts }: View, host: HostId): boolean {
   return fact.is === 'unknown' && fact.code !== undefined && NO_ANSWER.includes(fact.code);
 }
 
-/** Whether the record on a leaving machine names another cluster. */
+/** Whether keelson's record on a leaving machine (`/etc/keelson/host.json`) names another cluster. */
 function isOthers({ desired, facts }: View, host: HostId): boolean {
   const record = facts.hosts.get(host)?.record;
   if (record?.is !== 'known' || record.value.is !== 'record' || desired.cluster.uid === null) return false;

@@ -17,7 +17,7 @@ export function isAlone(pod: KubePodFact): boolean {
 /** The reason for a drain. It decides what happens to a pod without a controller. */
 export type DrainPurpose = 'removal' | 'upgrade' | 'reboot';
 
-/** Whether `spec.upgrade.accept` names this budget or pod. */
+/** Whether `spec.upgrade.accept` names this PodDisruptionBudget or pod. */
 export function isAccepted({ desired }: View, { namespace, name }: { namespace: string; name: string }): boolean {
   return (desired.config.spec.upgrade?.accept ?? []).some((pattern) =>
     new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll(/\*+/g, '[^/]*')}$`).test(`${namespace}/${name}`),
@@ -26,7 +26,7 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
 
 /**
  * Whether a pod without a controller stays on its drained node. It starts again with the machine after a reboot. An
- * upgrade replaces the kubelet while the pod runs, so the user must accept that. The drain waits for an accepted pod that will complete.
+ * upgrade replaces the kubelet while the pod runs, so `spec.upgrade.accept` must list the pod. The drain waits for a listed pod that will complete.
  */
 export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
   if (purpose === 'removal' || !isAlone(pod)) return false;

@@ -21,7 +21,7 @@ export function replacements(view: View): readonly HostId[] {
   return isOneLost || votersLeft(view) === 2 ? hosts : [];
 }
 
-/** Whether machines join or leave in the plan after the control planes' upgrade. Workers are upgraded only after that. */
+/** Whether machines will join or leave in the plan that follows the upgrade of the control planes. If so, workers are upgraded only afterwards. */
 export function joinsOrLeaves(view: View): boolean {
   const { nodes, leaving, away } = view.desired;
   const first = replacements(view);

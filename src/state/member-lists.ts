@@ -2,7 +2,7 @@ import type { View } from '../facts/types.ts';
 import type { EtcdMember } from '../ports/etcd-admin.ts';
 
 /**
- * Returns the most trustworthy member lists. The first choice is lists from staying members with a quorum. The second choice is lists from leaving members with
+ * Returns the most trustworthy of the member lists that etcd's members report. Best are lists from staying members with a quorum, then from leaving ones with
  * a quorum. The last choice is lists from staying members without a quorum, which may be outdated. Leaving members rank lower because a removed member may not
  * know that it was removed.
  */
@@ -11,7 +11,7 @@ export function memberLists(view: View): readonly (readonly EtcdMember[])[] {
   return current.length > 0 ? current : listsOf(view).flatMap(({ stays, members }) => (stays ? [members] : []));
 }
 
-/** Returns the member lists of members with a quorum: lists of staying members if there are any, else lists of leaving ones. */
+/** Returns the member lists reported by etcd members that have a quorum. Members that are leaving the cluster count only if no other member qualifies. */
 export function currentLists(view: View): readonly (readonly EtcdMember[])[] {
   const current = listsOf(view).filter((list) => list.isCurrent);
   const staying = current.filter(({ stays }) => stays);

@@ -2,7 +2,7 @@ import type { KubeNodeFact, MachineFacts } from '../facts/types.ts';
 
 /** The annotation that marks a Node whose network has passed keelson's test. Its value is the Node's uid, so a recreated Node is tested again. */
 export const NETWORK_SEEN = 'keelson.dev/network-seen';
-/** The id of the machine that was tested. A restored Node keeps its uid even on a new machine. Earlier versions of keelson did not write this annotation. */
+/** The annotation with the id of the machine whose network was tested. A restored Node keeps its uid on a new machine. Older keelson versions omit it. */
 const SEEN_ON = 'keelson.dev/network-seen-on';
 
 export function isNetworkSeen(node: KubeNodeFact, machine: MachineFacts | null): boolean {
@@ -11,7 +11,7 @@ export function isNetworkSeen(node: KubeNodeFact, machine: MachineFacts | null):
   return machine === null || (annotations[SEEN_ON] ?? machine.machineId) === machine.machineId;
 }
 
-/** Returns the annotations that record a passed test. */
+/** Returns the annotations that record on a Node that its network has passed keelson's test. */
 export function networkSeenOn(node: KubeNodeFact, machine: MachineFacts | null): Readonly<Record<string, string>> {
   return { [NETWORK_SEEN]: node.uid, [SEEN_ON]: machine?.machineId ?? node.machineId };
 }

@@ -61,7 +61,7 @@ export function voters(view: View): readonly Member[] {
   return [...presentMembers(view).filter((member) => !hasNoVote(view, member)), ...going];
 }
 
-/** Whether the members with a quorum no longer list this member. After a restore this applies to all members except the first. */
+/** Whether this member is missing from etcd's member list, as members with a quorum report it. After a restore, this is true of all but the first. */
 export function isLetGo(view: View, member: Member): boolean {
   const lists = currentLists(view);
   return lists.length > 0 && lists.every((members) => !members.some((listed) => isMember(listed, member)));
@@ -92,7 +92,7 @@ function votes(view: View, member: Member): boolean {
   return listed(view).some((entry) => !entry.isLearner && isMember(entry, member));
 }
 
-/** Returns the entries in the lists of all members. */
+/** Returns all entries of the member lists that the etcd members report. */
 function listed({ facts }: View): readonly EtcdMember[] {
   if (facts.etcd.is !== 'known') return [];
   return [...facts.etcd.value.endpoints.values()].flatMap(({ members }) =>

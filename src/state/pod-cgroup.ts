@@ -63,7 +63,7 @@ function now({ facts }: View, on: HostId): number {
 function runtimesDriver(view: View, on: HostId): CgroupDriver | null | undefined {
   const major = Number.parseInt(known(view, on, 'tools')?.get('containerd')?.version ?? '', 10);
   if (!(major >= 2)) return null;
-  // An earlier step has written the bundle's containerd configuration, which uses systemd.
+  // With a bundle, an earlier step has written keelson's containerd configuration, which uses the systemd cgroup driver.
   if (view.desired.software.source === 'bundle') return 'systemd';
   const runtime = known(view, on, 'runtime');
   const files = known(view, on, 'files');

@@ -7,7 +7,7 @@ export function serves({ service: { namespace, selector } }: PodWebhook, pod: Pl
   return isSelected && pod.ready && pod.endsBy === null;
 }
 
-/** Whether the webhook must admit a replacement of this pod. `namespace` has the labels of the pod's namespace. */
+/** Whether the admission webhook would be called for a replacement of this pod. `namespace` has the labels of the pod's namespace. */
 export function admits(hook: PodWebhook, pod: PlacedPod, namespace: PlacedPod['labels']): boolean {
   return selects(hook.namespaceSelector, namespace) && selects(hook.objectSelector, pod.labels);
 }

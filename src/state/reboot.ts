@@ -16,7 +16,7 @@ export function rebootUnderWay(view: View): RebootRequest | null {
   return inventoryIn(view)?.reboot ?? null;
 }
 
-/** Returns the words that follow "a reboot" to give its date and age; empty when the request has no date. */
+/** Returns when the reboot was requested, as text for a message: ` from <date> (3 days ago)`. Empty when the request has no date. */
 export function requestAge({ facts }: View, { since }: RebootRequest): string {
   if (since === undefined) return '';
   const days = facts.vault.is === 'known' ? Math.floor((Date.parse(facts.vault.at) - Date.parse(since)) / DAY_MS) : 0;

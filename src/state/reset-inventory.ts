@@ -28,7 +28,7 @@ export interface Remains {
   balancer: readonly { program: Program; unit: string; stop: boolean; disable: boolean; files: readonly string[] }[];
   /** keelson's systemd timers, for example for backups. */
   timers: readonly OwnTimer[];
-  /** The sockets of `spec.monitoring`. */
+  /** The systemd sockets that expose metrics for `spec.monitoring`. */
   sockets: readonly MetricsUnits[];
   /** Whether keelson's apt source exists. If so, keelson has put packages on hold, and a reset releases them. */
   packages: boolean;
@@ -104,7 +104,7 @@ export function remainsOf(view: View, on: HostId): Remains {
     member: reached ? member : null,
     node,
     kubelet: {
-      // A package starts its kubelet before keelson has configured it.
+      // The kubelet's package starts the service before keelson has configured it, so keelson's package source is enough to count the service as keelson's.
       ...service(KUBELET, configured || made(paths.aptSource) || made(paths.dnfSource)),
       ran: configured,
       state: made(paths.kubeletUnit) || made(paths.aptSource) || made(paths.dnfSource) || node !== null,

@@ -3,12 +3,12 @@ import { bindingText, type Grant, grantedBy, grantsIn, subjectText } from '../mo
 import { list, said } from '../model/text.ts';
 import { clusterOf } from './cluster-view.ts';
 
-/** Each of these roles allows all that the earlier ones do. */
+/** Kubernetes' default user-facing roles. Each has all the permissions of the roles before it. */
 const ROLES = ['view', 'edit', 'admin', 'cluster-admin'];
 
 /**
- * Returns the grants in keelson's bindings that cluster.yaml no longer gives; none while no API server answers. A grant replaced by a broader one is left
- * out, so that a promotion leaves no gap.
+ * Returns the grants in keelson's RBAC bindings that cluster.yaml no longer lists; none while no API server answers. A grant replaced by a broader one is left
+ * out, so that its holder keeps access until the broader one is applied.
  */
 export function revokedGrants(view: View): readonly Grant[] {
   const { rights } = view.desired;
@@ -47,7 +47,7 @@ function includes(now: Grant, old: Grant): boolean {
   return rank >= 0 && ROLES.indexOf(now.role.name) >= rank && (now.namespace ?? old.namespace) === old.namespace;
 }
 
-/** Returns `dora (keelson:admins and shop/keelson:editors), ci (keelson:viewers)`. */
+/** Describes who has these grants, and through which bindings: `dora (keelson:admins and shop/keelson:editors), ci (keelson:viewers)`. */
 export function holdersText(grants: readonly Grant[]): string {
   const names = Map.groupBy(grants, ({ subject: { name, namespace } }) =>
     said(namespace === undefined ? name : `${namespace}/${name}`),

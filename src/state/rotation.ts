@@ -8,13 +8,13 @@ import { chainIn, type Rotation } from '../ports/rotation.ts';
 import { awaitsLastRestart } from './cut-off-member.ts';
 import { factOf, newerThan } from './fact.ts';
 
-/** How long the old CA must remain valid to cross-sign. Members that trust only that CA reject each other once it expires, and a rotation may pause. */
+/** The validity that etcd's old CA must have left to cross-sign the new one. A rotation may pause, and members that trust only an expired CA fail. */
 const CROSS_SIGN_MS = 365 * 86_400_000;
 
-/** Whether the present CA can cross-sign the next one, so that members and API servers restart only in the last pass. */
+/** Whether etcd's current CA can cross-sign the new one in a CA rotation. If so, members and API servers restart only in the rotation's last pass. */
 export function canCrossSign({ desired, facts: { vault } }: View): boolean {
   const { caCertificate, config, hosts } = desired;
-  // kubeadm issues and renews leaves on a machine that has the CA's key, and writes them without the chain.
+  // Cross-signing cannot work if a machine has the CA's key: kubeadm then issues leaf certificates there, without the cross-signed chain.
   if ([...hosts.values()].some(({ holdsCaKey }) => holdsCaKey)) return false;
   // Cross-signing by the old CA would bypass the constraints that a company has put on its own CA.
   if (config.spec.pki.ca !== undefined || caCertificate === null || vault.is !== 'known') return false;
@@ -35,12 +35,12 @@ export function memberLags(view: View, on: HostId): boolean {
   if (facts.etcd.is === 'known' && refusesOther(rotation, new Date(facts.etcd.at))) return false;
   const trustsBoth = rotation.pass !== 'drop';
   const { acceptsOther } = endpoint;
-  // The member was not tested, because the rotation starts with this plan. It accepts the new CA only if the old one cross-signs it.
+  // The member was not tested, because the CA rotation starts with this plan. It accepts the new CA only if the old CA cross-signs the new one.
   if (acceptsOther === undefined) return trustsBoth && rotation.cross === undefined;
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
 }
 
-/** Whether members refuse keelson's certificate of the other CA even if they trust that CA, because the CA or the borrowed certificate has expired. */
+/** Whether etcd members refuse keelson's test certificate from a rotation's non-signing CA even if they trust that CA, because either has expired. */
 export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolean {
   return hasEnded(other, now) || (lent !== undefined && pass !== 'trust' && hasEnded(lent, now));
 }
@@ -51,7 +51,7 @@ export function serverLags(view: View, on: HostId): boolean {
   if (caCertificate === null || !controlPlanes.has(on)) return false;
   // A control plane that has survived the loss of its etcd may now connect to a rebuilt etcd with another CA.
   if (rotation === undefined && (cluster.seed === null || config.spec.etcd.topology === 'stacked')) return false;
-  // The pass `issue` only changes which of the two trusted CAs comes first.
+  // The pass `issue` of a CA rotation needs no restart: it only changes which of the two trusted CAs comes first.
   if (rotation?.pass === 'issue' || (rotation?.pass === 'trust' && rotation.cross !== undefined)) return false;
   // A stacked member restarts together with its API server.
   if (config.spec.etcd.topology === 'stacked' && memberLags(view, on)) return false;

@@ -37,7 +37,7 @@ export function canPutBack(view: View): readonly HostId[] {
   return ableWithout(view, members, unlisted(view, between)) ? between : [];
 }
 
-/** Returns the machines that cluster.yaml no longer lists, but whose old data is needed for a quorum. */
+/** Returns the machines that cluster.yaml no longer lists, but whose old etcd data is needed for a quorum when an interrupted restore is undone. */
 export function missedBack(view: View): readonly HostId[] {
   const members = membersBefore(view);
   const former = unlisted(

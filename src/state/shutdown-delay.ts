@@ -10,7 +10,7 @@ const FLAG = '--shutdown-delay-duration=';
 
 /**
  * Returns the shutdown delay in the manifest of the machine's API server, if it is longer than keelson's own; otherwise
- * null. Such a delay says how long the user's load balancer needs to notice a change.
+ * null. Such a delay says how long the user's load balancer needs to notice that an API server has stopped or is back.
  */
 export function longShutdownDelayMs(view: View, on: HostId): number | null {
   const manifest = factOf(view, on, 'files').text.get(componentManifests['kube-apiserver']) ?? '';

@@ -8,7 +8,7 @@ import { compareVersions } from '../model/version.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from './containerd-owner.ts';
 import { isKnownMachine, isListedNode } from './known-machine.ts';
 
-/** The first version of containerd that reads the registries folder by default. */
+/** The first version of containerd that reads the registry configuration in /etc/containerd/certs.d by default. */
 const READS_BY_ITSELF = '2.2.0';
 
 /** Returns a finding when containerd would ignore keelson's registry files. Returns none while the facts are unknown. */
@@ -24,15 +24,15 @@ function readsFolder(view: View, on: HostId): boolean {
   if (runtime?.is !== 'known' || tools?.is !== 'known' || runtime.value.is === 'absent') return true;
   const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
   if (folders === undefined) return true;
-  // On a dedicated etcd machine keelson pulls the images, and passes the directory itself.
+  // containerd's transfer service cannot read a list of registry directories. On a dedicated etcd machine, keelson pulls and passes the directory itself.
   const readsLists = pullsByTransfer !== true || !isListedNode(view, on);
   if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
   const version = tools.value.get('containerd')?.version;
-  // The default is a list of two folders.
+  // By default containerd has a list of two registry directories, so it must be able to read such a list.
   return version !== undefined && compareVersions(version, READS_BY_ITSELF) >= 0 && namesMirrors !== true && readsLists;
 }
 
-/** Whether keelson has yet to write a configuration for containerd that names the directory. */
+/** Whether keelson has yet to write a configuration for containerd that names the directory of the registry files. */
 function getsFolder(view: View, on: HostId): boolean {
   const files = view.facts.hosts.get(on)?.files;
   if (files?.is !== 'known') return true;

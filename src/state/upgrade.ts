@@ -43,12 +43,12 @@ function versionsOfSettings(view: View): readonly string[] {
   });
 }
 
-/** Returns the versions of the control planes. If one has lost its manifests, a kubelet that is ahead of the vault shows that it was upgraded. */
+/** Returns the control planes' versions. If one has lost its manifests, its kubelet's version counts, if that is a later minor than the vault records. */
 export function versionsOfServers(view: View): readonly string[] {
   const recorded = inventoryIn(view)?.kubernetesVersion;
   return standingControlPlanes(view).flatMap(({ host }) => {
     const versions = versionsOfManifests(view, host);
-    // Users install a preinstalled kubelet before the upgrade.
+    // With preinstalled software the kubelet's version proves nothing, because users install the new kubelet before the upgrade.
     if (versions.length > 0 || recorded === undefined || view.desired.software.source === 'preinstalled')
       return versions;
     const kubelet = kubeletVersion(view, host);
@@ -81,7 +81,7 @@ export function hasToJoinAgain({ facts }: View, on: HostId): boolean {
   return node.value?.kubeletConfigured !== true && node.value?.kubeconfigs.has('kubelet') !== true;
 }
 
-/** Returns the control planes that kubeadm has made, as far as this is known. */
+/** Returns the control planes that kubeadm has already set up. Machines whose state is unknown are left out. */
 export function standingControlPlanes(view: View): readonly Node[] {
   return view.desired.nodes.filter(
     ({ host, role }) =>
@@ -179,6 +179,6 @@ export function hasBegun(view: View, change: VersionChange): boolean {
 export function isDrained(view: View, on: HostId, to: string): boolean {
   const present = isAwaited(view, on, 'kubelet') ? null : kubeletVersion(view, on);
   if (view.desired.nodes.length <= 1 || present === null) return false;
-  // The user's command expects a drained node, also for a patch version.
+  // `spec.upgrade.onDrainedNode` expects a drained node, so with that command even a patch upgrade drains the node.
   return !isSameMinor(present, to) || (present !== to && view.desired.config.spec.upgrade?.onDrainedNode !== undefined);
 }

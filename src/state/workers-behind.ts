@@ -36,7 +36,7 @@ export function workersBehind(view: View): ReadonlyMap<HostId, readonly string[]
   return behind;
 }
 
-/** Returns the change of version that is left for the workers that are behind, apart from those in `except`. */
+/** Returns the version change that the workers with an outdated version still need. Workers in `except` are ignored. */
 export function workersChangeOf(view: View, except: ReadonlySet<HostId> = new Set()): VersionChange | null {
   const left = [...workersBehind(view)].filter(([on]) => !except.has(on));
   const to = view.desired.config.spec.kubernetesVersion;
@@ -64,7 +64,7 @@ export function isNotBack(view: View, on: HostId): boolean {
   return isClosed(view, on) || nodeFactOf(view, nodeOf(view, on).name)?.ready === false;
 }
 
-/** Whether a worker that is behind would start a kubelet of another minor version, which may reject new settings. */
+/** Whether a worker that is not upgraded yet would start a kubelet of another minor version than cluster.yaml's, which may reject new settings. */
 export function hasOldKubelet(view: View, on: HostId): boolean {
   const tools = view.facts.hosts.get(on)?.tools;
   const installed = tools?.is === 'known' ? tools.value.get('kubelet')?.version : undefined;
@@ -77,7 +77,7 @@ function isUpgradeStaged({ facts }: View, on: HostId): boolean {
   return files?.is === 'known' && isThere(files.value, paths.upgradePrepared);
 }
 
-/** Returns the workers that are nodes. A worker whose Node was deleted joins again, with the new version. */
+/** Returns the workers that have joined the cluster. A worker whose Node was deleted joins again, with the new version. */
 function joinedWorkers(view: View): readonly HostId[] {
   if (inventoryIn(view) === undefined || !isMade(view)) return [];
   return view.desired.nodes

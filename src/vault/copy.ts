@@ -9,7 +9,7 @@ import { unseal } from './seal.ts';
 
 // Each backup has a copy of the vault, so that the backup and the identity are enough for a restore.
 
-/** Returns the paths of the files in a copy. cluster.age comes last, because the vault exists as soon as this file does. */
+/** Returns the paths of the files in a backup's copy of the vault. cluster.age comes last, because the vault exists as soon as this file does. */
 function copiedPaths(folder: string): readonly string[] {
   const paths = vaultPaths(folder);
   return [

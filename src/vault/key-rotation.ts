@@ -9,7 +9,7 @@ import type { Place } from './rotation.ts';
 import { writeHistory } from './rotation.ts';
 import { seal } from './seal.ts';
 
-/** Writes the record of a rotation of Kubernetes' keys, and then the files of the keys that sign. While the record exists, only the record counts. */
+/** Writes the record of a rotation of Kubernetes' keys, and then the files of the signing keys. While the record exists, it overrides those files. */
 export async function recordKeyRotation(place: Place, vault: OpenVault, record: KeyRotationRecord): Promise<void> {
   const recipients = wantedRecipients(vault.age, place.options.recipients);
   const text = await seal(encodeKeyRotation(record, vault.identity.clusterUid), recipients);

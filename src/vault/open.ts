@@ -91,7 +91,7 @@ export interface OpenVault extends InClear {
   told: ToldSettings | null;
   /** The record of a rotation of etcd's CA; null when none is in progress. During a rotation, `caCertificate` and `caKey` come from this record. */
   rotation: RotationRecord | null;
-  /** The same for Kubernetes' keys. The pairs in `clusterKeys` that are being replaced come from this record. */
+  /** The record of a rotation of Kubernetes' keys; null when none is in progress. The pairs in `clusterKeys` that are being replaced come from it. */
   keyRotation: KeyRotationRecord | null;
   encryption: EncryptionRecord | null;
 }

@@ -23,7 +23,7 @@ import {
 /** Increase this when a file's content changes in a way that the present version cannot read. */
 const VERSION = 1;
 
-/** The version of a cluster.age with a history. Without one the file keeps version 1, so that an older keelson can open it. */
+/** The format version of a cluster.age that has a key history. Without a history the file keeps version 1, so that an older keelson can open it. */
 const WITH_HISTORY = 2;
 
 const time = z.iso.datetime();
@@ -266,7 +266,7 @@ export function decodeEncryption(text: Secret, where: string): { clusterUid: str
   return { clusterUid, record: { state, keys: sealed } };
 }
 
-/** Reads a control plane's file back. Returns null unless it is exactly what `encryptionText` makes. */
+/** Parses a control plane's EncryptionConfiguration file. Returns null unless the text is exactly what `encryptionText` generates. */
 export function parseEncryptionText(text: string): EncryptionRecord | null {
   const state = stateSchema.safeParse(parseJson(text.slice(ENCRYPTION_MARK.length, text.indexOf('\n')))).data;
   const found = [...text.matchAll(/\{ name: (\S+), secret: "(\S{44})" \}/g)];

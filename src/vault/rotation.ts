@@ -75,7 +75,7 @@ async function writeAuthority(place: Place, vault: OpenVault, rotation: Rotation
   const { fs, paths, options } = place;
   const { signs } = authoritiesIn(rotation);
   const recipients = wantedRecipients(vault.age, options.recipients);
-  // While leaves need the chain, only the record has the key. A vault without the record would otherwise issue leaves with no chain, which members refuse.
+  // While the signing CA is cross-signed, its key stays only in the rotation record. Without the record, keelson would issue leaves that lack the chain.
   if (chainIn(rotation) === '')
     await writeAtomic(fs, paths.caKey, await seal(encodeCaKey(signs.key, vault.identity.clusterUid), recipients));
   else if ((await readOptional(fs, paths.caKey)) !== null) await failingAs(paths.caKey, () => fs.unlink(paths.caKey));

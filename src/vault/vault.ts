@@ -81,7 +81,7 @@ interface Context {
   open: () => Promise<VaultContent>;
 }
 
-/** Returns the vault in a directory on the operator's machine. Creates no files before `create` is called. */
+/** Returns the vault in a directory on the user's computer. Creates no files before `create` is called. */
 export function createVault(options: VaultOptions): Vault {
   const fs = options.fs ?? realFileSystem;
   const paths = vaultPaths(options.folder);
@@ -110,7 +110,7 @@ export function createVault(options: VaultOptions): Vault {
       }),
     beginAnew: (seed, clusterToken) =>
       change(async (vault) => {
-        // Each of these writes changes the history, so the vault is read again.
+        // Each write below changes the vault's key history, so the vault is read again after it.
         const read = async () => mustBeOpen(await context.open(), options.folder);
         if (vault.rotation !== null) {
           await recordRotation(context, vault, endedEarly(vault.rotation));
@@ -249,7 +249,7 @@ export function createVault(options: VaultOptions): Vault {
   };
 }
 
-/** Returns null for a damaged file too, such as one with a git conflict. The next apply replaces it. */
+/** Decrypts the last applied configuration; null if the file is missing or damaged, as by a git conflict. The next apply replaces it. */
 async function openApplied({ fs, paths }: Context, { age }: OpenVault): Promise<Secret | null> {
   const text = await readOptional(fs, paths.applied).catch(() => null);
   const opened = text === null ? null : await unseal(text, age);
@@ -393,7 +393,7 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
     });
   if (vault.caKey !== null && chainIn(vault.rotation) === '')
     await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));
-  // The record of a rotation that has ended may be left over from a copy. New recipients could not open it.
+  // Copying a vault may leave the record of a finished rotation behind. It is removed, because new recipients could not decrypt it.
   if (vault.rotation === null) await removeFile(context, paths.rotation);
   if (vault.keyRotation === null) await removeFile(context, paths.keyRotation);
   if (vault.rotation !== null) await replace(paths.rotation, encodeRotation(vault.rotation, vault.identity.clusterUid));

@@ -11,7 +11,7 @@ import type { DrainInput, LeavingPod } from './types.ts';
 /** Finds pods that would block the drain of their node, or would lose data when they are evicted. */
 export function evictions(input: DrainInput): readonly Finding[] {
   const { view, purpose, leaving } = input;
-  // Pods without a controller are not reported for a removal, because the step that drains the leaving node refuses them itself.
+  // When a node is being removed, pods without a controller are not reported here, because the drain step itself refuses to evict them.
   const strict = purpose === 'removal' ? [] : leaving.filter((pod) => !isAccepted(view, pod));
   return [...alone(strict), ...held(input), ...pinnedToCordoned(input), ...localData(leaving)];
 }
@@ -34,7 +34,7 @@ function held({ view, purpose, leaving, workloads }: DrainInput): Finding[] {
     workloads.budgets.filter((budget) => !isDnsBudget(budget)),
     ({ namespace }) => namespace,
   );
-  // For a removal this is only a warning: apply does its other work first, and the final drain waits for the PodDisruptionBudget.
+  // When a node is being removed, a blocking PodDisruptionBudget is only a warning: apply does its other work first, and the final drain waits for it.
   const blocking = purpose === 'removal' ? 'warning' : 'error';
   const found: Finding[] = [];
   const byBudget = new Map<PodBudget, LeavingPod[]>();

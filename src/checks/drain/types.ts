@@ -3,13 +3,13 @@ import type { PlacedPod, Workloads } from '../../facts/upgrade/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { DrainPurpose } from '../../state/leaving-pods.ts';
 
-/** The drains of one command. */
+/** The node drains that one command will perform: for a removal, an upgrade or a reboot. */
 export interface Drains {
   view: View;
   purpose: DrainPurpose;
   /** The machines of the nodes that will be drained, by node name. */
   nodes: ReadonlyMap<string, HostId>;
-  /** Whether an earlier run has begun this work, and may itself be the reason why pods are missing. */
+  /** Whether an earlier run has begun this upgrade, reboot or removal. If so, that run's drains may be the reason why pods are missing. */
   hasBegun: boolean;
 }
 

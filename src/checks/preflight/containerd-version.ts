@@ -14,7 +14,7 @@ const ADVICE = {
   preinstalled: 'Install a newer containerd on the machine.',
 };
 
-/** The checks before an upgrade report the same finding. */
+/** Checks containerd's version on each node. Skipped when an upgrade is pending, because the upgrade checks report the same finding. */
 export const containerdVersion = ofEachKubelet('check.runtime', ({ id, node, view }) =>
   node === null || versionChangeOf(view) !== null ? [] : oldContainerd(view, id),
 );

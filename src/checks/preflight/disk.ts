@@ -143,7 +143,7 @@ function parts(here: readonly Room[], which: 'need' | 'want'): string {
   }));
   const [first, ...more] = byWhat.filter(({ bytes }) => bytes > 10 * MiB);
   if (first === undefined) return '';
-  // The size of a single part is left out, because the message already contains the total.
+  // If only one thing needs the space, its size is left out, because the message already contains the total.
   if (more.length === 0) return ` for ${first.what}`;
   return `: ${list([first, ...more].map(({ what, bytes }) => `${size(bytes)} for ${what}`))}`;
 }

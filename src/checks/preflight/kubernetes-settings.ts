@@ -8,7 +8,7 @@ export const kubernetesSettings: Check = {
   code: 'check.setting',
   judge: ({ view }) => {
     if (view.desired.nodes.length === 0) return [];
-    // The checks before an upgrade report the same findings.
+    // Refused settings are skipped when an upgrade is pending, because the upgrade checks report them.
     const refused = versionChangeOf(view) === null ? refusedInConfig(view) : [];
     const { kubeProxy } = view.desired.config.spec;
     return [

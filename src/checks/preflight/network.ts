@@ -116,7 +116,7 @@ export const address = ofEachHost('check.address', (subject, say) => {
   const { id, view, machine, preflight } = subject;
   const { self } = preflight.peers ?? {};
   if (self?.is !== 'failed' || belongsToEtcd(view, id)) return hasNot(subject, say);
-  // A port that is in use is reported by the check `ports`. A failed connection also proves nothing if the test's own listener did not start.
+  // The machine's failed connection to itself proves nothing if etcd's peer port is in use (`ports` reports that), or if the test listener did not start.
   const peer = { address: machine.address, port: view.desired.config.spec.etcd.ports.peer };
   if (preflight.listeners?.some((l) => overlaps(l, peer)) !== false) return [];
   if (cannotListen(subject)) return [];
@@ -169,7 +169,7 @@ function unreachable(
   factOf: (subject: Subject) => PeersFact | undefined,
 ): Finding[] {
   return all.flatMap((target): Finding[] => {
-    // If no program listens on the target, a refused connection proves nothing.
+    // A machine that could not connect to its own port is skipped: if nothing listens there, a refused connection from another machine proves nothing.
     if (factOf(target)?.self?.is !== 'reached') return [];
     const asked = all.flatMap((from) => {
       const reach = factOf(from)?.others.get(target.machine.address);

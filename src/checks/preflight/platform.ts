@@ -36,7 +36,7 @@ export const architecture = ofEachHost('check.architecture', ({ id, view, facts 
 
 const TESTED = { id: 'debian', versions: ['12', '13'] };
 const WITH_APT = ['debian', 'ubuntu'];
-/** Package managers. A machine needs only one of them, which the check `operatingSystem` verifies. */
+/** The package managers. They are not reported as missing tools: a machine needs only one of them, and the check `operatingSystem` verifies that. */
 const ONLY_FOR_PACKAGES = ['apt-get', 'dnf'];
 /**
  * The first release of each distribution on which the bundle's runc starts. That runc was built on Debian 12 and needs glibc 2.34. Source for the Red Hat
@@ -74,13 +74,13 @@ export const operatingSystem = ofEachHost('check.os', ({ id, view, facts }, say)
   ];
 });
 
-/** Programs that only the checks use. keelson can manage a machine without them. */
+/** Programs that only the preflight checks use. keelson can manage a machine without them. */
 const ONLY_FOR_CHECKS = ['ss', 'systemd-socket-activate'];
 
 export const tools = ofEachHost('check.tools', ({ id, view, facts, preflight }, say) => {
   const lacks = [...(facts.machine?.missingTools ?? []), ...(preflight.fitness?.lacks ?? [])];
   const missing = lacks.filter((tool) => !ONLY_FOR_PACKAGES.includes(tool) && tool !== 'iptables');
-  // The kubelet's package depends on iptables.
+  // A missing iptables is no problem with `source: packages`, because it is installed as a dependency of the kubelet's package.
   const lacksIptables = lacks.includes('iptables') && view.desired.software.source !== 'packages';
   const needed = missing.filter((tool) => !ONLY_FOR_CHECKS.includes(tool));
   const helpful = missing.filter((tool) => ONLY_FOR_CHECKS.includes(tool));
@@ -195,7 +195,7 @@ interface Limits {
   refuseMs: number;
 }
 /**
- * Limits for the clock skew between a machine and the operator's computer, whose clock dates the certificates. The limits are strict before the bootstrap,
+ * Limits for the clock skew between a machine and keelson's computer, whose clock dates the certificates. The limits are strict before the bootstrap,
  * because a clock can then be corrected without risk.
  */
 const BEFORE_BOOTSTRAP: Limits = { warnMs: 1_000, refuseMs: 30_000 };
@@ -205,7 +205,7 @@ export const clock = ofEachHost('check.clock', ({ id, view, preflight }, say) =>
   if (preflight.clock === undefined) return [];
   const { earliestMs, latestMs } = preflight.clock;
   const { warnMs, refuseMs } = isBootstrapped(view.desired.cluster.phase) ? RUNNING : BEFORE_BOOTSTRAP;
-  // The measurement gives a range. `certainMs` is the smallest clock skew within that range.
+  // The clock skew is measured as a range. `certainMs` is the value in that range that is closest to zero.
   const certainMs = earliestMs > 0 ? earliestMs : Math.min(latestMs, 0);
   if (Math.abs(certainMs) <= warnMs) return [];
   const refused = Math.abs(certainMs) > refuseMs;

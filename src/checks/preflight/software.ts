@@ -30,7 +30,7 @@ export const runtime = ofEachKubelet('check.runtime', (subject, say) => {
   if (software.source === 'bundle') {
     const own = programOf(software.bundle.manifest, 'containerd')?.install;
     if (program === undefined || program.path === own) return [];
-    // No warning is needed for a containerd service that keelson has not installed, because the plan refuses to replace it.
+    // This warning is skipped for a containerd service that keelson has not installed, because the plan already refuses to replace that service.
     if (facts.units?.get('containerd.service')?.loaded === true && !isOurUnit(facts.files)) return [];
     return [
       say(
@@ -109,7 +109,7 @@ function isLeftToPlan({ id, node, view, facts }: Subject): boolean {
  */
 export const oomScore = ofEachKubelet('check.oom-score', (subject, say) => {
   const { id, node, view } = subject;
-  // keelson adapts the configuration of the bundle's containerd to the machine.
+  // A containerd from the bundle needs no check, because keelson adapts its configuration to the machine.
   if (view.desired.software.source === 'bundle' || isLeftToPlan(subject)) return [];
   if (!containerdLacks(view, id).some(({ code }) => code === 'check.oom-score')) return [];
   const pods = node === null ? 'pod of etcd' : 'system pod';
@@ -135,7 +135,7 @@ export const versions = ofEachKubelet('check.versions', (subject, say) => {
       );
     });
   }
-  // During an upgrade other versions are expected. The plan installs the new version, or reports what is missing for it.
+  // During an upgrade the installed versions may differ from cluster.yaml. The plan installs the new version, or reports what is missing for it.
   if (changeOn(view, id) !== null) return [];
   if (software.source === 'packages') {
     return [kubelet, kubeadm].map((found) => {

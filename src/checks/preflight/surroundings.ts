@@ -100,7 +100,7 @@ export const bootSettings = ofEachHost('check.sysctl', (subject, say) => {
   const all = preflight.fitness?.bootSysctls ?? [];
   const nameOf = ({ file }: { file: string }): string => posix.basename(file);
   const later = all
-    // If several folders have a file of the same name, only the one in the first folder is used.
+    // If several sysctl.d directories have a file of the same name, only the one in the first directory takes effect.
     .filter((one) => nameOf(one) > own && all.find((other) => nameOf(other) === nameOf(one))?.file === one.file)
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : Number(nameOf(a) > nameOf(b))));
   return nodeSysctls(view.desired).map(([name, wanted]) => {

@@ -24,7 +24,7 @@ export function administrators({ view: { desired }, grants }: ProductionInput): 
       ? []
       : [`effectively administrators, because they can gain all permissions: ${named(inEffect)}`]),
   ].join('; ');
-  // Many Kubernetes operators cannot work without the right to create pods in every namespace.
+  // If only ServiceAccounts can escalate, the user must judge: many Kubernetes operators need the right to create pods in every namespace.
   if (full.length === 0 && inEffect.every(({ subject }) => subject.kind === 'ServiceAccount'))
     return { is: 'yours', found, next: 'make sure that you trust these programs, and whoever may change them' };
   return {

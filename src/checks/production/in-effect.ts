@@ -18,7 +18,7 @@ import { list, said } from '../text.ts';
 import { NO_API } from './live.ts';
 import type { ProductionInput, Verdict } from './types.ts';
 
-/** Checks that a requirement that cluster.yaml meets is also met in the running cluster. Returns null if the facts confirm this. */
+/** Checks that the running cluster, and not only cluster.yaml, meets a production requirement. Returns null if it does. */
 type Doubt = (input: ProductionInput) => Verdict | null;
 
 const APPLY = 'keelson apply';
@@ -114,7 +114,7 @@ const endpointAnswers: Doubt = ({ view }) => {
 const backedUp: Doubt = ({ view, now }) => {
   const isOn = ({ units }: Known): boolean => units.get(ownTimer('backup').timer)?.active === 'active';
   const timers = onEach(view, membersOf(view), isOn, 'the backup timer does not run');
-  // A machine that did not answer may have made a later backup.
+  // The age of the last backup is checked only if every backup timer is known to run. A machine that did not answer may have made a later backup.
   if (timers !== null) return timers;
   const error = backups({ view, now: now.getTime() }).find(({ severity }) => severity === 'error');
   if (error !== undefined) return lacks(error.message, error.action);
@@ -176,7 +176,7 @@ const joinedByKeelson = ofCluster(({ nodes }, { view: { desired } }) => {
   return { is: 'yours', found: `${list(others)} joined without keelson`, next: 'check such machines yourself' };
 });
 
-/** The requirements that are checked against cluster.yaml, each with a check of the running cluster. All others depend on facts alone. */
+/** For each production requirement that is judged from cluster.yaml, a check of the running cluster. Other requirements are judged from facts alone. */
 const doubts: Readonly<Record<string, Doubt>> = {
   'control-plane.apart': tainted,
   'control-plane.replicated': serversWork,

@@ -20,7 +20,7 @@ export const limitDemands: readonly DemandCheck[] = [
       const wanted = dnsReplicasFor({ nodes: nodes.length, cores });
       const found = `CoreDNS has ${plural(dnsPods, 'pod')} for ${plural(nodes.length, 'node')}`;
       if (dnsPods >= wanted) return { is: 'met', found };
-      // apply does not scale up a CoreDNS that has zero replicas.
+      // The advice for zero replicas is `kubectl scale`, because apply does not scale CoreDNS up from zero.
       const scale = `kubectl -n kube-system scale deployment coredns --replicas=${wanted}`;
       const next = dnsPods === 0 ? scale : 'keelson apply scales it';
       return { is: 'missing', found: `${found}; ${wanted} would be right`, next };

@@ -21,7 +21,7 @@ const hardens: Concerns = (step) =>
   (step.kind === 'node-kubelet-config' && addsLine(step, 'tlsCipherSuites')) ||
   adds('profiling', 'kubelet-certificate-authority')(step);
 
-/** For each requirement, the steps that put a changed setting into effect. Step kinds are never renamed. */
+/** For each production requirement, the steps of `apply` that put its setting into effect. Step kinds are never renamed. */
 const stepsOf: Readonly<Record<string, Concerns>> = {
   'control-plane.backups': ofKind('backup-schedule'),
   'control-plane.certificates': ofKind('upkeep-schedule'),
@@ -34,7 +34,7 @@ const stepsOf: Readonly<Record<string, Concerns>> = {
   'people.admission': adds('admission-control-config-file'),
 };
 
-/** Turns `met` into `missing` while the cluster still runs with an earlier setting, such as another schedule or issuer. */
+/** Changes a requirement's verdict from `met` to `missing` while the cluster still runs with an earlier setting, such as another schedule or issuer. */
 export function unlessWaiting(id: string, verdict: Verdict, waiting: readonly WaitingStep[]): Verdict {
   const step = verdict.is === 'met' ? waiting.find((one) => stepsOf[id]?.(one)) : undefined;
   if (step === undefined) return verdict;

@@ -15,7 +15,7 @@ function statuses(view: View) {
   );
 }
 
-/** Returns the alarms that this machine's member has raised. */
+/** Returns the alarms that this machine's etcd member has raised. */
 export function alarmsOf(view: View, host: HostId): string[] {
   const all = statuses(view);
   const own = all.find((s) => s.host === host);
@@ -38,7 +38,7 @@ const EXPLAINED: Readonly<Record<string, { code: ErrorCode; means: string }>> = 
   },
 };
 
-/** Makes one finding for each kind of alarm, with the members that have raised it. */
+/** Makes one finding for each kind of etcd alarm, with the members that have raised it. */
 export const alarms: StatusCheck = ({ view }) => {
   const all = statuses(view);
   return [...Map.groupBy(raisedAlarms(view), (alarm) => alarm.type)].map(([type, same]) => {

@@ -63,7 +63,7 @@ export function backups({ view, now }: Pick<StatusInput, 'view' | 'now'>): reado
       }),
     )
     .filter(({ at }) => last === null || at > last.at);
-  // A failure on one machine is only a warning if any machine has made the backup that was last due.
+  // A failed backup on one machine is only a warning, provided that some machine has made the latest scheduled backup.
   const made = last !== null && Date.parse(last.at) >= lastDue(schedule, new Date(now)).getTime() - CLOCKS_MS;
   return [
     ...lateBackup({ schedule, last, since: scheduledSince(view), now }),

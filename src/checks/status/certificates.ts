@@ -59,7 +59,7 @@ function nodeCertificates(
   now: number,
 ): CertificateReport[] {
   if (fact?.files.is !== 'known') return [];
-  // The certificates of a stacked member are already in the list of etcd's certificates.
+  // The certificates of a stacked etcd member are already in the list of etcd's certificates.
   const others = view.desired.hosts.get(id)?.certificates.map(({ certPath }) => certPath) ?? [];
   return [...fact.files.value].flatMap(([path, text]): CertificateReport[] => {
     const parsed = others.includes(path) ? null : tryParseCertificate(text);

@@ -25,7 +25,7 @@ export interface Traces {
   unknown: readonly HostId[];
 }
 
-/** Returns on which machines etcd runs or has data, according to the machines' own facts. */
+/** Returns the machines on which etcd runs or has data, according to the machines' own facts. */
 export function traces(view: View): Traces {
   const hosts = view.desired.members.map((m) => m.host);
   const of = (holds: (facts: HostFacts) => boolean): HostId[] =>
@@ -40,12 +40,12 @@ export function traces(view: View): Traces {
   };
 }
 
-/** Returns the cluster id from the machine's own record, which can be read even when the vault cannot be opened. */
+/** Returns the cluster id from the host record on the machine, which can be read even when the vault cannot be opened. */
 export function recordedClusterId(view: View, host: HostId): string | null {
   return recordOf(view, host)?.etcdClusterId ?? null;
 }
 
-/** Returns a description of the loss if a member of a bootstrapped cluster has lost its data. Returns null when the data exists, or when its state is unknown. */
+/** Describes the loss if an etcd member of a bootstrapped cluster has lost its data. Returns null when the data exists, or when its state is unknown. */
 export function lostData(view: View, host: HostId): string | null {
   const data = view.facts.hosts.get(host)?.etcdData;
   if (!view.desired.members.some((member) => member.host === host) || isToJoin(view, host)) return null;

@@ -6,7 +6,7 @@ import type { StatusCheck } from './types.ts';
 
 const WARN = 0.8;
 const ERROR = 0.95;
-/** If less than this share of the database file is in use, defragmentation releases more than half of the file. */
+/** If less than this share of etcd's database file is in use, defragmentation releases more than half of the file. */
 const MOSTLY_FREE = 0.5;
 
 export const databaseSize: StatusCheck = ({ view }) => {
@@ -31,7 +31,7 @@ export const databaseSize: StatusCheck = ({ view }) => {
   });
 };
 
-/** Missing compaction is reported when the data in use reaches this share of the quota. */
+/** Missing compaction is reported when etcd's data in use reaches this share of its storage quota. */
 const GROWN = 0.1;
 
 /** Finds an etcd without Kubernetes that nobody compacts. In a Kubernetes cluster, the API servers compact etcd. */

@@ -6,7 +6,7 @@ import { list, said } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import type { StatusCheck } from './types.ts';
 
-/** Returns the clusters that the machines belong to, according to their own records. */
+/** Returns the clusters that the machines belong to, according to the host record on each machine. */
 function owners(view: View): string[] {
   const records = view.desired.members.map((m) => recordOf(view, m.host)).filter((record) => record !== null);
   return [...new Set(records.map((r) => `cluster ${said(r.clusterName)} (${said(r.clusterUid)})`))];
@@ -86,9 +86,9 @@ export const founding: StatusCheck = ({ view }) => {
 const VAULT_OR_MACHINES =
   'If there was a vault, put its directory back, or name it with --vault. Otherwise make the machines reachable: run keelson hosts trust, then keelson check.';
 
-/** Matches the planner's refusals that describe a problem of the machines. Other refusals concern only the plan. */
+/** Matches the error codes with which a plan is refused because of the machines' state, such as lost etcd data. Other codes concern only the plan. */
 const STATE = /^safety\.(?:data-gone|all-data-gone|foreign-|machine-id|twin|vault-old|cluster-id)/;
-/** Matches refusals about this computer's files, such as a missing bundle or a wrong patch. `status` does not need them. */
+/** Matches the codes with which a plan is refused because of local files, such as a missing bundle or a wrong patch. `status` does not need these files. */
 const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.manifest$)/;
 const OF_CONFIGURATION = /^(?:change\.|etcd\.kubeadm-refuses$)/;
 
@@ -109,7 +109,7 @@ export const refusals: StatusCheck = ({ view, plan, cluster }) => {
   });
 };
 
-/** Finds members that have lost their data, and that `apply` would replace. */
+/** Finds etcd members that have lost their data, and that `apply` would replace. */
 export const replaceable: StatusCheck = ({ view, plan }) => {
   const { vault: fact } = view.facts;
   const isRefused = !plan.ok && plan.refusals.some(({ code }) => LOST.test(code));
@@ -148,7 +148,7 @@ export const unopened: StatusCheck = ({ view }) => {
   return [...gone, ...foreign];
 };
 
-/** Finds members of a bootstrapped cluster that report another cluster id than the vault's. */
+/** Finds etcd members of a bootstrapped cluster whose cluster id differs from the one recorded in the vault. */
 export const clusterId: StatusCheck = ({ view, cluster }) => {
   const ours = view.desired.cluster.etcdClusterId;
   if (ours === null || !isBootstrapped(view.desired.cluster.phase)) return [];

@@ -108,7 +108,7 @@ export function statusFindings(input: StatusInput): Finding[] {
     });
 }
 
-/** The codes of findings about missing answers. An overloaded machine can cause them although nothing is broken. */
+/** The codes of findings about missing answers from etcd or an API server. An overloaded machine can cause them although nothing is broken. */
 const OF_SILENCE: ReadonlySet<ErrorCode> = new Set([
   'status.out-of-reach',
   'status.no-api-server',

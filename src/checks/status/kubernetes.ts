@@ -17,7 +17,7 @@ import type { ApiServerReport, KubernetesReport, LeaseReport, NodeReport } from 
 
 const NEVER_JOINED = 'it has not joined';
 const NODE_DELETED = 'somebody has deleted its Node';
-/** The possible reasons why the cluster does not have a configured node. */
+/** The possible reasons why the cluster lacks a node that cluster.yaml lists. */
 export const MISSING: readonly (string | null)[] = [NEVER_JOINED, NODE_DELETED];
 export const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
 
@@ -107,7 +107,7 @@ function stateOf({ ready, why, kubeletVersion, taints, unschedulable }: KubeNode
   return { ready, problem: ready ? null : why, kubeletVersion: version, taints, unschedulable };
 }
 
-/** A lease that was not renewed for this many lease durations has no leader. A healthy leader renews its lease every two seconds. */
+/** A leader election lease that was not renewed for this many lease durations has no leader. A healthy leader renews its lease every two seconds. */
 const TIMES = 3;
 
 function observeLease(view: View, name: string, { leases }: KubeClusterFact, readAt: number): LeaseReport {

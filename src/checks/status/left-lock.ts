@@ -3,10 +3,10 @@ import type { RunId } from '../../model/ids.ts';
 import { list, plural, said, span } from '../text.ts';
 import type { HeldLock, StatusCheck } from './types.ts';
 
-/** A lock of this age is stale, because no run lasts a day. The scheduled renewals on the machines also stop waiting for a lock after a day. */
+/** A cluster lock of this age is stale, because no run lasts a day. The scheduled renewals on the machines also stop waiting for a lock after a day. */
 const DAY_MS = 86_400_000;
 
-/** Finds locks that an interrupted run has left: its process is known to be dead, or the lock is a day old. */
+/** Finds cluster locks that an interrupted keelson run has left: the run's process is known to be dead, or the lock is a day old. */
 export const leftLock: StatusCheck = ({ locks, now }) => {
   const byRun = new Map<RunId, HeldLock[]>();
   for (const lock of locks) {

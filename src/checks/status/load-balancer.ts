@@ -39,11 +39,11 @@ function holds(view: View, host: HostId, virtualIp: string): boolean {
   return fact?.is === 'known' && hasAddress(fact.value, virtualIp);
 }
 
-/** Finds problems of the endpoint. Returns nothing if the cluster does not exist yet. */
+/** Finds problems of the control plane endpoint. Returns nothing if the cluster does not exist yet. */
 export const loadBalancer: StatusCheck = ({ view, kubernetes, strangers }) => {
   if (kubernetes?.made !== true || kubernetes.reached === null) return [];
   const { endpoint, reached } = kubernetes;
-  // Unknown MAC addresses are reported only if all machines answered. Otherwise such an address may belong to a machine in cluster.yaml that could not be read.
+  // Unknown MAC addresses that answer for the virtual IP are reported only if all machines were read. Otherwise one may belong to an unread machine.
   const unlisted = reached.allAsked ? strangers : [];
   return [
     ...unlisted.map((mac) => strangerFinding(mac, reached)),

@@ -9,12 +9,12 @@ import { GO_ON, lostData } from './data.ts';
 import { insteadOfApply } from './refused.ts';
 import type { MemberReport, ObservedCluster, StatusCheck, StatusInput } from './types.ts';
 
-/** Whether members that do not answer are reported individually. This requires that the cluster is bootstrapped, and that its members could be queried. */
+/** Whether etcd members that do not answer are reported individually. This requires that the cluster is bootstrapped, and that its members could be queried. */
 function running({ view, cluster }: StatusInput): boolean {
   return cluster.asked && isBootstrapped(view.desired.cluster.phase);
 }
 
-/** Finds unhealthy members. A member is skipped if another finding reports its problem. */
+/** Finds unhealthy etcd members. A member is skipped if another finding reports its problem. */
 export const membersDown: StatusCheck = (input) => {
   if (!running(input)) return [];
   const { view, cluster, plan } = input;
@@ -140,7 +140,7 @@ export const quorum: StatusCheck = ({ view, cluster }) => {
   }
   if (cluster.quorumSeen) return [];
   const answering = endpoints.filter(({ status }) => status.is === 'ok').length;
-  // Members that the operator's computer cannot reach may still have a quorum among themselves.
+  // etcd members that this computer cannot reach may still have a quorum among themselves.
   if (!cluster.asked || cluster.quorum.held === null) {
     return [outOfReach(view, cluster)];
   }
@@ -150,7 +150,7 @@ export const quorum: StatusCheck = ({ view, cluster }) => {
     ];
   }
   const lost = `the quorum is lost: ${healthy} of ${plural(voters, 'voter')} healthy, ${needed} needed`;
-  // During the first apply the members are handed over to the kubelets one by one, so a missing member is normal.
+  // During the first apply the etcd members are handed over to the kubelets one by one, so a missing member is normal.
   const underWay = view.desired.cluster.phase === 'founded';
   const gone = view.desired.members.filter((m) => lostData(view, m.host) !== null).map((m) => m.host);
   if (voters - gone.length >= needed) {
@@ -165,7 +165,7 @@ export const quorum: StatusCheck = ({ view, cluster }) => {
   ];
 };
 
-/** Reports members that do not answer. They may still have a quorum among themselves, but that is unlikely if a reachable member sees no leader. */
+/** Reports etcd members that do not answer. They may still have a quorum among themselves, but that is unlikely if a reachable member sees no leader. */
 function outOfReach({ facts }: View, { members }: ObservedCluster): Finding {
   const endpoints = facts.etcd.is === 'known' ? facts.etcd.value.endpoints : new Map<HostId, EtcdEndpointFacts>();
   const named = (is: (endpoint: EtcdEndpointFacts | undefined) => boolean): string[] =>

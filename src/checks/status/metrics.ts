@@ -4,7 +4,7 @@ import { isThere } from '../../state/fact.ts';
 import { list } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
-/** Finds sockets of `spec.monitoring` that have stopped. Prometheus then reports a component as down although it works. */
+/** Finds stopped systemd sockets that should serve metrics for `spec.monitoring`. Prometheus then reports a component as down although it works. */
 export const metrics: StatusCheck = ({ view }) =>
   view.desired.machines.flatMap(({ id }) => {
     const { files, units } = view.facts.hosts.get(id) ?? {};

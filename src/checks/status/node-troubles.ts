@@ -21,7 +21,7 @@ export const nodeConditions = ofCluster(({ view }, { nodes }) =>
 const FREE = 0.15;
 const INODES_FREE = 0.05;
 
-/** Finds nodes whose disk is nearly full. The check `room` covers the machines of etcd, with stricter limits. */
+/** Finds nodes whose disk is nearly full. The check `room` covers machines with an etcd member, with stricter limits. */
 export const nodeDisks = ofCluster(({ view, room }) => {
   const members = new Set(view.desired.members.map(({ host }) => host));
   return view.desired.nodes.flatMap(({ host, name }): Finding[] => {

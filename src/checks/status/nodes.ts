@@ -68,7 +68,7 @@ export const apiServers = ofCluster(({ view, causes }, { servers: all }) => {
   });
 });
 
-/** Adapts the advice of a diagnosis to `keelson status`. The original text is written for a user who has just run `keelson apply`. */
+/** Adapts the advice of a diagnosis to `keelson status`. The original advice is written for a user who has just run `keelson apply`. */
 function adviceOf({ action }: Cause): string {
   return action.replace('then run the same command again', 'then run keelson apply');
 }

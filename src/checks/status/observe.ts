@@ -13,7 +13,7 @@ import { alarmsOf } from './alarms.ts';
 import { lostData, neverStarted } from './data.ts';
 import type { MemberHealth, MemberReport, ObservedCluster } from './types.ts';
 
-/** Failures in which the member did not answer at all. The member may be healthy, and only unreachable from the operator's computer. */
+/** Failures in which an etcd member did not answer at all. The member may be healthy, and only unreachable from the computer that runs keelson. */
 const SILENT: readonly EtcdFailure[] = ['unreachable', 'timeout'];
 
 /** Combines etcd's member list with the status that each member reports about itself. A member's health is never taken from another member's report. */
@@ -44,7 +44,7 @@ export function observe(view: View): ObservedCluster {
   const having = (health: MemberHealth): number =>
     counted.filter((m) => m.role === 'voter' && m.health === health).length;
   const [healthy, unknown] = [having('healthy'), having('unknown')];
-  // During the bootstrap, members that do not run yet are no problem.
+  // During the bootstrap, it is normal that some etcd members do not run yet.
   const founded = isBootstrapped(view.desired.cluster.phase);
   const asked = answered.length > 0 || (endpoints.size > 0 && outOfReach < needed);
   return {
@@ -70,7 +70,7 @@ function isHeld(seen: boolean, impossible: boolean): boolean | null {
   return impossible ? false : null;
 }
 
-/** Returns the most reliable member list. It comes from a member that is part of a quorum, or else from the member with the longest log. */
+/** Returns the most reliable of the member lists that the etcd members report: that of a member in a quorum, or else of the one with the longest Raft log. */
 function bestList(endpoints: readonly EtcdEndpointFacts[]): readonly EtcdMember[] | null {
   const rank = ({ status, linearizableRead }: EtcdEndpointFacts): bigint =>
     (linearizableRead.is === 'ok' ? 1n << 64n : 0n) + (status.is === 'ok' ? BigInt(status.value.raftIndex) : 0n);
@@ -146,7 +146,7 @@ function problemsOf(
   const found: string[] = [];
   const facts = view.facts.hosts.get(member.host);
   if (neverStarted(view, member.host)) return ['it has not been started'];
-  // Another finding about the machine contains the reason.
+  // The reason is left out here, because another finding about the machine contains it.
   if (facts?.machine.is === 'unknown') found.push('the machine cannot be looked at');
   const gone = lostData(view, member.host);
   if (gone !== null) found.push(gone);

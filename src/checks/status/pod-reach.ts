@@ -50,12 +50,12 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
         ? 'Run keelson apply, which signs the kubelet’s serving certificate.'
         : 'Check that the control planes reach the kubelet’s port, by default TCP 10250, and that they accept its certificate.';
     const message = `kubectl logs and exec fail on ${host}, because the API server does not reach its kubelet: ${said(why)}`;
-    // A busy API server can be the cause of a timeout.
+    // A timeout is only a warning, because a busy API server can cause it.
     return [finding('node.network', why === TIMED_OUT ? 'warning' : 'error', message, { host, action })];
   });
 }
 
-/** A NetworkPolicy can block a machine's traffic to CoreDNS while allowing that of its pods. Other pod networks have further kinds of policy. */
+/** A failed network test is only a warning if a policy may have blocked it: kube-system has a NetworkPolicy, or the pod network is not flannel. */
 function severityIn(view: View, tested: Tested): Finding['severity'] {
   const isFlannel = view.desired.config.spec.network.cni.kind === 'flannel';
   return isFlannel && !tested.some(([, { mayBeFiltered }]) => mayBeFiltered) ? 'error' : 'warning';

@@ -14,7 +14,7 @@ export const reboots: StatusCheck = ({ view, locks }) => {
   });
   asking.push(...unknownReboots(view, 'info'));
   const request = rebootUnderWay(view);
-  // The reboot does not count as interrupted while a run holds the lock, because that run may be performing it.
+  // The reboot does not count as interrupted while a run holds the cluster lock, because that run may be performing it.
   if (request === null || locks.some(({ isDead }) => !isDead)) return asking;
   const { of, boots } = request;
   const left = view.desired.machines.flatMap(({ id }) => (machineFacts(view, id)?.bootId === boots[id] ? [id] : []));

@@ -4,7 +4,7 @@ import { unknown } from '../preflight/unknown.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
 /**
- * Missing disk space for the database's growth is only informational if at least this share of the disk is free. As a warning, the finding would never go away.
+ * Too little space for the growth of etcd's database is only informational if this share of the disk is free. A warning would never go away.
  */
 const PLENTY = 0.25;
 

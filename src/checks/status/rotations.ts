@@ -13,7 +13,7 @@ import type { StatusCheck } from './types.ts';
 const NUMBERS = { trust: 1, issue: 2, drop: 3 };
 const WARNS_MS = 90 * 86_400_000;
 
-/** Reports stolen keys, and a rotation that waits for its next pass. */
+/** Reports stolen keys that the cluster still trusts, and a CA or key rotation that is waiting for its next pass. */
 export const rotations: StatusCheck = ({ view, locks }) => {
   const { rotation, keyRotation } = view.desired;
   const stolen = stolenInUse(historyOf(view), view.desired);
@@ -28,7 +28,7 @@ export const rotations: StatusCheck = ({ view, locks }) => {
       ),
     ];
   }
-  // Nothing is reported while a run holds the lock, because that run may be performing the rotation.
+  // Nothing is reported while a run holds the cluster lock, because that run may be performing the rotation.
   if (locks.some(({ isDead }) => !isDead)) return [];
   if (keyRotation !== undefined) return [ofKeys(keyRotation)];
   const { vault } = view.facts;

@@ -25,7 +25,7 @@ export const services: StatusCheck = (input) => {
 
 export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host: HostId): readonly Finding[] {
   const units = view.facts.hosts.get(host)?.units;
-  // When etcd's data is lost, etcd should stay stopped.
+  // A machine whose etcd data is lost is skipped, because etcd should stay stopped there.
   if (units?.is !== 'known' || lostData(view, host) !== null) return [];
   const found: Finding[] = [];
   const kubelet = units.value.get(KUBELET);
@@ -48,7 +48,7 @@ export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host
   const containerd = units.value.get(CONTAINERD);
   if (view.desired.criSocket.includes('containerd') && containerd?.loaded && containerd.active !== 'active') {
     const message = `containerd on ${host} is ${said(containerd.active)}: no pod can be started there`;
-    // keelson does not start a containerd that the user has set up.
+    // `apply` is advised only if it would start containerd. keelson does not start a containerd that the user has set up.
     const isOurs = !plan.ok || plan.plan.steps.some(({ on, kind }) => on === host && RUNS_CONTAINERD.includes(kind));
     const advice = isOurs ? insteadOfApply(plan) : { action: 'Start it there: systemctl start containerd.' };
     found.push(finding('status.container-runtime', 'warning', message, { host, ...advice }));

@@ -2,7 +2,7 @@ import { supportedUntil } from '../../desired/kubernetes-versions.ts';
 import { finding } from '../../model/finding.ts';
 import { ofCluster } from './nodes.ts';
 
-/** The finding appears this long in advance, because an upgrade of many machines needs planning. */
+/** The end of a Kubernetes version's support is reported this long in advance, because an upgrade of many machines needs planning. */
 const AHEAD_MS = 90 * 24 * 3_600_000;
 
 /** Reports when the Kubernetes project ends its support for the cluster's version, three months in advance. */

@@ -13,7 +13,7 @@ import type { LockHolder } from '../../ports/host.ts';
 
 // `status` includes these types in its report. operations/report-types.ts exports them as public API.
 
-/** The health of a member. `unknown` means that the member did not answer, and that its machine shows no problem. */
+/** The health of an etcd member. `unknown` means that the member did not answer, and that its machine shows no problem. */
 export type MemberHealth = 'healthy' | 'ill' | 'unknown';
 
 /** An etcd member. The data comes from etcd's member list, or from cluster.yaml when no member could be queried. */
@@ -44,9 +44,9 @@ export interface MemberReport {
 export interface QuorumReport {
   voters: number;
   learners: number;
-  /** The number of voters that are known to be healthy. It agrees with the entries of `members`. */
+  /** The number of voting etcd members that are known to be healthy. It agrees with the entries of `members`. */
   healthy: number;
-  /** The number of voters whose health is unknown. */
+  /** The number of voting etcd members whose health is unknown. */
   unknown: number;
   /** The number of healthy voters that a quorum needs. */
   needed: number;
@@ -62,11 +62,11 @@ export interface QuorumReport {
 export interface ObservedCluster {
   /** Whether etcd's state is known. This is true when a member answered, or when the unreachable members are too few to form a quorum. */
   asked: boolean;
-  /** The cluster ids that the members have reported. */
+  /** The cluster ids that the etcd members have reported. */
   clusterIds: readonly string[];
   leader: string | null;
   members: readonly MemberReport[];
-  /** Whether a member has answered a linearizable read. This proves a quorum, even if other members are unreachable. */
+  /** Whether an etcd member has answered a linearizable read. This proves a quorum, even if other members are unreachable. */
   quorumSeen: boolean;
   quorum: QuorumReport;
 }
@@ -179,7 +179,7 @@ export interface KubernetesReport {
   workloads: readonly WorkloadReport[];
 }
 
-/** The lock as stored on one machine. */
+/** The cluster lock, as stored on one machine. A keelson run holds this lock while it changes the cluster. */
 export interface HeldLock {
   host: HostId;
   holder: LockHolder;
@@ -202,7 +202,7 @@ export interface StatusInput {
   causes: ReadonlyMap<HostId, Cause>;
   /** The errors with which kubelets exit after each start. */
   kubeletErrors: ReadonlyMap<HostId, string>;
-  /** The map has the results of the network tests on each Ready node. */
+  /** The results of the network tests on each Ready node. */
   reach: ReadonlyMap<HostId, PodReach>;
   /** MAC addresses that answer for the virtual IP, other than that of the machine that should hold it. */
   strangers: readonly string[];
@@ -214,7 +214,7 @@ export interface StatusInput {
   loginErrors: ReadonlyMap<HostId, string>;
   /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when it did not list them. */
   grants?: readonly LiveGrant[] | null | undefined;
-  /** Some of the NetworkPolicies that nothing enforces. Absent and null mean the same as for `grants`. */
+  /** Some of the NetworkPolicies that nothing enforces. Absent when no API server answers, and null when it did not list them. */
   ignoredPolicies?: readonly string[] | null | undefined;
   /** Milliseconds since 1970. */
   now: number;

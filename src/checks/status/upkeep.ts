@@ -16,7 +16,7 @@ import type { StatusCheck } from './types.ts';
 export const drift: StatusCheck = (input) => {
   const { view, plan, kubernetes } = input;
   if (!isBootstrapped(view.desired.cluster.phase)) return [];
-  // The steps of an upgrade do not count as drift, because `status.behind` reports them.
+  // The steps of an upgrade do not count as drift from cluster.yaml, because the finding `status.behind` already reports the pending upgrade.
   const isTold = plan.ok && behind(input).length > 0;
   if (isTold && versionChangeOf(view) !== null) return [];
   const unseen = kubernetes?.made !== false && kubernetes?.asked === false;

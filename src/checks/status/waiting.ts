@@ -3,9 +3,9 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { list, said, span } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
-/** A shorter wait is normal: a controller may still be at work. */
+/** A pending or terminating object is reported only after this time. Until then, a controller may still be working on it. */
 const PATIENCE_MS = 120_000;
-/** The number of causes that get a finding of their own. */
+/** The maximum number of causes of stuck objects that each get a finding of their own. */
 const MOST_CAUSES = 5;
 
 /** Finds user objects that are probably stuck for ever. The findings are only warnings, because the cluster itself works. */

@@ -43,7 +43,7 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
   return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];
 };
 
-/** Finds members whose log would crash the new etcd. This does not block a resumed upgrade or the apply after a restore, which may start API servers. */
+/** Finds etcd members whose Raft log would crash the new etcd. Only a warning in a resumed upgrade or after a restore, where API servers may need starting. */
 export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
   const severity = mustGoOn(view, change) ? 'warning' : 'error';
   const wanted = configuredEtcd(view);

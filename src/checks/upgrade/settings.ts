@@ -24,7 +24,7 @@ interface Place {
   kinds: readonly Gone['kind'][];
 }
 
-/** Finds settings with which a program of the new version does not start. */
+/** Finds settings that would stop a component of the new Kubernetes version from starting. */
 export const settings: UpgradeCheck = (input) =>
   refusedIn([...configPlaces(input.view), ...configMaps(input.view), ...machinePlaces(input)], input.change.to);
 
@@ -59,7 +59,7 @@ function unknownIn({ where, text, host, kinds }: Place, gone: readonly Gone[]): 
 
 /** Finds feature gates that are set to a different value from the one to which the new version locks them. */
 function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
-  // A component that emulates an older version also has the gates of that version.
+  // A component that emulates an older version is skipped, because it also has the feature gates of that version.
   if (!kinds.includes('gate') || text.includes('--emulated-version')) return [];
   return lockedIn(to)
     .filter(({ name, value }) => new RegExp(`\\b${name}["']?\\s*[=:]\\s*["']?${!value}`, 'i').test(text))
@@ -70,7 +70,7 @@ function lockedGatesIn({ where, text, host, kinds }: Place, to: string): readonl
     });
 }
 
-/** Warns about the feature gate `AllAlpha=true`. The trial run before the upgrade misses this problem, because the programs parse the gate without an error. */
+/** Warns about the feature gate `AllAlpha=true`. The upgrade's trial run of the new binaries cannot detect its failure, because they parse it without error. */
 function allAlphaIn({ where, text, host, kinds }: Place, to: string): readonly Finding[] {
   const isOn = /\bAllAlpha["']?\s*[=:]\s*["']?true/i.test(text);
   if (!isOn || !kinds.includes('gate') || minorOf(to) < FIRST_WITH_GATE_DEPENDENCIES) return [];

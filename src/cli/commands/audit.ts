@@ -21,6 +21,6 @@ export const audit: Handler = async (session, _args, options) =>
       for (const note of auditNotes(report, request)) session.tell(note);
       return report.controlPlanes.some(({ is }) => is === 'unanswered') ? INCOMPLETE : 0;
     },
-    // Only the control planes are asked, so keelson does not log in to all machines.
+    // `connect: false` avoids a login to every machine, because audit logs are read only from the control planes.
     { software: 'unread', connect: false },
   );

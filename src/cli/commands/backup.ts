@@ -14,7 +14,7 @@ import { harmlessReport, bytes as size } from '../views/human/text.ts';
 
 const TELL_MS = 10_000;
 
-/** Returns a function that reports every ten seconds how much of etcd's data has arrived. */
+/** Returns a function that reports every ten seconds how much of the etcd snapshot has been downloaded. */
 export function progressOf(session: Session): NonNullable<BackupRequest['onProgress']> {
   let told = session.io.monotonicMs();
   return ({ member, bytes, ofBytes }) => {

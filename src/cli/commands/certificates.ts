@@ -18,7 +18,7 @@ export const certificates: Handler = async (session) =>
       const { certificates: found, unread = [] } = report;
       return found.length === 0 && unread.length > 0 ? exitOf(unread) : 0;
     },
-    // Reading certificates does not require the bundle.
+    // Reading certificates does not require the software bundle.
     { software: 'if-readable' },
   );
 

@@ -29,7 +29,7 @@ export const hostsTrust: Handler = async (session, [hosts], options) => {
 
 interface Trusted {
   scan: HostKeyScan;
-  /** The addresses whose keys were recorded now. */
+  /** The addresses whose SSH host keys this command has recorded. */
   recorded: ReadonlySet<string>;
   replaced: ReadonlySet<string>;
 }
@@ -64,7 +64,7 @@ async function scanAndRecord(session: Session, open: OpenOptions, request: Trust
     const taking = gone.filter((name) => !replaced.has(name) && isSeen(scan, name));
     await mayReplace(session, taking);
     if (fresh.length > 0) await mayRecord(session, fresh);
-    // The replacement is recorded before the new key. Otherwise the new key could be taken for the old machine's.
+    // The vault records that a machine was replaced before its new host key is saved. Otherwise the new key could be taken for the old machine's.
     await recordReplacements(open, taking);
     for (const name of taking) replaced.add(name);
     if (fresh.length > 0) {

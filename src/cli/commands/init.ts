@@ -61,7 +61,7 @@ async function answersOf(session: Session, given: Given): Promise<ClusterAnswers
   const name = word(given.name);
   const { lookedUp } = await import('../../operations/open/look-up.ts');
   const hosts = await lookedUp(hostsOf(given));
-  // Workers alone are not enough for a cluster.
+  // Workers alone are not enough for a cluster, so the machines count as given only if one is an etcd machine or a control plane.
   const machines = hosts.some(({ role }) => role === 'etcd' || role === 'control-plane');
   const preset = {
     kubernetesVersion: word(given.kubernetesVersion) ?? DEFAULT_KUBERNETES_VERSION,
@@ -70,7 +70,7 @@ async function answersOf(session: Session, given: Given): Promise<ClusterAnswers
     ...(word(given.bundle) === undefined ? {} : { bundle: word(given.bundle) ?? '' }),
   } as const;
   const complete = name !== undefined && machines;
-  // If answers are missing, `askRest` also asks for the bundle's directory. So a missing folder is no error in that case.
+  // If answers are missing, `askRest` also asks for the bundle's directory. So a missing `--bundle` is no error in that case.
   if (complete || preset.source !== 'bundle') checkBundle(preset.source, word(given.bundle));
   if (!complete) return askRest(session, { name, hosts, machines }, preset, given);
   checkVirtualIp(hosts, word(given.virtualIp));

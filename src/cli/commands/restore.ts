@@ -58,7 +58,7 @@ export const restore: Handler = async (session, [named], options) => {
   return report === null ? 1 : 0;
 };
 
-/** Returns a backup's local file, downloading it from the targets if needed. If the user confirms later, unreadable targets cause only a warning. */
+/** Returns a backup's local file, downloading it from the targets if needed. With `isAsked` (a confirmation follows), an unreadable target only warns. */
 async function localFile(session: Session, open: TargetOptions, named: string, isAsked: boolean): Promise<string> {
   const { backupToRestore } = await import('../../operations/backup/targets.ts');
   const fetching = backupToRestore(open, named, session.interruption.cancel, isAsked ? tellDoubt(session) : undefined);

@@ -69,7 +69,7 @@ function showStatus(session: Session): Promise<number> {
       await session.print(document('Rotation', report), () => rotationLines(report, target.kind));
       return 0;
     },
-    // Showing the status requires neither the bundle nor the machines that are being removed.
+    // Showing the status of a rotation requires neither the software bundle nor the machines that are being removed.
     { software: 'if-readable', leaving: false },
   );
 }

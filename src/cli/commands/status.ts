@@ -33,7 +33,7 @@ export const status: Handler = async (session, _args, options) => {
       };
       return options.watch === true ? watching(session, look) : look(session);
     },
-    // The bundle may be missing, for example on a monitoring computer.
+    // The software bundle may be missing, for example on a monitoring computer.
     { software: 'if-readable' },
   );
 };

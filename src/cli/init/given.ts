@@ -31,7 +31,7 @@ export function checkVirtualIp(hosts: readonly Host[], virtualIp: string | undef
 
 export type Entrance = Pick<ClusterAnswers, 'virtualIp' | 'endpoint'>;
 
-/** Returns the virtual IP and the endpoint as answers. An empty string counts as no answer. */
+/** Returns the virtual IP and the endpoint as answers for `keelson init`. An empty string counts as no answer. */
 export function entrance(virtualIp = '', endpoint = ''): Entrance {
   return { ...(virtualIp === '' ? {} : { virtualIp }), ...(endpoint === '' ? {} : { endpoint }) };
 }

@@ -31,7 +31,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
   /** Validates the answers in `next`. Returns the message of the problem that concerns `flag`, or undefined if there is none. */
   function wrong(flag: string, next: ClusterAnswers): string | undefined {
     const told = answerProblems(next).flatMap((problem) => inFlags(problem, next) ?? []);
-    // A missing endpoint is reported without a flag. It is assigned to the `--endpoint` question, which comes last.
+    // The problem of a missing endpoint names no flag, so it is assigned to the `--endpoint` question, which comes last.
     return told.find((problem) => (problem.flag.split(',')[0] || '--endpoint') === flag)?.message;
   }
 
@@ -75,7 +75,7 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     else if (!has('worker')) await askMachines('worker', 'Workers: NAME=ADDRESS, separated by spaces, or nothing', '');
   }
 
-  // The endpoint cannot be added later, so keelson asks for it now: a virtual IP, or an existing load balancer.
+  // The control plane endpoint cannot be added later, so keelson asks for it now: a virtual IP, or an existing load balancer.
   const controlPlanes = answers.hosts.filter(({ role }) => role === 'control-plane').length;
   if (controlPlanes > 0 && given.virtualIp === undefined)
     await ask('--virtual-ip', 'Virtual IP: an unused address of their subnet, or nothing for none', '', (virtualIp) => {

@@ -18,7 +18,7 @@ const GIB = 2 ** 30;
 const LOG_BYTES = GIB;
 
 /**
- * Requires volumes that hold twice the quota. The database may grow to its quota, and a defragmentation or a snapshot from the leader needs the same space
+ * Requires volumes of twice etcd's storage quota. The database may grow to its quota, and a defragmentation or a snapshot from the leader needs the same space
  * again. On a full disk etcd exits before its quota can stop the writes.
  */
 const room: Rule = ({ spec }) => {
@@ -85,7 +85,7 @@ const duplicateArguments: Rule = ({ spec }) => {
 };
 
 /**
- * Refuses a duration as the retention in revision mode. etcd would convert it to nanoseconds and keep that many revisions. It would never compact, and the
+ * Refuses a duration as the compaction retention in revision mode. etcd would keep one revision for each nanosecond. It would never compact, and the
  * quota would finally stop all writes.
  */
 const revisions: Rule = ({ spec }) => {
@@ -116,7 +116,7 @@ const electionTimeout: Rule = ({ spec }) => {
   ];
 };
 
-/** An issuer has no effect without TLS. */
+/** Refuses a certificate issuer when TLS is off, because it would have no effect. */
 const neededIssuer: Rule = ({ spec }) => {
   const { clients, peers, issuer } = spec?.tls ?? {};
   if (clients !== false || peers !== false || issuer === undefined) return [];

@@ -25,7 +25,7 @@ import { said } from '../yaml/problem-text.ts';
 /** The defaults that the cross-field rules need, because these rules see the file before its defaults are filled in. */
 export const defaults = { quotaBackendBytes: 2 * 2 ** 30, certificateValidity: '2160h', caValidity: '87600h' } as const;
 
-/** The maximum length of the name. A StatefulSet puts its name and a hash of ten characters into a label, and a label has at most 63 characters. */
+/** The longest name of an EtcdCluster. A StatefulSet puts its name and a hash of ten characters into a label, and a label has at most 63 characters. */
 const MAX_NAME = 52;
 
 const size = (description: string, example: string) =>
@@ -140,7 +140,7 @@ const Compaction = z
   })
   .meta({ description: 'How etcd forgets old revisions. Nothing else compacts an etcd that no API server uses.' });
 
-/** The number of revisions to keep, when the file does not set one. */
+/** The number of revisions that etcd's auto-compaction keeps, when the file sets no retention. */
 const REVISIONS = '10000';
 
 /**

@@ -8,7 +8,7 @@ export interface EtcdClusterAnswers {
   namespace?: string;
   /** The etcd version, such as `v3.6.8`. */
   version: string;
-  /** Whether the file shows every other field in a comment. */
+  /** Whether the file also lists all remaining fields, commented out. */
   full?: boolean;
 }
 

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { said } from '../yaml/problem-text.ts';
 import { dnsLabel, operatorPath } from './grammar.ts';
 
-/** The add-ons whose manifests keelson has. */
+/** The add-ons whose manifests are built into keelson. */
 export const addonNames = ['metrics-server', 'node-local-dns', 'node-problem-detector'] as const;
 export type AddonName = (typeof addonNames)[number];
 
@@ -27,7 +27,7 @@ export const Addons = z
   .array(
     z.union(
       [
-        // A path has a slash or a dot, so that a misspelt name is not taken for a file.
+        // A path must contain a slash or a dot, so that a misspelt add-on name is not taken for a file.
         operatorPath.refine((entry) => isAddonName(entry) || /[./]/.test(entry), {
           error: said(
             'is no add-on that keelson knows',
@@ -45,7 +45,7 @@ export const Addons = z
     examples: [['metrics-server', './gitops/flux.yaml']],
   });
 
-/** Returns the name or the path of each entry. */
+/** Returns the name or the path of each entry of `spec.addons`. */
 export function addonEntries(addons: Readonly<z.output<typeof Addons>> = []): readonly string[] {
   return addons.map((entry) => (typeof entry === 'string' ? entry : entry.file));
 }

@@ -109,7 +109,7 @@ export const hostKeyFingerprint = text(
   'copy it as ssh-keygen -lf prints it: SHA256: and 43 characters',
 );
 
-/** A path on the operator's machine: absolute, under `~/`, or relative to cluster.yaml. */
+/** A path on the computer that runs keelson: absolute, under `~/`, or relative to cluster.yaml. */
 export const operatorPath = text(
   new RegExp(`^(?:~/|\\./|(?:\\.\\./)+|/)?${NAME}(?:/${NAME})*/?$`, 'u'),
   'is not a plain path',
@@ -383,7 +383,7 @@ export const imageReference = text(
 const featureGateName = z
   .string()
   .regex(/^[A-Z][A-Za-z0-9]{0,63}$/, said('is not a feature gate', 'write its name as the documentation does'))
-  // This gate is refused because kubeadm ignores it in a dry run. keelson relies on dry runs to learn how kubeadm configures the components.
+  // RootlessControlPlane is refused because kubeadm ignores it in a dry run. keelson relies on dry runs to learn how kubeadm configures the components.
   .refine(
     (name) => name !== 'RootlessControlPlane',
     said('cannot be used', 'kubeadm will soon remove this feature gate: remove it here'),
@@ -391,7 +391,7 @@ const featureGateName = z
 
 /** The feature gates of kubeadm itself. */
 export const featureGates = z.record(featureGateName, z.boolean()).superRefine((gates, ctx) => {
-  // This gate must stay on. Otherwise kubeadm 1.33 and 1.34 rewrite an etcd member's manifest after the join, and with the new manifest the member could start
+  // ControlPlaneKubeletLocalMode must stay on. Otherwise kubeadm 1.33 and 1.34 rewrite an etcd member's manifest after the join, so that the member could start
   // a second cluster.
   const name = 'ControlPlaneKubeletLocalMode';
   if (gates[name] === false) refuse(ctx, 'config.invalid-value', 'cannot be switched off', 'remove it', [name]);
@@ -482,7 +482,7 @@ export function duration(range: { min: string; max: string }) {
 
 function inRange(value: string, range: { min: string; max: string }): boolean {
   const seconds = parseGoDuration(value);
-  // An invalid duration has already been refused by the pattern.
+  // An unparsable duration passes this range check, because the pattern has already refused it.
   return (
     seconds === null || (seconds >= (parseGoDuration(range.min) ?? 0) && seconds <= (parseGoDuration(range.max) ?? 0))
   );

@@ -116,7 +116,7 @@ function invalid(file: string, problems: readonly string[]): KeelsonError {
   });
 }
 
-/** The parser's message for a common mistake, in the user's terms. */
+/** Maps the YAML parser's message for a common mistake to a message that the user understands. */
 const PLAINER: Readonly<Record<string, string>> = {
   'With stringKeys, all keys must be strings': 'has a template such as {{ }}; list the output of helm template instead',
 };
@@ -260,7 +260,7 @@ function twice(
   for (const { object, offset } of read) {
     const key = identityOf(object);
     const first = seen.get(key);
-    // Duplicates are refused. Both manifests would be applied in turn, and each would remove the fields that only the other manifest has.
+    // Two manifests of the same object are refused. Both manifests would be applied in turn, and each would remove the fields that only the other manifest has.
     if (first !== undefined)
       problems.push({ offset, text: `${object.kind} ${object.metadata.name}: is also at ${where(first)}` });
     else seen.set(key, offset);

@@ -1,6 +1,6 @@
 import { type FieldProblem, fieldChecker } from './component-fields.ts';
 
-/** The fields are those of kubeproxy.config.k8s.io/v1alpha1 in all supported versions. */
+/** Checks a field of kube-proxy's configuration. The known fields are those of kubeproxy.config.k8s.io/v1alpha1 in all supported versions. */
 const check = fieldChecker('KubeProxyConfiguration', 'mode', {
   'true or false': `bindAddressHardFail conntrack.tcpBeLiberal enableProfiling iptables.localhostNodePorts iptables.masqueradeAll
     ipvs.strictARP logging.options.json.splitStream logging.options.text.splitStream nftables.masqueradeAll windowsRunAsService

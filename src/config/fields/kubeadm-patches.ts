@@ -82,7 +82,7 @@ export function patchedKubeletFields(patches: readonly PatchFile[]): ReadonlySet
   );
 }
 
-/** Returns the documents of a machine's kubelet patches, in kubeadm's order. Empty if one is a JSON patch, which may undo the others. */
+/** Returns the documents of a machine's kubelet patches, in kubeadm's order. Empty if any of them is a JSON patch, which may undo the others. */
 export function mergedKubeletPatches(patches: readonly PatchFile[]): readonly Fields[] {
   const own = patches.filter(({ name }) => parsePatchName(name)?.target === 'kubeletconfiguration');
   const documents = own

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { serviceAccount } from './grammar.ts';
 
-/** The metrics ports. etcd's metrics port is set in `spec.etcd.ports`. */
+/** The metrics port of each component. etcd's metrics port is set in `spec.etcd.ports`. */
 export const METRICS_PORTS = {
   'controller-manager': 10_257,
   scheduler: 10_259,

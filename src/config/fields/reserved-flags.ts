@@ -47,7 +47,7 @@ export const reservedFlags: readonly ReservedFlags[] = [
     onKubernetes: 'use spec.tls',
   },
   { flags: ['force-new-cluster', 'unsafe-*'], ...unsafe, why: 'can lose acknowledged writes' },
-  // The pod mounts only the data directory. A write-ahead log in another directory would be lost with the container.
+  // etcd's pod mounts only the data directory. A write-ahead log in another directory would be lost with the container.
   {
     flags: ['wal-dir'],
     ...unsafe,

@@ -7,7 +7,7 @@ import type { Path } from '../yaml/path.ts';
 import { textsOf } from './settings.ts';
 import type { KubeletProblem } from './values.ts';
 
-/** A rule receives the fields that are set. Its result counts only if every field that it read is known and is valid on its own. */
+/** A rule receives the kubelet fields that are set. Its result counts only if every field that it read is known and is valid on its own. */
 type Rule = (fields: Fields) => readonly KubeletProblem[];
 
 function when(isWrong: boolean, path: Path, message: string, action: string): readonly KubeletProblem[] {
@@ -50,7 +50,7 @@ const imagePulls: Rule = ({ serializeImagePulls, maxParallelImagePulls }) =>
 const softEviction: Rule = ({ evictionSoft, evictionSoftGracePeriod: periods }) =>
   textsOf(evictionSoft).flatMap(([signal, value]) =>
     when(
-      // These two values switch a threshold off.
+      // `0%` and `100%` switch an eviction threshold off, so it needs no grace period.
       value !== '0%' && value !== '100%' && !(isMap(periods) && signal in periods),
       ['evictionSoft', signal],
       'has no grace period',
@@ -166,7 +166,7 @@ function unallocatableMemory({
   mergeDefaultEvictionSettings,
 }: Fields): number | null {
   const thresholds = new Map(textsOf(evictionHard));
-  // An empty map switches all thresholds off, unless kubeadm drops it.
+  // The result is unknown for an empty `evictionHard`: it switches all eviction thresholds off, unless kubeadm drops the empty map.
   if (evictionHard !== undefined && thresholds.size === 0) return null;
   const byDefault = evictionHard === undefined || mergeDefaultEvictionSettings === true ? '100Mi' : '0';
   const threshold = quantityValue(thresholds.get('memory.available') ?? byDefault);

@@ -40,7 +40,7 @@ export function kubeletProblems({ spec }: ClusterConfig, patches: readonly Patch
   return [...single, ...combined].map((problem) => placed(problem, settings));
 }
 
-/** Returns the same fields, and adds the name of each one that is read to `read`. */
+/** Returns a proxy for `fields` that appends the name of each accessed field to `read`. */
 function watched(fields: Fields, read: string[]): Fields {
   return new Proxy(fields, {
     get: (target, name: string) => {

@@ -3,7 +3,7 @@ import { type PatchFile, parsePatchName } from '../fields/kubeadm-patches.ts';
 import { type GoDocument, readGoYaml } from '../yaml/go-yaml.ts';
 import type { Path } from '../yaml/path.ts';
 
-/** An edit holds the fields that one document or one operation of a kubelet patch sets, as a JSON merge patch (RFC 7386): null removes a field. */
+/** The fields that one document or one operation of a kubelet patch sets, as a JSON merge patch (RFC 7386): null removes a field. */
 export interface KubeletEdit {
   file: string;
   fields: Fields;
@@ -56,7 +56,7 @@ function ofOperations(operations: readonly unknown[], document: GoDocument): Edi
     const lineOf = () => document.lineOf([index]);
     if (op === 'move' || op === 'copy' || keys.some((key) => /^(?:\d+|-)$/.test(key)))
       return [{ fields: {}, lineOf, unfollowed: [keys[0] ?? '*', ...keysOf(from).slice(0, 1)] }];
-    // An operation replaces a map as a whole, so the old value is removed first.
+    // A JSON patch operation replaces a map as a whole, so the old value is removed first.
     return [null, ...(op === 'remove' ? [] : [value])].map((leaf) => {
       const fields = keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), leaf);
       return { fields: isMap(fields) ? fields : {}, lineOf, unfollowed: [] };

@@ -9,10 +9,10 @@ const FIELDS = {
 } as const;
 const ALL = ['url', 'endpoint', 'bucket', 'prefix', 'region', 'path'] as const;
 
-/** The part of the configuration that Cluster and EtcdCluster have in common. */
+/** The backup targets: the part of the configuration that Cluster and EtcdCluster have in common. */
 type BackupDraft = Draft<{ spec: { backup: { to: { kind: keyof typeof FIELDS }[] } } }>;
 
-/** A target may have only the fields of its kind. */
+/** Requires that each backup target has the fields that its kind needs, and no fields of other kinds. */
 export function backupTargets(draft: BackupDraft): readonly FieldProblem[] {
   const targets = draft.spec?.backup?.to ?? [];
   return targets.flatMap((target, n): FieldProblem[] => {

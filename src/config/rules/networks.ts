@@ -50,7 +50,7 @@ const bounds = {
   IPv4: { nodeBits: 24, flag: 'node-cidr-mask-size-ipv4', service: { min: 12, max: 28 } },
   IPv6: { nodeBits: 64, flag: 'node-cidr-mask-size-ipv6', service: { min: 108, max: 124 } },
 } as const;
-/** The largest difference between the prefix length of the pod network and that of one node's subnet. */
+/** The largest allowed difference between the prefix length of the pod network and that of one node's subnet. */
 const MAX_DIFFERENCE = 16;
 
 export const networkSize: ConfigRule = (draft) => {

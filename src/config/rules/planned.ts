@@ -31,7 +31,7 @@ const kubeVipVersion: PlannedRule = ({ spec }) => {
   ];
 };
 
-/** Refuses kube-proxy's profiling beside `spec.monitoring`, because kube-proxy serves it on its metrics port, without authentication. */
+/** Refuses kube-proxy's profiling together with `spec.monitoring`, because kube-proxy serves profiles on its metrics port, without authentication. */
 const proxyProfiling: PlannedRule = ({ spec }) => {
   if (spec.monitoring === undefined || spec.kubeProxy.enableProfiling !== true) return [];
   return [

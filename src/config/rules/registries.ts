@@ -48,7 +48,7 @@ export const registries: ConfigRule = ({ spec }) => {
   });
 };
 
-/** Returns the mirror that is written as `HOST:PORT` for this host. Returns undefined if there is none, or if a mirror is written as just `HOST`. */
+/** Returns the mirror that is this host with a port (`HOST:PORT`). Returns undefined if there is none, or if the host is also a mirror without a port. */
 function withPort(host: string, mirrors: readonly (string | undefined)[]): string | undefined {
   return mirrors.includes(host) ? undefined : mirrors.find((mirror) => mirror?.startsWith(`${host}:`) === true);
 }

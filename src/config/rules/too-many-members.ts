@@ -2,7 +2,7 @@ import { memberRole } from '../members.ts';
 import { memberCount } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
 
-/** The maximum number of members in etcd's documentation. More members make each write slower, and seven already tolerate three failures. */
+/** The maximum number of members that etcd's documentation recommends. More members make each write slower, and seven already tolerate three failures. */
 const MAX_MEMBERS = 7;
 
 export const tooManyMembers: ConfigRule = (draft) => {

@@ -3,7 +3,7 @@ import { quote } from '../yaml/path.ts';
 import { hostsWith } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
 
-/** Refuses roles and sections that have no effect in this topology. */
+/** Refuses roles and sections that have no effect in the configured etcd topology (stacked or external). */
 export const topology: ConfigRule = (draft) => {
   const stacked = draft.spec?.etcd?.topology === 'stacked';
   const controlPlanes = hostsWith(draft, 'control-plane');
@@ -38,7 +38,7 @@ export const topology: ConfigRule = (draft) => {
   return [...etcd, ...unled, ...idle];
 };
 
-/** Sections that apply only to control planes. */
+/** The sections of `spec` that apply only to control planes. */
 export const ofControlPlanes = [
   'controlPlane',
   'kubeProxy',

@@ -3,7 +3,7 @@ import type { Path } from './path.ts';
 import { MAX_ALIASES, offsetOf } from './yaml-problems.ts';
 
 export interface GoDocument {
-  /** Undefined if an alias or a merge key (`<<`) cannot be resolved. */
+  /** The document's content. Undefined if an alias or a merge key (`<<`) cannot be resolved. */
   value: unknown;
   /** Returns the line of a field's name or of a list's item. For a path that is not in the document, returns the line of the nearest one above it. */
   lineOf: (path: Path) => number;

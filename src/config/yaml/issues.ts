@@ -120,7 +120,7 @@ function wrongType(path: Path, given: unknown, issue: z.core.$ZodIssue, schema: 
   const [typical] = schema?.examples ?? [];
   // If a list is expected and the file has a single value, the value is probably correct, and only the brackets are missing.
   const example = Array.isArray(typical) && isScalar(typical[0]) && isScalar(given) ? [given] : typical;
-  // A field for free text, such as a reason, has an example of several words. `true` was then meant as a switch.
+  // A free-text field, such as a reason, has an example of several words. A boolean in such a field was meant as a switch, so quotes are not advised.
   const isSwitch = typeof given === 'boolean' && typeof typical === 'string' && typical.split(' ').length > 3;
   const needsQuotes = expected === 'string' && isScalar(given) && !isSwitch && fits(String(given), schema);
   const key = path.at(-1);

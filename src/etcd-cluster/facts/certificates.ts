@@ -24,7 +24,7 @@ export type SecretFacts = ReadonlyMap<string, SecretFact | null>;
 export interface TrustFact {
   now: string | null;
   wanted: string | null;
-  /** Secrets whose CA must be added to the bundle, but that do not exist yet. */
+  /** The Secrets whose CA must be added to the members' CA bundle, but that do not exist yet. */
   missing: readonly string[];
 }
 
@@ -60,7 +60,7 @@ export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolea
   return hasOtherSigner(config, secrets, [peerCertificate, clientCertificate]);
 }
 
-/** Whether the key of keelson's CA in cert-manager has changed since that CA issued `otherCertificate`, which prepares the switch to this issuer. */
+/** Whether keelson's CA in cert-manager has a new key since it issued `otherCertificate`, the certificate through which members trust it before a switch. */
 export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
   return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);
 }

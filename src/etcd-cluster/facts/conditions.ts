@@ -22,7 +22,7 @@ export function hasLatest(set: KubeObject, pod: KubeObject | undefined): boolean
   return revisionOf(pod) === updateRevision;
 }
 
-/** Returns the name of the settings from which the controller has created a pod. */
+/** Returns the StatefulSet revision from which the controller has created a pod. */
 export function revisionOf(pod: KubeObject | undefined): string | undefined {
   return pod?.metadata.labels?.['controller-revision-hash'];
 }

@@ -24,7 +24,7 @@ interface Speaking {
   isLate: boolean;
 }
 
-/** Returns the TLS settings that the members get next. The settings advance only after all members have completed the previous change. */
+/** Returns the TLS settings that the etcd members get next. A TLS change has several stages, and advances only when all members have completed one. */
 export function formAfter(config: EtcdClusterConfig, { set, pods, secrets, isHeld, isLate }: Speaking): TlsForm {
   const wanted = wantedForm(config);
   const [first] = pods;

@@ -13,9 +13,9 @@ import type { OldTrust } from './trust.ts';
 export interface PortFact {
   pod: string;
   port: number;
-  /** Whether the port accepts a certificate from the rotation's non-signing CA. */
+  /** Whether the port accepts a client certificate from the other CA of the CA rotation: the one that does not sign at present. */
   acceptsOther: Reply<boolean>;
-  /** The port's own certificate. It is read only in the pass that replaces it. */
+  /** The certificate that the port serves. It is read only in pass 2 (`issue`) of a CA rotation, which replaces it. */
   shown?: Reply<{ pem: string }>;
 }
 
@@ -60,7 +60,7 @@ export async function readSetRotation(
   return { ...rotation, ports: await Promise.all(read) };
 }
 
-/** Returns the members that must restart to trust the CAs of a pass. The pass `issue` restarts none, because it only swaps the two trusted CAs. */
+/** Returns the members that must restart to trust the right CAs in this pass of a CA rotation. None in the pass `issue`, which trusts the same two CAs. */
 export function laggingIn({ pass }: RotationState, known: readonly PortFact[]): readonly OldTrust[] {
   if (pass === 'issue') return [];
   const wrong = known.filter(

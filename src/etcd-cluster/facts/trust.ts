@@ -14,7 +14,7 @@ export type Refused = 'clients' | 'peers';
 /** A member that started before the CA's renewal, or that refuses certificates of the renewed CA. etcd reads its trusted CAs only when it starts. */
 export interface OldTrust {
   pod: string;
-  /** Empty when the renewed CA has the same key as before. */
+  /** Whose certificates the member refuses. Empty when the renewed CA has the same key as before. */
   refuses: readonly Refused[];
 }
 
@@ -39,7 +39,7 @@ export async function readOldTrust(
   signal: AbortSignal,
 ): Promise<readonly OldTrust[]> {
   const [issuer, other] = tls.issuers;
-  // The CA in the vault changes only by a rotation.
+  // Only cert-manager's CAs are renewed. The CA in the vault changes only in a CA rotation, which is checked elsewhere.
   if (issuer === undefined || issuer === KEELSON) return [];
   const known = leavesOf(config, { ...tls, issuers: [issuer] }).flatMap(({ secret }) => secrets.get(secret) ?? []);
   const cas = known.map(({ ca }) => ca);

@@ -40,9 +40,9 @@ export interface SetFacts {
   secrets: SecretFacts;
   /** The CA in the vault, in PEM; null when there is none, or when no certificate needs it. During a rotation: all trusted CAs, the signing one first. */
   ca: string | null;
-  /** Why the vault with that CA cannot be opened; null when it can. A sealed vault does not show a rotation. */
+  /** Why the vault with the members' CA cannot be decrypted; null when it can. In that case keelson cannot see whether a CA rotation is in progress. */
   sealed: Pick<Extract<VaultState, { is: 'sealed' }>, 'code' | 'because'> | null;
-  /** The rotation of that CA; null when none is in progress. */
+  /** The rotation of the CA in the vault; null when none is in progress. */
   rotation: SetRotation | null;
   trust: TrustFact;
   /** The members that still use a certificate of the previous CA, while all members still trust both CAs. */
@@ -131,7 +131,7 @@ export async function readSet(
     const isWhole = replicasNow === replicas && ready.length === replicas && !hasFurther(config, claims);
     const members = isWhole ? null : await membersOf(etcd, config, ready, call.signal);
     const standing = standingMembers(config, { replicas: replicasNow, founded, members, claims });
-    // Only one change is made at a time: members keep their TLS settings while they move to other volumes.
+    // Only one change is made at a time: a TLS change is postponed while members move to new volumes.
     const isHeld = isMadeAnew || storage.length > 0;
     const late = await lateIn(etcd, config, { set, ready, secrets }, call.signal);
     const tls = given ?? formAfter(config, { set, pods, secrets, isHeld, isLate: late.length > 0 });

@@ -77,7 +77,7 @@ function isMet({ key, operator, values = [] }: Requirement, labels: ReadonlyMap<
     case 'DoesNotExist':
       return value === undefined;
     default:
-      // The other operators compare numbers, such as sizes, and never identify a node.
+      // The remaining node selector operators (`Gt`, `Lt`) compare numbers, and never identify a node.
       return true;
   }
 }

@@ -15,7 +15,7 @@ export interface Candidate {
   why: string;
   /** Whether the step may run in parallel with the steps before it. Otherwise it waits for all of them. */
   beside?: true;
-  /** The view as it will be after the earlier steps. By default the step is checked against the current view. */
+  /** The expected state after the earlier steps, against which this step is checked. The default is the current state. */
   view?: SetView;
 }
 

@@ -84,7 +84,7 @@ function objectSteps(view: SetView): Candidate[] {
     ...ownLeaves(view).map(issued),
     trust,
     { step: setBegunAnew, params: {}, why: 'the bootstrap has failed, and etcd.yaml was changed since' },
-    // After a failed bootstrap the previous step deletes the StatefulSet, even if it already has the new settings.
+    // After a failed bootstrap the previous step deletes the StatefulSet, so this step must create it again, even if it is up to date now.
     {
       ...object(set, 'it creates the pods of the members'),
       view: failedBootstrap(view) === null ? view : withoutSet(view),
@@ -106,7 +106,7 @@ function memberSteps(view: SetView): Candidate[] {
   return [
     // Members that have lost their data come first, because no other member may be stopped until they have the data again.
     ...pods.slice(0, standing).map(joins),
-    // A learner that needs new volumes was not promoted above. It is not ready until it has moved to them, and all other changes wait for that.
+    // A learner that needs new volumes was not promoted by the steps above. It moves first, because all other changes wait until it is ready.
     ...learners.map(moves),
     ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
     ...setFacts(view).storage.map(({ claim }) => ({
@@ -167,7 +167,7 @@ function trustBack(view: SetView): Candidate[] {
       params: { pod },
       why: 'members must accept the current certificates',
     })),
-    // A member that has lost its data is ready only after the next plan has replaced it.
+    // The final wait for readiness is planned only if all members restart. A member that has lost its data is not ready until the next plan replaces it.
     ...(restarts.length === desired.standing ? [restFollows(view)] : []),
   ];
 }

@@ -103,7 +103,7 @@ const version: Refusal = (view) => {
   ];
 };
 
-/** Refuses an outdated copy of the vault, which has missed a pass of a rotation. Otherwise keelson would write an earlier pass's CAs into the Secrets. */
+/** Refuses an outdated copy of the vault, which has missed a pass of a CA rotation. Otherwise keelson would write outdated CAs into the Secrets. */
 export const oldVault: Refusal = (view) => {
   const { ca, sealed, rotation, secrets } = setFacts(view);
   if (ca === null || sealed !== null) return [];

@@ -14,7 +14,7 @@ export interface SetRestore {
   /** The time at which the restore was requested. It distinguishes this restore from an interrupted one. */
   at: string;
   /**
-   * The directory into which a reset would have archived the vault of the backup's cluster. If the directory exists (`isThere`), this etcd is that cluster's
+   * Where `keelson reset` would have archived the vault of the cluster that made the backup. If that directory exists (`isThere`), this etcd is that cluster's
    * successor and may restore its backups.
    */
   retired?: { folder: string; isThere: boolean };
@@ -41,7 +41,7 @@ function otherCluster(view: SetView, { backup, retired }: SetRestore): readonly 
   const own = fullName(view.desired.config);
   if (cluster !== own) return [refusal('restore.other-cluster', `${file} is a backup of ${cluster}, not of ${own}`)];
   const vault = setFacts(view).backup?.vault;
-  // A backup that was made without a vault has no cluster uid.
+  // A backup that was made without a vault has no cluster uid, so keelson cannot tell whose it is, and accepts it.
   if (vault?.is !== 'open' || clusterUid === '' || clusterUid === vault.identity.clusterUid) return [];
   if (retired?.isThere === true) return [];
   const message = `${file} is a backup of another ${cluster} (${clusterUid}) than the one of this vault (${vault.identity.clusterUid})`;

@@ -62,20 +62,20 @@ function pass(view: SetView): Candidate[] {
   ].map((candidate) => ({ ...candidate, view }));
 }
 
-/** Returns the view as it will be after the vault has moved to the state `to`. */
+/** Returns the expected state of the etcd once the vault has recorded the CA rotation's pass `to`. */
 function viewAt(view: SetView, to: RotationState): SetView {
   const { kube } = view.facts;
   if (kube.is !== 'known') return view;
   const { ca, rotation: now } = kube.value;
   const { caCertificate, rotation } = authorityAt({ caCertificate: ca, rotation: now ?? undefined }, to);
-  // No member can trust a CA that does not exist yet.
+  // Before a rotation begins, the new CA does not exist, so all members will have to restart to trust it.
   const all = podNames(view.desired.config).map((pod) => ({ pod, refuses: [] }));
   const oldTrust = now === null ? all : laggingIn(to, now.ports);
   const value = { ...kube.value, ca: caCertificate, rotation: { ...rotation, ports: [] }, oldTrust };
   return { ...view, facts: { kube: { ...kube, value } } };
 }
 
-/** Refuses while `apply` has work to do on the members, and refuses to begin a rotation while a member is down. */
+/** Refuses a CA rotation pass while `apply` has work to do on the members, and refuses to begin a rotation while a member is down. */
 function pending(view: SetView): readonly Finding[] {
   const { config, founded, standing, tls } = view.desired;
   const { pods, trust, rotation } = setFacts(view);

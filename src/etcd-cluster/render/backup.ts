@@ -110,7 +110,7 @@ function podSpec(config: EtcdClusterConfig, isTls: boolean): Record<string, unkn
       job('choose'),
       etcd('snapshot', 'etcdctl', ['snapshot', 'save', `${WORK}/etcd.db`], {
         env,
-        // This hosts file maps the name of the Service to the chosen member.
+        // This /etc/hosts resolves the Service's name to the member that the `choose` container has picked for the snapshot.
         volumeMounts: [work, { name: 'work', mountPath: '/etc/hosts', subPath: 'hosts', readOnly: true }, ...client],
       }),
       etcd('restore', 'etcdutl', [

@@ -10,7 +10,7 @@ const privateKey = { algorithm: 'ECDSA', size: 256 };
 /** The maximum length of a common name in X.509. */
 const MAX_COMMON_NAME = 64;
 
-/** A certificate of the members, from any issuer. */
+/** A certificate that the etcd members use, whether keelson or cert-manager issues it. */
 export interface SetLeaf {
   name: string;
   /** The Secret with the certificate, its key and its CA. */

@@ -20,7 +20,7 @@ export function namesOf({ metadata: { name } }: Pick<EtcdClusterConfig, 'metadat
     clientCertificate: { name: `${name}-client`, secret: `${name}-client-tls` },
     /** The certificate for connections between members. */
     peerCertificate: { name: `${name}-server`, secret: `${name}-server-tls` },
-    /** A certificate from a second issuer that members also trust. Only the CA in its Secret is used. */
+    /** A certificate from the second issuer during a change of issuer. Only the CA in its Secret is used, so that members trust that issuer too. */
     otherCertificate: { name: `${name}-other`, secret: `${name}-other-tls` },
     ca: { name: `${name}-ca`, secret: `${name}-ca` },
     selfSigned: `${name}-selfsigned`,
@@ -29,7 +29,7 @@ export function namesOf({ metadata: { name } }: Pick<EtcdClusterConfig, 'metadat
   } as const;
 }
 
-/** Returns `<namespace>.<name>`. The name of a `kind: Cluster` never contains a dot, so its backups cannot be confused with these in a shared folder. */
+/** Returns `<namespace>.<name>`. A `kind: Cluster` never has a dot in its name, so backups of the two kinds cannot be confused in a shared directory. */
 export function fullName({ metadata: { namespace, name } }: Pick<EtcdClusterConfig, 'metadata'>): string {
   return `${namespace}.${name}`;
 }
@@ -48,7 +48,7 @@ export function peerUrl({ metadata }: Pick<EtcdClusterConfig, 'metadata'>, pod: 
   return `${peers === 'tls' ? 'https' : 'http'}://${pod}.${metadata.name}:${ports.peer}`;
 }
 
-/** Whether one of the URLs is the pod's, with or without TLS. */
+/** Whether `urls` contains the pod's peer URL, with or without TLS. */
 export function isReachedBy(
   config: Pick<EtcdClusterConfig, 'metadata'>,
   pod: string,

@@ -20,7 +20,7 @@ export interface RestoredMember {
   /** Whether the write-ahead log has a separate volume. */
   hasLogVolume: boolean;
   token: string;
-  /** The number by which the restore raises the revision. */
+  /** The number by which the restore raises etcd's revision (`--bump-revision` of etcdutl). */
   bump: number;
 }
 
@@ -29,7 +29,7 @@ const scripts = {
   replace: shellFile(import.meta.url, './replace-data.sh'),
 };
 
-/** The arguments of the containers, in the order in which they run. */
+/** The arguments of the restore pod's containers, in the order in which the containers run. */
 interface Tasks {
   /** The script that receives the snapshot, and its arguments. */
   receive: readonly string[];

@@ -35,9 +35,9 @@ export function securityOf(user: number) {
   } as const;
 }
 
-/** The settings that are changed in several steps. During such a change, their values differ from the configuration. */
+/** The StatefulSet's settings that change in stages, such as replicas and TLS. During such a change, their values differ from etcd.yaml. */
 export interface Standing {
-  /** The present number of members. */
+  /** The current number of etcd members. */
   replicas: number;
   tls: TlsForm;
   /** Whether the namespace restricts the egress of pods. */
@@ -124,7 +124,7 @@ function container(config: EtcdClusterConfig, tls: TlsForm): Record<string, unkn
     command: ['/usr/local/bin/etcd'],
     args: argumentsOf(config, tls),
     env: environment(config, tls),
-    // If both ConfigMaps have the same key, the last one takes effect.
+    // The ConfigMap that marks the bootstrap as complete comes last, so that its keys override those of the bootstrap ConfigMap.
     envFrom: [{ configMapRef: { name: names.bootstrap } }, { configMapRef: { name: names.founded, optional: true } }],
     ports: [
       { name: 'etcd-client', containerPort: ports.client },

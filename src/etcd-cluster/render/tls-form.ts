@@ -41,7 +41,7 @@ export function isSameIssuerTwice({ issuers: [issuer, other] }: TlsForm): boolea
   return issuer !== undefined && issuer === other;
 }
 
-/** Returns the configured TLS settings, which members have after all steps of a change. */
+/** Returns the TLS settings that etcd.yaml asks for. Members have them after the last stage of a TLS change. */
 export function wantedForm(config: EtcdClusterConfig): TlsForm {
   const { clients, peers } = config.spec.tls;
   return {

@@ -8,7 +8,7 @@ import { findsItsLog } from './settings.ts';
 const TOGETHER_MS = 60_000;
 
 interface FailedBootstrap {
-  /** The claims whose volumes have never had data. Claims without a volume come last. */
+  /** The PersistentVolumeClaims of the failed bootstrap whose volumes have never had data. Unbound claims come last. */
   empty: readonly KubeObject[];
   /** Whether members may already have data, although etcd.yaml now describes a different set of members. */
   mayHoldData: boolean;
@@ -42,7 +42,7 @@ function isOutdated(view: SetView): boolean {
   return isOld || wantsOthers(view) || hasNewSettings(view) || isMadeAnew(view);
 }
 
-/** Returns the view as it is once the bootstrap is marked as complete. */
+/** Returns the expected state of the etcd once the bootstrap is marked as complete. */
 export function afterBootstrap(view: SetView): SetView {
   const bootstrap = `ConfigMap ${namesOf(view.desired.config).bootstrap}`;
   const objects = view.desired.objects.filter((object) => keyOf(object) !== bootstrap);

@@ -5,7 +5,7 @@ import { podNames } from '../render/names.ts';
 import { ownLeaves } from './certificates.ts';
 import { isReady, podIn, setFacts, whyAway } from './set.ts';
 
-/** Returns what remains to be done in the rotation's current pass. Empty when all Secrets are written and the pass is verified on every member. */
+/** Returns what remains to be done in the CA rotation's current pass. Empty when all Secrets are written and the pass is verified on every member. */
 export function passLacks(view: SetView): readonly string[] {
   const { rotation, ca, secrets } = setFacts(view);
   if (rotation === null || ca === null) return [];

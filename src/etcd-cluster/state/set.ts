@@ -85,7 +85,7 @@ export function statefulSetIn(view: SetView): { live: SetObject | null; would: S
   return { live: (fact?.live ?? null) as SetObject | null, would: would as SetObject | null };
 }
 
-/** Returns the view as it is once the StatefulSet is removed. */
+/** Returns the expected state of the etcd once the StatefulSet is removed. */
 export function withoutSet(view: SetView): SetView {
   const { kube } = view.facts;
   const key = `StatefulSet ${view.desired.config.metadata.name}`;
@@ -125,7 +125,7 @@ export function isMadeAnew(view: SetView): boolean {
   return fact?.is === 'known' && fact.anew === true;
 }
 
-/** Returns why a member needs other volumes; null when it can keep its current ones. */
+/** Returns why a member must move to new volumes; null when it can keep its current ones. */
 export function movesBecause(view: SetView, name: string): string | null {
   const gaps = setFacts(view).storage.filter(({ pod, grows }) => pod === name && !grows);
   return gaps.length === 0 ? null : gaps.map(({ what }) => what).join('; ');
@@ -205,7 +205,7 @@ export function lossOf(view: SetView, pod: string): 'data' | 'node' | 'membershi
   return etcd === undefined || isListed ? null : 'membership';
 }
 
-/** Returns the members that are above the configured number, and that are learners, have never started, or have lost their data or their node. They leave etcd first, because they cannot vote. */
+/** Returns the members that a scale-down removes first, because they cannot vote: they are learners, have never started, or have lost their data or node. */
 export function lostLeavers(view: SetView): readonly string[] {
   const { config, standing } = view.desired;
   const leaving = podNames(config, standing).slice(config.spec.replicas);

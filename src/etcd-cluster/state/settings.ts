@@ -37,7 +37,7 @@ export function stoppedByOldSettings(view: SetView): readonly string[] {
 function mayStartAnew(view: SetView, pod: KubeObject | undefined): boolean {
   if (pod === undefined || isReady(pod)) return false;
   const ready = setFacts(view).pods.filter(isReady);
-  // Changing a member's peer URL requires a quorum.
+  // New settings cannot help if they change the member's peer URL while no member is ready, because that change requires a quorum.
   if (ready.length === 0 && (formOfPod(pod).peers === 'tls') !== (view.desired.tls.peers === 'tls')) return false;
   const member = memberOf(view, pod.metadata.name);
   const hasNeverStarted = member?.isLearner === false && member.clientUrls.length === 0 && !isRunning(pod);

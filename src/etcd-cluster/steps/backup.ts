@@ -109,7 +109,7 @@ function hasSameTargets(view: SetView): boolean {
 /** The part of the backup settings that comes from the vault. */
 interface OfVault {
   clusterUid: string;
-  /** A digest of the keys and credentials, which changes with them. */
+  /** A digest of the keys and credentials for the backup targets. It changes whenever they do. */
   access: string;
 }
 

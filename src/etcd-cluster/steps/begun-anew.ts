@@ -53,7 +53,7 @@ export const setBegunAnew = defineStep<Record<string, never>, Readonly<Record<st
       return pods.length === 0 ? null : `${pods.map(({ metadata }) => metadata.name).join(' and ')} still run`;
     });
     if (why !== null) throw new KeelsonError('kube.refused', `the pods do not stop: ${why}`);
-    // Unbound claims are removed last: if this step is interrupted, they are the evidence that the other claims have no data.
+    // Unbound claims are removed last: if this step is interrupted, they still prove that etcd never had a quorum, and so has stored no data.
     for (const claim of empty) await removeObject(world, on, claim);
   },
 });

@@ -21,7 +21,7 @@ export function added(pod: string): Change {
   return { summary: `add ${pod} as a learner; it votes when it has the data` };
 }
 
-/** Returns the plan entries for removing a pod's volume claims. `why` is appended to each entry. */
+/** Returns the changes that the plan shows for removing a pod's volume claims. `why` is appended to each of them. */
 export function removals(view: SetView, pod: string, why: string): Change[] {
   return claimsOf(setFacts(view).claims, pod).map(({ metadata }) => ({
     summary: `remove PersistentVolumeClaim ${metadata.name}, ${why}`,

@@ -38,7 +38,7 @@ export const setMemberJoins = defineStep<{ pod: string }, { pod: string }, SetVi
           added(pod),
         ],
       };
-    // A learner is promoted here, unless it needs other volumes. In that case `setMemberMoves` replaces it.
+    // A learner is promoted here, unless it needs new volumes. In that case `setMemberMoves` replaces it.
     if (member?.isLearner === true && movesBecause(view, pod) === null)
       return { is: 'needed', changes: [{ summary: `give ${pod} its vote` }] };
     return { is: 'satisfied' };

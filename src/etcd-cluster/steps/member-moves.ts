@@ -39,7 +39,7 @@ export const setMemberMoves = defineStep<{ pod: string }, { pod: string }, SetVi
   },
 });
 
-/** Returns what the user must do first if this would be the only member when it moves; null if it can copy the data from other members. */
+/** Returns what the user must do first if the member would have the only copy of the data when it moves to new volumes; otherwise null. */
 function neededBefore(view: SetView, pod: string): string | null {
   if (statefulSetIn(view).live?.spec.replicas === 1)
     return `${pod} has the only copy of the data: first run keelson apply with more replicas and the old storage settings`;

@@ -76,7 +76,7 @@ function outdatedAmong(pods: string, view: SetView): KubeObject[] {
   return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));
 }
 
-/** Whether the member may become ready only when it is replaced, is promoted, gets another URL in etcd, or is restored. */
+/** Whether new settings may not make the member ready, because a later plan must replace it, promote it, change its peer URL or restore it. */
 function needsLaterPlan(view: SetView, pod: string): boolean {
   if (lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || isMissed(view, pod)) return true;
   const { config, standing } = view.desired;
@@ -84,7 +84,7 @@ function needsLaterPlan(view: SetView, pod: string): boolean {
   return withData.length < quorumOf(standing) && isRunning(podIn(view, pod));
 }
 
-/** Refuses changes that are unsafe to apply to stopped members together with the repair. */
+/** Refuses changes that are unsafe while restarting stopped members: moving the write-ahead log, or a minor upgrade when no member is ready. */
 function unfit(view: SetView, stopped: readonly KubeObject[]): Finding | null {
   const takeBack = (field: string, message: string): Finding =>
     finding('set.change', 'error', message, {

@@ -13,7 +13,7 @@ import { formOfPod } from '../render/tls-form.ts';
 import { isReady, podIn, setFacts, statefulSetIn } from '../state/set.ts';
 import { applyObject, removeObject } from './writes.ts';
 
-/** Returns the endpoint of a ready member other than this one, for requests that change the membership. */
+/** Returns the endpoint of a ready member other than `pod`, for requests that change etcd's membership. */
 export function throughOther(view: SetView, pod: string): EtcdEndpoint {
   const other = setFacts(view).pods.find((one) => one.metadata.name !== pod && isReady(one));
   if (other === undefined)

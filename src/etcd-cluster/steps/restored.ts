@@ -26,7 +26,7 @@ import { admit, changeSet, haltMembers, removeClaims } from './membership.ts';
 import { hasEnded, isReceiving, makePod, proveRestore, removePod, untilPod } from './restore-pods.ts';
 import { removeObject } from './writes.ts';
 
-/** The backup, and a token unique to this restore. */
+/** The parameters of the restore step: the backup, and a token unique to this restore. */
 interface Params extends Readonly<Record<string, string>> {
   file: string;
   bytes: string;
@@ -134,7 +134,7 @@ function restoredMembers(view: SetView, { revision, token }: Params): RestoredMe
     peers: live === null ? 'plain' : formOfSet(live).peers,
     hasLogVolume: claimsOf(setFacts(view).claims, pod).some(({ metadata }) => metadata.name.startsWith('etcd-wal-')),
     token,
-    // The revision bump must be the same for all members, so it is computed from the restore's token.
+    // The revision bump must be the same for all members, so it is computed from the restore's start time (`token`), not from the current time.
     bump: bumpOf(Number(revision), new Date(token)),
   }));
 }
@@ -180,7 +180,7 @@ async function untilPlaced(world: World, view: SetView, on: HostId): Promise<voi
     const waiting = restored.filter((pod) => !placed.some(({ metadata }) => metadata.name === pod));
     if (waiting.length === 0) return null;
     for (const pod of placed.filter(({ metadata }) => lost.includes(metadata.name))) {
-      // The controller has created these claims after the view was read.
+      // The controller has created these claims since the facts were read, so their names are derived from the claim templates.
       for (const { metadata } of claimTemplates(view.desired.config)) {
         const claim = {
           name: `${metadata.name}-${pod.metadata.name}`,

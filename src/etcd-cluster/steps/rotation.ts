@@ -10,7 +10,7 @@ import { setFacts } from '../state/set.ts';
 
 type None = Record<string, never>;
 
-/** The effect of a pass on the members. */
+/** What each pass of a CA rotation does to the etcd members, as the plan shows it. */
 const toMembers: Readonly<Record<Word, readonly string[]>> = {
   trust: ['create a CA, its key sealed in the vault', 'members restart one by one to trust it'],
   issue: ['the new CA signs from now on; nothing restarts'],
@@ -19,7 +19,7 @@ const toMembers: Readonly<Record<Word, readonly string[]>> = {
   'drop-back': ['members that know the new CA restart one by one, and then refuse it'],
 };
 
-/** Returns which clients stop working, and when. */
+/** Returns the plan's lines about which etcd clients stop working in this pass of a CA rotation, and when. */
 function toClients(to: Word, secret: string): readonly string[] {
   const lose = (what: string) => `clients now lose access to etcd unless they ${what}`;
   const before = (what: string) => `before the next pass, clients must load ${what} of Secret ${secret} again`;
@@ -33,7 +33,7 @@ function toClients(to: Word, secret: string): readonly string[] {
   }[to];
 }
 
-/** Records in the vault that a rotation pass begins. The step is planned only when the previous pass is verified, or to roll that pass back. */
+/** Records in the vault that a pass of a CA rotation begins. The step is planned only when the previous pass is verified, or to roll that pass back. */
 export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>({
   kind: 'set-rotation-moved',
   risk: 'safe',
@@ -57,7 +57,7 @@ export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>(
   },
 });
 
-/** Waits until new connections to every member confirm that the current rotation pass is in effect. */
+/** Waits until new connections to every member confirm that the CA rotation's current pass is in effect. */
 export const setRotationProved = defineStep<None, Readonly<None>, SetView>({
   kind: 'set-rotation-proved',
   risk: 'safe',

@@ -7,7 +7,7 @@ import { keyOf } from '../state/set.ts';
 
 type Writer = Pick<World, 'kube' | 'signal'>;
 
-/** Creates or updates an object in the cluster. If `whole` is set, fields that only earlier manifests had are removed. */
+/** Creates or updates an object by server-side apply. With `whole`, also removes fields that kubectl or a GitOps tool applied and that `object` lacks. */
 export async function applyObject(
   { kube, signal }: Writer,
   on: HostId,

@@ -3,7 +3,7 @@ import { defineProbe, keyValues, only, UnreadableFact } from '../probe.ts';
 import type { ClockFact } from './types.ts';
 
 /**
- * Compares the machine's clock with the operator's. The machine reads its clock at an unknown moment of the round trip, so a shorter round trip gives a more
+ * Compares the machine's clock with this computer's. The machine reads its clock at an unknown moment of the round trip, so a shorter round trip gives a more
  * precise result. The command therefore runs alone, over an open connection.
  */
 export const clockProbe = defineProbe<ClockFact>({

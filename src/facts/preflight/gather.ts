@@ -65,11 +65,11 @@ async function askHost(
     const isMember = desired.hosts.has(host.id);
     const isNode = desired.nodes.some((node) => node.host === host.id);
     const notAsked = (): typeof NOT_ASKED => NOT_ASKED;
-    // The machines must test each other at about the same time. So only probes that the test's listeners would disturb run before the test.
+    // The machines must test each other's ports at about the same time. So that test is preceded only by probes that its listeners would disturb.
     const read = {
       listeners: rest.add(listenersProbe),
       usersEndpoint: isNode ? rest.add(usersEndpointProbe) : notAsked,
-      // Control planes with a stacked etcd member skip this probe, because `ways` tests their peer port.
+      // Control planes with a stacked etcd member skip this probe, because `waysProbe` tests their peer port.
       peers: isMember && !isNode ? rest.add(peersProbe(view, reached)) : notAsked,
       ways: isNode ? rest.add(waysProbe(view, reached)) : notAsked,
       overlay: isNode ? rest.add(overlayProbe(view, reached)) : notAsked,

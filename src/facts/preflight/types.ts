@@ -30,7 +30,7 @@ export type Reach = { is: 'reached' } | { is: 'failed'; why: string };
 export interface PeersFact {
   /** Whether the machine could connect to its own address, where etcd or the test itself listens. Null when neither of them listens. */
   self: Reach | null;
-  /** The results for the other machines. The key is the machine's address. */
+  /** The results of the test connections to the other machines. The key is the machine's address. */
   others: ReadonlyMap<string, Reach>;
 }
 
@@ -40,7 +40,7 @@ export interface FitnessFact {
   memoryKiB: number;
   /** The programs that kubeadm or a reset needs, but that are missing on the machine. */
   lacks: readonly string[];
-  /** Absent with cgroup v1. */
+  /** The available cgroup v2 controllers. Absent with cgroup v1. */
   cgroupControllers?: readonly string[];
   /** The kernel modules of a node that are not built in, and cannot be loaded. */
   missingModules?: readonly string[];
@@ -70,9 +70,9 @@ export interface FitnessFact {
 }
 
 export interface ClockFact {
-  /** The lower bound of the machine's clock minus the operator's clock, in milliseconds. */
+  /** The lower bound of the machine's clock minus this computer's clock, in milliseconds. */
   earliestMs: number;
-  /** The upper bound of the same difference, in milliseconds. */
+  /** The upper bound of the machine's clock minus this computer's clock, in milliseconds. */
   latestMs: number;
 }
 
@@ -88,7 +88,7 @@ export interface HeardRouter {
 
 /** The result of the test that sends datagrams between new nodes on flannel's port. */
 export interface OverlayFact {
-  /** The number of machines that sent datagrams. */
+  /** The number of other new nodes that sent test datagrams to this machine. */
   asked: number;
   /** The addresses of machines whose datagrams did not arrive. */
   silent: readonly string[];

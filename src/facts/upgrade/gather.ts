@@ -25,7 +25,7 @@ export interface Changed {
   drains: boolean;
   /** Whether the minor version changes, so that deprecated APIs may be removed. */
   apis: boolean;
-  /** The members whose new version of etcd cannot replay v2 requests. */
+  /** The etcd members whose write-ahead log must be checked, because their new version of etcd cannot replay v2 API requests. */
   logs?: readonly HostId[];
 }
 
@@ -46,7 +46,7 @@ export async function gatherUpgrade(
   return { machines, certificates, replaying, workloads: found, deprecated };
 }
 
-/** Returns the members that would replay v2 requests. A log that cannot be read is left out: the run reads it again before the member stops. */
+/** Returns the etcd members whose write-ahead log has v2 API requests to replay. Skips unreadable logs: the run reads each again before it stops the member. */
 async function readLogs(
   view: View,
   hosts: UpgradeSources['hosts'],

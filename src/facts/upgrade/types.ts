@@ -10,7 +10,7 @@ import type { Unread } from './unread.ts';
 export interface UpgradeFacts {
   machines: ReadonlyMap<HostId, Pick<PreflightFacts, 'disks' | 'fitness'>>;
   certificates: ReadonlyMap<HostId, NodeCertificatesFact>;
-  /** The members that would replay v2 requests at their next start. */
+  /** The etcd members that would replay v2 API requests from their write-ahead log at their next start. etcd 3.7 cannot read such requests. */
   replaying: readonly HostId[];
   /** The pods, and the objects that can block their eviction. `not-asked`: no node is drained. */
   workloads: Workloads | Unread | 'not-asked';

@@ -43,7 +43,7 @@ type HooksShape = KubeObject & { webhooks?: readonly Hook[] };
 
 interface Hook {
   name: string;
-  /** The default is `Fail`. */
+  /** The webhook's `failurePolicy`. The default is `Fail`. */
   failurePolicy?: string;
   clientConfig?: { service?: { namespace: string; name: string } };
   rules?: readonly Partial<Record<'apiGroups' | 'resources' | 'operations', readonly string[]>>[];

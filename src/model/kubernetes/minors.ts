@@ -9,7 +9,7 @@ import { record as v138 } from './v1-38.ts';
 
 /** A minor version of Kubernetes: its generated record, and the facts that a maintainer adds by hand. */
 export interface Minor extends MinorRecord {
-  /** The day on which the project ends its support. Source: kubernetes.io/releases. */
+  /** The day on which the Kubernetes project stops supporting this minor version. Source: kubernetes.io/releases. */
   readonly supportedUntil: string;
   /** Flags that an older kubeadm has written for the kubelet. kubeadm removes them only in the upgrade to exactly this version. */
   readonly kubeadmDrops?: readonly string[];
@@ -50,7 +50,7 @@ export const minors: readonly [Minor, ...Minor[]] = [
 export const OLDEST_MINOR = minorOf(minors[0].release);
 export const NEWEST_MINOR = OLDEST_MINOR + minors.length - 1;
 
-/** The version of `init`, the demo and the tests: the newest one that was recorded from a release, not from a candidate. */
+/** The Kubernetes version that `keelson init`, the demo and the tests use: the newest known version that is not a release candidate. */
 export const DEFAULT_VERSION = (minors.findLast(({ release }) => release === withoutCandidate(release)) ?? minors[0])
   .release;
 
@@ -64,12 +64,12 @@ export function nearestMinor(version: string): Minor {
   return minorsUpTo(version).at(-1) ?? minors[0];
 }
 
-/** Whether the version is newer than all that keelson knows. */
+/** Whether this Kubernetes version is newer than all minor versions that keelson knows. */
 export function isUnknown(version: string): boolean {
   return minorOf(version) > NEWEST_MINOR;
 }
 
-/** Selects one list of names from a record. */
+/** Selects one list of names, such as the feature gates, from the record of a Kubernetes minor version. */
 export type List = (record: MinorRecord) => string;
 
 /** Returns the names that an older minor version had and `version` no longer has, each with the minor version that removed it. */
@@ -81,7 +81,7 @@ export function goneFrom(list: List, version: string): ReadonlyMap<string, numbe
   return gone;
 }
 
-/** Returns the first minor version that has the name; undefined when none has it. */
+/** Returns the first Kubernetes minor version whose `list` (of feature gates, for example) contains `name`; undefined if none does. */
 export function firstWith(list: List, name: string): number | undefined {
   const found = minors.find((minor) => namesIn(list(minor)).includes(name));
   return found === undefined ? undefined : minorOf(found.release);

@@ -4,14 +4,14 @@ type Names = string;
 export const recordedPrograms = ['kubelet', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 export type RecordedProgram = (typeof recordedPrograms)[number];
 
-/** A record lists what one minor version of Kubernetes has. `npm run kubernetes` reads it from a release's Go module and programs. */
+/** The feature gates, configuration fields and APIs of a Kubernetes minor version. `npm run kubernetes` reads them from its Go module and binaries. */
 export interface MinorRecord {
-  /** The release that was read: `v1.37.3`, or a release candidate. */
+  /** The Kubernetes release from which this record was generated: `v1.37.3`, or a release candidate. */
   readonly release: string;
   /** The version of etcd that kubeadm installs. */
   readonly etcd: string;
   readonly gates: Names;
-  /** The feature gates that are locked to true, and to false. A program does not start with the other value. */
+  /** The feature gates that are locked to true (`lockedOn`) and to false (`lockedOff`). A component does not start with the other value. */
   readonly lockedOn: Names;
   readonly lockedOff: Names;
   readonly kubeadmGates: Names;

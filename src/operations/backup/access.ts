@@ -57,7 +57,7 @@ export async function giveAccess(
 
 /** Creates a new SSH key for the backup targets. The previous key is kept, because the machines still need it for targets that do not accept the new key yet. */
 async function replaceSshKey(vault: Vault, now: Secret | undefined): Promise<void> {
-  // There is no key to replace yet. The next apply creates the first key.
+  // The vault has no SSH key for backup targets yet, so there is nothing to replace. The next apply creates the first key.
   if (now === undefined) return;
   const { key } = await createIssuer({ clock: systemClock }).createKeyPair('ecdsa-p256');
   await vault.storeBackupAccess(BACKUP_SSH_KEY_BEFORE, now);

@@ -45,7 +45,7 @@ export function savedName(cluster: string, now: Date, isRollback: boolean): stri
   return `${isRollback ? beginning(cluster) : `${cluster}-after-restore-`}${time}.backup`;
 }
 
-/** Returns the newest undo file that restores have left in the working directory. */
+/** Returns the newest backup that was saved before a restore, which `restore --undo` uses. Rejects if `folder` has none. */
 export async function lastSaved(cluster: string, folder = '.'): Promise<string> {
   const found = (await readdir(folder)).filter(
     (name) => name.startsWith(beginning(cluster)) && name.endsWith('.backup'),

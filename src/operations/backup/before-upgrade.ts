@@ -54,7 +54,7 @@ export async function verifiedBackup(backup: Promise<BackupReport>, identityFile
     return report;
   } catch (error) {
     if (!(error instanceof KeelsonError)) throw error;
-    // The usual advice names --out, which apply does not have.
+    // The default advice for `backup.unwritten` mentions `--out`, but `apply` has no such flag.
     const advice =
       error.code === 'backup.unwritten' ? 'Free disk space in that directory, or make it writable.' : error.action;
     const action = `${advice} To upgrade without a backup, give --skip-backup.`;

@@ -34,7 +34,7 @@ export interface Rebirth {
 export function isGone(view: View): boolean {
   return view.desired.members.every(({ host }) => {
     const record = view.facts.hosts.get(host)?.record;
-    // A member that has only lost its record still belongs to the cluster.
+    // An etcd member that still has its data belongs to the cluster, even if its host record is lost.
     if (isKnownMachine(view, host) && holdsData(view, host)) return false;
     return record?.is === 'known' && (record.value.is === 'absent' || wasCleared(view, host));
   });
@@ -77,7 +77,7 @@ export async function planRebirth(
     if (stolen.length > 0) await ports.vault.recordTheft({ at: ports.clock.now().toISOString(), keys: stolen });
     if (off !== null) await ports.vault.storeEncryption(off, new Map());
     await ports.vault.beginAnew(seed, token);
-    // These machines still have files of the cluster. If cluster.yaml loses one before `apply` has recorded it, it must leave like any other.
+    // Records the machines that still have files of the cluster. If one is removed from cluster.yaml before `apply` finishes, it still leaves properly.
     if (staying.length > 0) await ports.vault.saveJoining(staying);
   };
   return { plan, seed, former: hosts, warnings: theftWarnings(view, intent), begin };

@@ -24,7 +24,7 @@ export interface Making {
 }
 
 export type BundleProgress =
-  /** Work on the next bundle starts. Sent only when bundles for a multi-minor upgrade are requested. */
+  /** Reports that work on the next bundle starts. Sent only when bundles for a multi-minor upgrade are requested. */
   | { readonly is: 'bundle'; readonly kubernetesVersion: string }
   | { readonly is: 'begun'; readonly name: string }
   | { readonly is: 'bytes'; readonly bytes: number }

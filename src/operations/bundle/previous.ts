@@ -20,7 +20,7 @@ export async function previousBundle(folder: string, wanted: Wanted): Promise<Bu
       action: 'Choose another directory with --out.',
     });
   });
-  // Ignores the subdirectory with the bundles for intermediate versions, because they are made before the main bundle.
+  // The subdirectory with the bundles for intermediate versions does not count as a foreign file, because they are made before the main bundle.
   const names = all.filter((name) => name !== WAY);
   const file = names.includes(MANIFEST) ? join(folder, MANIFEST) : join(folder, WORK, MANIFEST);
   const found = await readManifest(file);

@@ -60,7 +60,7 @@ export async function makeEtcdClient(
     });
   const { pki, etcd } = config.spec;
   const trusted = await vault.etcdCa();
-  // If the signing CA's key is lost, the new CA issues the certificate. Members accept it after the first pass of the rotation.
+  // If the key of etcd's old CA is lost, the new CA issues the certificate. etcd members accept it after pass 1 of the CA rotation.
   const ca = ((await vault.lentClient())?.signs === true ? await vault.otherEtcdCa() : null) ?? trusted;
   const authority = { name: 'etcd’s CA', certificate: ca.certificate };
   const pair = await issuer.issue(

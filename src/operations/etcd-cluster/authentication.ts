@@ -2,7 +2,7 @@ import { memberEndpoint } from '../../etcd-cluster/facts/members.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { EtcdClusterContext } from './open.ts';
 
-/** The key to read. It need not exist, because only the permission is tested. */
+/** The etcd key that is read to test keelson's access. The key need not exist, because only the permission is tested. */
 const ANY_KEY = 'keelson';
 
 /** Returns a warning if etcd's authentication is enabled and denies keelson access. Without the warning, nobody would notice until a member has to be replaced. */

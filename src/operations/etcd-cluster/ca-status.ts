@@ -8,7 +8,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 
 const DAY_MS = 86_400_000;
-/** A CA with a validity up to this length is assumed to be renewed automatically by cert-manager. */
+/** The longest CA validity for which keelson assumes that cert-manager renews the CA automatically. */
 const RENEWED_BY_ITSELF_MS = 400 * DAY_MS;
 
 /** Returns a finding if members still trust only the CA from before a renewal. Otherwise warns if an upcoming renewal of the CA may break the members' trust. */

@@ -15,7 +15,7 @@ export interface SetMemberReport {
   zone: string | null;
   volumes: readonly SetVolumeReport[];
   ready: boolean;
-  /** Whether the pod has the current settings of the StatefulSet. */
+  /** Whether the member's pod has the current settings of the StatefulSet. */
   current: boolean;
   /** Why the member is not ready, if the reason is known. */
   problem: string | null;
@@ -31,7 +31,7 @@ export interface SetVolumeReport {
   size: string | null;
   /** The size that the volume claim requests. */
   wanted: string | null;
-  /** Whether the volume is still smaller than wanted. */
+  /** Whether the member's volume is still smaller than its claim requests. */
   growing: boolean;
   storageClass: string | null;
 }
@@ -47,7 +47,7 @@ export interface SetMemberStatus {
   errors: readonly string[];
 }
 
-/** The key to read. It need not exist, because only the revision in the answer is used. */
+/** The etcd key that is read to get a member's revision. The key need not exist, because only the revision in the response is used. */
 const ANY_KEY = 'keelson';
 
 /** Reads the state of one member. Parts that the user has no permission to read are null. */

@@ -52,7 +52,7 @@ export interface EtcdClusterContext extends AsyncDisposable {
   folder: string;
   kube: KubeApi;
   etcd: EtcdAdmin;
-  /** Connects to members with a peer certificate instead of a client certificate. */
+  /** An etcd client that authenticates to the members with a peer certificate instead of a client certificate. */
   asPeer: Pick<EtcdAdmin, 'status'>;
   asVault: RotationPorts['asVault'];
   pki: Issuer;
@@ -121,7 +121,7 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
   };
 }
 
-/** Returns the client that tests which CAs members trust. It has its own port forwards, because kubectl may end a forward when a member refuses a certificate. */
+/** Returns an etcd client that tests which CAs the members trust. It has its own port forwards, because kubectl may end one after a refused certificate. */
 function clientOfVault(vault: Vault, proxy: KubectlProxy, namespace: string) {
   async function credentialsOf(ca: CertificatePair) {
     const { certificate, key } = await ephemeralClientCertificate(etcdClient, ca, systemClock);
@@ -159,7 +159,7 @@ async function credentialsIn(config: EtcdClusterConfig, kube: KubeApi, name: str
     throw new KeelsonError('kube.refused', `Secret ${name} cannot be read, but keelson needs it to ask the members`);
   const { data = {} } = got.object as { data?: Readonly<Record<string, string>> };
   const text = (key: string): string => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
-  // While the issuer changes, some members have certificates of the old issuer, and others of the new one.
+  // Also reads the trust bundle, because during a change of the issuer some members have certificates from the old issuer, and others from the new one.
   const bundle = await kube.get(call, { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: namesOf(config).trust });
   const { data: trusted = {} } = (bundle.is === 'ok' ? bundle.object : {}) as {
     data?: Readonly<Record<string, string>>;

@@ -12,7 +12,7 @@ import { checkFolder, write } from '../render/render.ts';
 export interface RenderedObject {
   kind: string;
   name: string;
-  /** The path below the report's directory. */
+  /** The manifest's path, relative to the output directory. */
   file: string;
 }
 

@@ -141,7 +141,7 @@ function certificatesIn(view: SetView): SetCertificateReport[] {
   return [...managed, ...authority, ...own];
 }
 
-/** Returns a finding for members that vote but have no pods. Only an `apply` starts them again. */
+/** Returns a finding if voting etcd members have no pods. Only an `apply` starts them again. */
 function takenAway(view: SetView): Finding[] {
   if (!areTakenAway(view)) return [];
   const why =

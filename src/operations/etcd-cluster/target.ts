@@ -62,7 +62,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
   const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;
   const { result, view } = await planEtcdCluster(context, signal, intent);
-  // Only members that answer count, so the backup never blocks a repair.
+  // To detect an upgrade, only the versions of members that answer are compared, so that the backup before an upgrade never blocks a repair.
   const wantedMinor = minorOf(context.config.spec.version);
   const isUpgrade = intent === 'apply' && setFacts(view).versions.some((version) => minorOf(version) < wantedMinor);
   const saveFirst: Planned['saveFirst'] = async (asked, note) =>

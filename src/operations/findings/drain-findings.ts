@@ -13,7 +13,7 @@ import { movingNode } from '../../steps/reboot/leave-machine.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import type { MadePlan } from '../run/run.ts';
 
-/** Runs the checks for the drains of a reboot, and of nodes that leave. The checks of an upgrade include its own drains. */
+/** Checks whether nodes can be drained before they reboot or leave the cluster. Drains for an upgrade are covered by the upgrade checks instead. */
 export async function findBeforeDrains(
   { result, view }: MadePlan,
   { kube }: Pick<Ports, 'kube'>,

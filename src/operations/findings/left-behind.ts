@@ -78,14 +78,14 @@ function oldClients(names: readonly string[], what: string, action: string): rea
     : [finding('rotate.old-clients', 'warning', `${what}: ${list(names, MOST_NAMED)}`, { action })];
 }
 
-/** Returns the time from which new pods trust both CAs. */
+/** Returns the time in a CA rotation from which newly started pods trust both the old and the new Kubernetes CA. */
 async function publishedAt(kube: KubeApi, call: KubeCall, begunAt: string): Promise<number> {
   const info = await kube.get(call, CLUSTER_INFO);
   const published = (info.is === 'ok' ? info.object.metadata.annotations?.[TRUSTED_SINCE] : undefined) ?? '';
   return Date.parse(published > begunAt ? published : begunAt) - 1000;
 }
 
-/** Returns when the current pass reached the last control plane. */
+/** Returns the time at which the current pass of the key rotation reached the last control plane. */
 function passBeganAt({ desired, facts }: View): number {
   const times = [...desired.controlPlanes.keys()].map((on) => {
     const files = facts.hosts.get(on)?.files;
@@ -95,7 +95,7 @@ function passBeganAt({ desired, facts }: View): number {
   return Math.max(...times);
 }
 
-/** API servers call each extension API server with the current front proxy certificate, and publish the result. */
+/** Lists the extension API servers that fail. API servers call each one with the current front proxy certificate, and publish the result in its APIService. */
 async function failingExtensions(kube: KubeApi, call: KubeCall): Promise<readonly string[]> {
   const listed = await listFacts(
     kube,

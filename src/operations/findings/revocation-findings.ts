@@ -12,7 +12,7 @@ export function rightsKept(grants: readonly Grant[]): Finding {
   return finding('plan.rights-kept', 'warning', message);
 }
 
-/** Lists the other bindings of each subject that loses permissions. Asks the API only if there is such a subject. */
+/** Lists the remaining RBAC bindings of each subject that loses permissions. Queries the API only if there is such a subject. */
 export async function findOtherBindings(view: View, kube: KubeApi, signal: AbortSignal): Promise<readonly Finding[]> {
   const cluster = clusterOf(view);
   const losing = new Set(revokedGrants(view).map(subjectText));

@@ -23,7 +23,7 @@ type Asked = Pick<Ports, 'machines' | 'kube' | 'clock'>;
 
 const OF_DRAINS: ReadonlySet<ErrorCode> = new Set(['drain.alone', 'drain.budget', 'upgrade.webhook']);
 
-/** The plan that `apply` runs, and the findings of the checks before an upgrade. An error refuses the plan. */
+/** The plan that `apply` runs, and the findings of the checks before an upgrade. A finding that is an error makes `apply` refuse the plan. */
 export interface CheckedPlan {
   result: PlanResult;
   found: readonly Finding[];
@@ -66,7 +66,7 @@ export async function findBeforeUpgrade(
 }
 
 /**
- * Queries no machine if the plan upgrades nothing, and no worker that the plan does not upgrade. The checks also run for a
+ * Runs the upgrade checks. Queries no machine if the plan upgrades nothing, and no worker that the plan does not upgrade. The checks also run for a
  * refused plan, unless the new version itself was refused.
  */
 async function runChecks(
@@ -90,7 +90,7 @@ async function runChecks(
   const logs = members.filter((on) => replayObstacle(view, on, configuredEtcd(view)) !== null);
   const changed = { drains, logs, apis: versionChangeOf(view) !== null && !isSameMinor(change.from, change.to) };
   const facts = await gatherUpgrade(view, { hosts, kube: ports.kube, clock: ports.clock }, changed, signal);
-  // A machine that has a refusal is not reported as unhealthy too.
+  // If the plan already has a refusal for a machine, that machine is not also reported as unhealthy.
   const refused = result.ok ? [] : result.refusals.map(({ host }) => host);
   const found = upgradeFindings({ view, change, facts, now: ports.clock.now().getTime() }).filter(({ code, host }) => {
     if (host === undefined) return true;
@@ -99,7 +99,7 @@ async function runChecks(
   return [...(versionChangeOf(all) === null ? lostWhileDrained(all, intent) : []), ...found];
 }
 
-/** Returns the nodes whose upgrade these errors block; null if there is no error, or the errors stop everything. */
+/** Returns the nodes whose upgrade these errors block; null if there is no error, or if the errors block the whole upgrade. */
 function blockedBy(errors: readonly Finding[], view: View): readonly HostId[] | null {
   if (errors.length === 0) return null;
   const change = versionChangeOf(view);

@@ -24,7 +24,7 @@ export interface HostKeyScan {
   knownHostsFile: string;
   /** Jump hosts first, then machines in the configuration's order. */
   scanned: readonly ScannedHost[];
-  /** The errors for addresses at which another machine of the cluster has answered. */
+  /** One error for each address that answered with the host key of another machine of the cluster. */
   swapped?: readonly KeelsonError[];
 }
 
@@ -77,7 +77,7 @@ export function refuseChangedKeys(
   { scanned, knownHostsFile, swapped = [] }: HostKeyScan,
   replaced: readonly string[] = [],
 ): void {
-  // Not even --replace accepts such a key: keelson would then treat a healthy machine as dead.
+  // Not even --replace accepts a host key that belongs to another machine of the cluster: keelson would then treat a healthy machine as dead.
   if (swapped[0] !== undefined) throw swapped[0];
   const wrong = scanned.flatMap(({ host, place, expected, result }) => {
     const changed = result.is === 'seen' && result.recorded === 'changed' && !isReplaced(host, replaced);

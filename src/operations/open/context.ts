@@ -129,7 +129,7 @@ export function hostTargets({ config, folder }: Located, former: readonly Former
   const { hosts, ssh: ofAll } = config.spec;
   return [
     ...hosts.map(({ name, address, ssh }) => targetOf(hostId(name), address, ssh, folder)),
-    // The inventory records only what differs from `spec.ssh`.
+    // For a former machine, the inventory records only the SSH settings that differ from `spec.ssh`, so the others are taken from there.
     ...former.map(({ id, address, ssh }) => targetOf(id, address, completeSsh(ofAll, ssh ?? {}), folder)),
   ];
 }

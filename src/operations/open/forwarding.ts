@@ -11,7 +11,7 @@ export type Dial = (host: HostId, address: string, port: number, signal: AbortSi
 /** How long to wait for an error on a forwarded connection. sshd refuses a forbidden forward at once, so no error within this time means that it is allowed. */
 const SILENCE_MS = 1_000;
 
-/** These codes mean that the machine has tried to connect, so sshd allows the forward. */
+/** Error codes that show that the machine tried to open the forwarded connection, which proves that sshd allows forwarding. */
 const TRIED = new Set(['ECONNREFUSED', 'ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH']);
 
 /**

@@ -135,7 +135,7 @@ async function readAddons(
   const files: Record<string, KubeManifest[]> = {};
   for (const [n, entry] of addons.entries())
     if (!isAddonName(entry)) files[entry] = await readManifestFile(entry, folder, `spec.addons[${n}]`);
-  // Several files may create the same namespace.
+  // Namespaces are left out of the duplicate check, because several files may create the same namespace.
   const own = addons
     .flatMap((entry) => addonManifests(config, entry, files))
     .filter(({ object }) => object.kind !== 'Namespace');

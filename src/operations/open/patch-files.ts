@@ -55,7 +55,7 @@ export async function readPatches(
     const byName = new Map([...(common?.files ?? []), ...(own?.files ?? [])].map((file) => [file.name, file]));
     const files = [...byName.values()].filter((file) => concerns(file, node));
     if (files.length > 0) patches[node.host] = files.sort((a, b) => (a.name < b.name ? -1 : 1));
-    // Machines with the same directory have the same kubelet settings.
+    // The kubelet settings are checked only once for each patch directory, because machines with the same directory have the same settings.
     if (lenient || problems.length > 0 || asked.has(path)) continue;
     asked.add(path);
     for (const { patch, ...problem } of kubeletProblems(config, files)) {
@@ -68,7 +68,7 @@ export async function readPatches(
   throw new KeelsonError('kubeadm.patch', `patches for kubeadm cannot be used:\n${problems.join('\n')}`);
 }
 
-/** The fields of a kubelet patch are checked only if `version` is given. */
+/** Returns the problems of one kubeadm patch file. The fields of a kubelet patch are checked only if `version` is given. */
 function problemsOf(
   where: string,
   file: PatchFile,
@@ -105,7 +105,7 @@ function notOfCluster(file: PatchFile, stacked: boolean): string | null {
   return 'is for an etcd on control planes, and spec.etcd.topology is external';
 }
 
-/** Finds a component that listens beyond loopback. At the next boot a `spec.monitoring` socket would take its port, and the component could not start. */
+/** Finds a patch that binds the scheduler or controller manager beyond loopback. At the next boot, a `spec.monitoring` socket would take its port. */
 function takesMetricsPort(file: PatchFile): string | null {
   if (targetOf(file) !== 'kube-controller-manager' && targetOf(file) !== 'kube-scheduler') return null;
   const flag = /^[^#\n]*(--bind-address=(?!127\.0\.0\.1)[\w.:$()]+)/m.exec(file.content)?.[1];

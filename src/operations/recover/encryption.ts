@@ -10,7 +10,7 @@ import type { EncryptionRecord } from '../../ports/encryption.ts';
 import { encryptionFilesIn } from '../../state/encrypting-servers.ts';
 import { parseEncryptionText } from '../../vault/records.ts';
 
-/** Returns the control planes' files with encryption keys, the latest first. */
+/** Returns the encryption configuration files on the control planes, the newest first. */
 export function encryptionFilesOn({ desired, facts }: View): readonly { on: HostId; path: string }[] {
   const found = [...desired.controlPlanes.keys()].flatMap((on) => {
     const files = facts.hosts.get(on)?.files;
@@ -20,7 +20,7 @@ export function encryptionFilesOn({ desired, facts }: View): readonly { on: Host
 }
 
 /**
- * Reads the encryption keys from the control planes. The latest state is used, because a pass begins only after the previous one. Retired keys come from
+ * Reads the encryption keys from the control planes. The newest configuration wins, because key rotation passes never overlap. Retired keys come from
  * the remains of the old vault. If that is lost, each backup still contains the keys that it needs.
  */
 export async function recoverEncryption(

@@ -14,7 +14,7 @@ export function withHistory(vault: RecoveredVault, view: View, remains: VaultRem
     ...[...vault.clusterKeys].flatMap(([name, pair]) => keyIds(name, pair.public)),
   ];
   const rotations = latest.rotations
-    // The new vault has its own record of a rotation that is still in progress.
+    // A key rotation that is still in progress is left out of the history, because the new vault records it separately.
     .filter(({ begunAt }) => begunAt !== vault.keyRotation?.begunAt)
     // Any other rotation is recorded as ended. The keys that the machines now sign with show whether it was completed or undone.
     .map(({ back, ...rotation }): PastRotation => {

@@ -164,7 +164,7 @@ function etcdOf(view: View, records: ReadonlyMap<HostId, HostRecord>): ClusterId
     [...records].flatMap(([host, { etcdClusterId: id }]) => (id === undefined || ended.has(id) ? [] : [[host, id]])),
   );
   const [first, other] = new Set(ids.values());
-  // Control planes with API servers prove that their external etcd once ran. A restore recreates that etcd with a new id.
+  // The external etcd has lost all data, but the API servers prove that it once ran. The ID 0 is a placeholder: a restore recreates etcd with a new ID.
   if (first === undefined && hasLostEtcd(view)) return { phase: 'handed-over', clusterId: '0' };
   if (first === undefined) return refusal('recover.not-founded', 'no machine has the ID of a running etcd cluster');
   if (other !== undefined) {

@@ -60,7 +60,7 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
     });
     if (first === undefined || second === undefined) return [];
     if (first.on !== null) return [[name, { signs: first, other: second }] as const];
-    // A new key that has reached no control plane has signed nothing. In a rollback both keys have signed.
+    // No control plane has the new private key, so it has signed nothing, and the pair is skipped. In a rollback both keys have signed, so both are kept.
     return mark.back === true ? [[name, { signs: second, other: first }] as const] : [];
   });
   if (keys.length === 0) return null;
@@ -72,7 +72,7 @@ export function rotationOf(view: View, among: readonly HostId[]): FoundRotation 
   return { begunAt: mark.begunAt, ...back, ...stolen, keys: new Map(keys), cross };
 }
 
-/** Reads the cross-signed certificate from an API server whose certificate the new CA has issued. */
+/** Reads the new Kubernetes CA's cross-signed certificate from the chain of an API server whose certificate the new CA has issued. */
 function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly string[]): FoundRotation['cross'] {
   const next = isBack ? other : signs;
   const issued = served.find((text) => chainsTo(text, next.public));
@@ -81,7 +81,7 @@ function crossOf({ signs, other }: BothKeys, isBack: boolean, served: readonly s
   return certificatesIn(issued).find(isCross) ?? null;
 }
 
-/** Returns the command that finishes the rotation. */
+/** Returns the `keelson rotate` command that finishes the key rotation that was found on the control planes. */
 export function commandFor({ keys, cross: _cross, ...state }: FoundRotation): string {
   const others = new Map([...keys].map(([name, { other }]) => [name, other.public]));
   return commandOf({ ...state, pass: 'issue', others });
@@ -97,7 +97,7 @@ export function rotationFinding(found: FoundRotation): Finding {
   return finding('recover.rotation', 'warning', message, { action });
 }
 
-/** Returns the vault's record of the rotation. `signers` has the pairs that were read from the control planes. */
+/** Returns the new vault's record of an unfinished key rotation. `signers` has the key pairs that were read from the control planes. */
 export async function rotationRecord(
   ports: Ports,
   found: FoundRotation,

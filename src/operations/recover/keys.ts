@@ -18,7 +18,7 @@ export interface FoundKey {
   path: string;
   /** The machine from which the private key can be taken; null when no machine has it. */
   on: HostId | null;
-  /** Set when a rotation has left certificates of several CAs, and no machine has a key. */
+  /** Set if an unfinished CA rotation has left certificates from several CAs, and no machine has a CA's private key. */
   isSplit?: true;
 }
 
@@ -96,7 +96,7 @@ function copiesOf(view: View, { public: path, key, on }: Place): { halves: reado
   return { halves, keys };
 }
 
-/** During a rotation each control plane may have either key, but no third one. */
+/** Finds a key pair that is being rotated. Each control plane may have the old or the new key; any other key causes a refusal. */
 function keyInRotation(view: View, place: Place, { signs, other }: BothKeys): Found {
   const { halves, keys } = copiesOf(view, place);
   const known = [signs, other].map((held) => publicKeySha256(held.public));
@@ -137,7 +137,7 @@ function keyAt(view: View, place: Place): Found {
   return isSplit ? { key: { ...found, isSplit }, problems: [] } : { key: found, problems: wrong };
 }
 
-/** Whether a rotation can explain that the machines differ: they trust several CAs, and a rotation has made one of them. */
+/** Whether a CA rotation explains why the machines' CA files differ: together they contain several CAs, and a rotation has created one of them. */
 function hasRotatedCa(view: View, { public: path, on }: Place): boolean {
   const trusted = new Set(on.flatMap((host) => publicHalvesIn(filesOn(view, host)?.text.get(path) ?? '')));
   return trusted.size > 1 && [...trusted].some((ca) => madeAt(ca) !== '');
@@ -165,7 +165,7 @@ function otherIssuer(
   return [refusal('recover.keys-differ', message, first.machine)];
 }
 
-/** Returns the first copy with the digest that most copies have. */
+/** Returns the most common of the machines' copies of a key, compared by digest. */
 function mostFrequent(copies: readonly Copy[]): Copy | undefined {
   const count = ({ digest }: Copy): number => copies.filter((copy) => copy.digest === digest).length;
   return copies.toSorted((a, b) => count(b) - count(a))[0];

@@ -24,7 +24,7 @@ export interface LentClient {
   notAfter: string;
 }
 
-/** How long the CA's certificates must still be valid. The rotation needs some minutes until it can issue new ones. */
+/** The validity that the lost etcd CA's certificates must have left, because the CA rotation needs some minutes until it can issue new ones. */
 const LEAST_MS = 3_600_000;
 
 /**
@@ -48,14 +48,14 @@ export function lentClient(view: View, now: Date): LentClient | null {
   return null;
 }
 
-/** Whether a rotation has given the member a single new CA, and its restart is unfinished. The running member may refuse the certificates on its own disk. */
+/** Whether a CA rotation has given the member only the new CA, but its restart is unfinished. The running etcd may then refuse the certificates on its disk. */
 function awaitsRestart({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   if (files?.is !== 'known' || !isThere(files.value, paths.preparedManifest)) return false;
   return certificatesIn(files.value.text.get(etcdCa.certPath) ?? '').every((ca) => madeAt(ca) !== '');
 }
 
-/** Whether a member needs certificates, which the lost CA cannot issue. A member that is only down needs none. */
+/** Whether an etcd member needs new certificates, which the CA cannot issue because its key is lost. A member that is only down needs none. */
 export function needsNewCa(view: View): boolean {
   return needsLostKey(view) || view.desired.members.some(({ host }) => !isSilent(view, host) && !holdsData(view, host));
 }

@@ -115,7 +115,7 @@ function isSplit({ keys }: Recovery): boolean {
   return keys.some((key) => key.isSplit === true);
 }
 
-/** Describes a rotation that an earlier recovery has begun, and that cannot go on because the lost CA would have to issue certificates. */
+/** Returns why an etcd CA rotation that an earlier recovery began is stuck: the CA whose key is lost would have to issue certificates. Otherwise undefined. */
 function stranded(view: View, now: Date): string | undefined {
   const { rotation } = view.desired;
   if (rotation?.keyLost !== true || rotation.pass !== 'trust') return undefined;
@@ -125,10 +125,10 @@ function stranded(view: View, now: Date): string | undefined {
     : undefined;
 }
 
-/** Adds the CA that cluster.yaml names, if its key is still there. */
+/** Adds the user's own CA (`spec.pki.ca`) to the remains of the old vault, if the CA's key file is still readable. */
 async function withOwnCa(remains: VaultRemains, { desired }: View, { pki }: Ports): Promise<VaultRemains> {
   const { ca } = desired.config.spec.pki;
-  // Most people remove the key after the first apply. `ownCaLost` then says what to do.
+  // A missing key file is tolerated, because most users delete it after the first apply. The finding from `ownCaLost` then says what to do.
   const own = ca === undefined ? null : await pki.loadCa(ca, []).catch(() => null);
   return own === null ? remains : { ...remains, own };
 }
@@ -205,7 +205,7 @@ function hasClusterKeys({ config }: Subject, { clusterKeys }: Extract<VaultState
   return !hasNodes || clusterKeyNames.every((name) => clusterKeys.has(name));
 }
 
-/** Whether the current vault has all keys except that of etcd's CA. If that key is lost, a recovery then has no other key to add. */
+/** Whether the current vault has all keys except that of etcd's CA. If that key is lost on the machines too, a recovery has nothing to add. */
 function lacksOnlyCa(subject: Subject, { desired, facts: { vault } }: View): boolean {
   if (desired.controlPlanes.size === 0) return true;
   return vault.is === 'known' && vault.value.is === 'open' && hasClusterKeys(subject, vault.value);

@@ -44,7 +44,7 @@ export function runningSettings(view: View, among: readonly HostId[]): Running {
     token: flags.get('initial-cluster-token') ?? null,
     algorithm: algorithmOf(textsAt(ETCD_SERVER)) ?? spec.pki.algorithm,
     kubernetesVersion: oldest === undefined ? spec.kubernetesVersion : `v${oldest}`,
-    // In a cluster that an older version of keelson has created, the API servers lack this flag until the next upgrade.
+    // In a cluster that an older version of keelson has created, the API servers lack `--shutdown-delay-duration` until the next upgrade.
     drains: servers.every((text) => flagsIn(text).has('shutdown-delay-duration')),
   };
 }

@@ -23,7 +23,7 @@ export interface RenderMonitoringOptions {
 
 export interface MonitoringReport {
   directory: string;
-  /** The paths below the directory. */
+  /** The paths of the written files, relative to the output directory. */
   files: readonly string[];
 }
 
@@ -78,7 +78,7 @@ function jobsOf(config: ClusterConfig): readonly ScrapeJob[] {
     { name: 'kubelet', targets: kubelets, access: isSigned ? 'verified' : 'unverified' },
     { name: 'kube-proxy', targets: of('kube-proxy'), access: 'open' },
     { name: 'haproxy', targets: of('haproxy'), access: 'open' },
-    // Each request starts a script on the machine, and its figures change slowly.
+    // This job is scraped less often, because each scrape starts a script on the machine, and its metrics change slowly.
     { name: 'keelson', targets: of('keelson'), access: 'open', interval: '2m' },
   ];
   return jobs.filter(({ targets }) => targets.length > 0);
@@ -88,7 +88,7 @@ function jobsOf(config: ClusterConfig): readonly ScrapeJob[] {
 function lateAfter({ spec }: ClusterConfig): number | null {
   const schedule = parseSchedule(spec.backup?.schedule ?? '');
   if (schedule === null) return null;
-  // The search starts from a fixed date, so that the file is the same whenever it is written.
+  // The search for the schedule's longest interval starts from a fixed date, so that the rendered alert rules do not depend on the current date.
   let [at, longest] = [lastDue(schedule, new Date('2030-01-01')).getTime(), 0];
   for (const end = at - 400 * 86_400_000; at > end; ) {
     const before = lastDue(schedule, new Date(at - 1)).getTime();

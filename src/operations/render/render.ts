@@ -37,7 +37,7 @@ export interface RenderedFile {
   /** The file's path on that machine. The files of `the operator` (this computer) are in the vault's directory. */
   path: string;
   mode: string;
-  /** The path below the report's directory; null for a file that cannot be created here. */
+  /** The rendered file's path, relative to the output directory; null for a file that cannot be created here. */
   file: string | null;
   /** Why the file cannot be created here, or which part of it is not final. */
   note?: string;
@@ -164,7 +164,7 @@ async function filesOf(
   ];
 }
 
-/** The signing key is empty if it was not fetched. */
+/** Renders a machine's files for the package repository. If the signing key was not fetched, its file gets a note instead of content. */
 function repositoryFiles(view: View, on: HostId, url: string): (Rendered | FileSpec)[] {
   const { origin, pathname } = keyUrlOf(url);
   const note = `fetched by apply from ${origin}${pathname}`;

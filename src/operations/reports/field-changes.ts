@@ -23,7 +23,7 @@ export async function changesSinceApply(view: View, vault: Vault): Promise<reado
   if (digest === undefined) return undefined;
   if (digest === configDigest(view.desired.config)) return [];
   const applied = await vault.appliedConfig();
-  // An earlier version of keelson writes the inventory, but not the configuration.
+  // The stored configuration may be missing or outdated, because earlier versions of keelson write only the inventory to the vault.
   if (applied === null || digestOf(applied) !== digest) return undefined;
   return fieldChanges(applied, JSON.parse(JSON.stringify(view.desired.config)) as ClusterConfig);
 }
@@ -36,7 +36,7 @@ export function fieldChanges(before: unknown, after: unknown, path: readonly str
     return [{ path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) }];
   const names = new Set([...now.keys(), ...old.keys()]);
   const changes = [...names].flatMap((name) => fieldChanges(old.get(name), now.get(name), [...path, name]));
-  // In a new section, empty values are only defaults. Elsewhere an empty list has a meaning, as in `taints: []`.
+  // If a whole section was added or removed, its empty values are only defaults, and are hidden. Elsewhere an empty list has a meaning, as in `taints: []`.
   const filled = changes.filter((one) => one.path.at(-1)?.startsWith('[') || !isEmpty(one.before ?? one.after));
   return (before === undefined || after === undefined) && filled.length > 0 ? filled : changes;
 }

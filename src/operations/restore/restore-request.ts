@@ -30,7 +30,7 @@ export interface RestoreTargetRequest
   confirm: (plan: Plan, consequence: string) => Promise<boolean>;
   /** Whether to leave out the backup of the data that the restore replaces. */
   skipBackup?: boolean;
-  /** Returns the command line that an error suggests for a command such as `restore --undo`. */
+  /** Builds the full command line for a command such as `restore --undo`, so that error messages can suggest it. */
   commandLine?: (command: string) => string;
   signals?: RunSignals;
 }

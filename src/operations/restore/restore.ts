@@ -13,7 +13,7 @@ import type { Target } from '../target.ts';
 import { checkRestore, type RestoreTargetRequest } from './restore-request.ts';
 import type { MachinesRestorer, PlannedBackup, PlannedRebuild, PlannedRun, Restorer } from './restorer.ts';
 
-/** A request with its defaults, and the target that it concerns. */
+/** A restore request with its defaults filled in, and the cluster or etcd to restore. */
 type Job = RestoreTargetRequest &
   Required<Pick<RestoreTargetRequest, 'note' | 'reading' | 'signals' | 'commandLine' | 'destroyed'>> & {
     target: Target;

@@ -12,7 +12,7 @@ import { notAtWork } from '../../state/components-at-work.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { isInReboot } from '../../state/reboot.ts';
 
-/** Refusals that disappear by themselves when a restarting member works again. */
+/** The codes of plan refusals that disappear by themselves once a restarting etcd member works again. */
 const PASSING: ReadonlySet<ErrorCode> = new Set([
   'safety.quorum',
   'safety.others-unhealthy',

@@ -5,7 +5,7 @@ import type { Plan } from '../../plan/types.ts';
 import type { LastControlPlane } from '../target.ts';
 import type { Ran, RunRequest } from './run.ts';
 
-/** Runs a plan, and asks for confirmation before the step after which no rollback is possible. */
+/** Runs a plan, and asks for confirmation before the last control plane gets a newer minor version, because no rollback is possible after that. */
 export async function askingBeforeLast(
   { plan, view }: { plan: Plan; view: View },
   ask: LastControlPlane | undefined,

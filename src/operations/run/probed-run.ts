@@ -29,7 +29,7 @@ export async function probedRun(
     ended = endOf(await run({ ...signals, cancel: AbortSignal.any([signals.cancel, probe.exceeded]) }));
   } catch (error) {
     await probe.end();
-    // The run has thrown before its first step. If the probe has cancelled it, the slow write is reported as the cause.
+    // The run has thrown before its first step. If it was cancelled because a test write took too long, that slow write is reported as the cause.
     throw isOurs() ? tooLong() : error;
   }
   const writes = await probe.end();

@@ -2,7 +2,7 @@ import type { HostId } from '../../model/ids.ts';
 import { workerUpgraded } from '../../steps/upgrade/worker-upgraded.ts';
 import type { Target } from '../target.ts';
 
-/** Returns the target for an `apply` that nobody confirms. Its plans skip the upgrades of workers. */
+/** Wraps a target so that its plans skip the upgrades of workers. Used for the `apply` after a restore, which the user does not confirm. */
 export function sparingWorkers(target: Target): Target {
   const held: HostId[] = [];
   const plan: Target['plan'] = async (wanted, request) => {

@@ -19,11 +19,11 @@ export interface RotationReport {
   cluster: string;
   /** The etcd CA that currently signs certificates. */
   etcdCa: { subject: string; notAfter: string };
-  /** The keys of Kubernetes that currently sign. Absent for an etcd without control planes. */
+  /** The Kubernetes CAs and the service account key that currently sign. Absent for an etcd without control planes. */
   kubernetes?: {
     ca: { subject: string; notAfter: string };
     frontProxyCa: { subject: string; notAfter: string };
-    /** The id by which tokens name their key. */
+    /** The key that signs service account tokens. `id` is the key ID (`kid`) in these tokens. */
     serviceAccountKey: { id: string };
   };
   /** Absent when no rotation of Kubernetes' keys is in progress. */

@@ -46,7 +46,7 @@ export async function readStatus(
   signal: AbortSignal,
 ): Promise<StatusReport> {
   let made = await makePlan(subject, ports, { kind: 'apply' }, signal);
-  // An overloaded machine usually answers normally some seconds later.
+  // Reads the facts again if a machine seems too overloaded to answer, because it usually answers normally some seconds later.
   for (let n = 0; n < ASK_AGAIN && isSilentForLoad(made.view); n++) {
     await ports.clock.sleep(PAUSE_MS, signal);
     made = await makePlan(subject, ports, { kind: 'apply' }, signal);

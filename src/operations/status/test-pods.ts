@@ -14,7 +14,7 @@ import { waitFor } from '../../ports/wait.ts';
 import { TEST_LABEL, TEST_NAMESPACE, testPod } from '../../render/test-pod.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
 
-/** `untested` means that the pod says nothing about the node: admission has refused it, or the node is full. */
+/** The result of a node's test pod. `untested` means that the result says nothing about the node: admission has refused the pod, or the node is full. */
 export type TestPod = { is: 'started'; uid: string } | { is: 'failed' | 'untested'; why: string };
 
 type Means = Pick<Ports, 'kube' | 'clock' | 'random'>;
@@ -30,7 +30,7 @@ export async function withTestPods<T>(
 ): Promise<T> {
   const test = ports.random.hex(4);
   try {
-    // After an error no further creation begins, and those under way must end before the pods are deleted.
+    // Errors are collected instead of thrown, because all pending pod creations must end before the pods are deleted. After an error no further pod is created.
     const errors: unknown[] = [];
     const refusals = await pLimit(AT_A_TIME).map(nodes, async (node) => {
       try {
@@ -50,7 +50,7 @@ export async function withTestPods<T>(
   }
 }
 
-/** Returns nothing if the pod was created. */
+/** Creates the test pod for one node. Returns an empty list if the pod was created, and otherwise the node's test result. */
 async function create(
   view: View,
   { host, name }: Node,
@@ -102,11 +102,11 @@ async function awaitPods(
   });
 }
 
-/** Returns null while the pod may still start. */
+/** Returns a test pod's result: started, or rejected by the kubelet. Returns null while the pod may still start. */
 function resultOf(pod: KubeObject): TestPod | null {
   const { phase, podIP, message = '', containerStatuses = [] } = (pod as PodShape).status ?? {};
   if (phase === 'Failed') return { is: 'untested', why: `the kubelet has rejected the test pod: ${said(message)}` };
-  // The sandbox is enough for the test if a policy adds an init container, or asks for a registry that the node cannot reach.
+  // A pod with a sandbox counts as started even if its container still waits, because a policy may add an init container or require an unreachable registry.
   const isUp = ({ state }: ContainerShape): boolean =>
     state?.running !== undefined || /Image|PodInitializing/.test(state?.waiting?.reason ?? '');
   return podIP !== undefined && containerStatuses.some(isUp) ? { is: 'started', uid: pod.metadata.uid ?? '' } : null;

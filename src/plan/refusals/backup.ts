@@ -21,7 +21,7 @@ import type { PlanRefusal } from './types.ts';
 
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
-/** Refuses a vault that is older than a key rotation recorded in the backup. The cluster would run with the replaced keys again. */
+/** Refuses a restore if this copy of the vault predates a key rotation that the backup records. The cluster would run with the replaced keys again. */
 const laterKeys: RestoreRefusal = (view, { backup }) => {
   if (!isAheadOfVault(view, backup)) return [];
   const message = `${backup.file} has keys that this copy of the vault does not know: they were rotated after the copy was made`;
@@ -60,7 +60,7 @@ const movedOn: RestoreRefusal = ({ facts }, { backup }) => {
   ];
 };
 
-/** Refuses while an API server uses a member of etcd that the vault does not know. The restore would not stop it, and two clusters would take writes. */
+/** Refuses a restore while an API server uses an etcd member that the vault does not know. It would keep running, so two clusters would take writes. */
 const unknownServers: RestoreRefusal = (view, { destroyed }) => {
   const { desired, facts } = view;
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
@@ -83,7 +83,7 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
 };
 
 /**
- * Refuses while the endpoint leads to a ready API server, although no known control plane works. A stacked cluster has
+ * Refuses a restore while the control plane endpoint leads to a ready API server, although no known control plane works. A stacked cluster has
  * then gained control planes that are neither in this copy of the vault nor in any file on the older control planes.
  */
 const unknownControlPlanes: RestoreRefusal = (view) => {
@@ -103,7 +103,7 @@ const unknownControlPlanes: RestoreRefusal = (view) => {
   return [{ ...refusal('safety.vault-old', message, on), action }];
 };
 
-/** Refuses a backup with retired encryption keys while a machine is down. Only `apply` gives API servers these keys, and it waits for that machine. */
+/** Refuses to restore a backup with retired encryption keys while a machine is down. Only `apply` gives API servers these keys, and it needs that machine. */
 export const retiredKeys: RestoreRefusal = (view, { backup }) => {
   const present = keysInUse(view.desired);
   if (!backup.keys?.inUse.some((id) => nameOfKey(id) === 'encryption-key' && !present.includes(id))) return [];

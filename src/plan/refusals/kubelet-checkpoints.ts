@@ -26,9 +26,9 @@ const managers: readonly Manager[] = [
       if (isStrict(present) !== isStrict(wanted)) return true;
       const [before, next] = [reservedCpus(present), reservedCpus(wanted)];
       if (before === next) return false;
-      // A strict reservation is itself part of the checkpoint.
+      // With `strict-cpu-reservation`, the reserved CPUs are part of the checkpoint, so any change to them contradicts it.
       if (isStrict(wanted)) return true;
-      // Reserved CPUs must be in the shared pool, which lacks only the exclusive CPUs of pods.
+      // Reserved CPUs must be in the shared CPU pool. If no pod has exclusive CPUs, that pool contains all CPUs, so there is no conflict.
       if (entries === undefined) return false;
       if (typeof next === 'string') return !isWithin(next, textOf(defaultCpuSet));
       return typeof before === 'string' || next > before;
@@ -93,7 +93,7 @@ const TOGETHER = [
 function conflicts({ policy, none, contradicts }: Manager, present: Fields, wanted: Fields, state: Fields | null) {
   if (state === null) return false;
   const next = wanted[policy] ?? none;
-  // A policy that stays the same in the file is no conflict: a flag of the kubelet may override it.
+  // If the kubelet's configuration keeps its policy, a different policy in the checkpoint is no conflict: a kubelet flag may override the configuration.
   if (state.policyName !== next) return next !== (present[policy] ?? none);
   return next !== none && contradicts(present, wanted, state);
 }

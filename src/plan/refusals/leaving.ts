@@ -48,7 +48,7 @@ function lastControlPlane({ host }: Leaving): Finding {
   return refusal('leave.last-control-plane', message, host);
 }
 
-/** Refuses to remove the machine whose own address is the endpoint. If that machine is dead, the endpoint is already lost. */
+/** Refuses to remove the machine whose own address is the control plane endpoint. A dead machine may be removed, because the endpoint is already lost. */
 function ownsEndpoint(view: View, { host, address, replaced }: Leaving): Finding[] {
   const endpoint = controlPlaneEndpoint(view.desired.config);
   if (replaced || isSilent(view, host) || parseEndpoint(endpoint)?.host !== address) return [];

@@ -13,7 +13,7 @@ export const reset: PlanRefusal<IntentOf<'reset'>> = (view, intent) => {
   return intent.hosts.flatMap((on): Finding[] => {
     const unknown = unknownFact(view, on, intent.scope);
     if (unknown !== null) return [unknown];
-    // A current member is refused even without a record.
+    // A machine that is still an etcd member is refused even if it has no host record.
     const problem = resetProblem(view, on, scope);
     return problem === null ? [] : [problem];
   });

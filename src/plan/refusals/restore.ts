@@ -29,7 +29,7 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
   return [...moved, ...noFormerMember(view)];
 };
 
-/** Refuses while only new or cleared machines answer. They cannot run a member yet, and keelson rebuilds a cluster only if it finds all machines empty. */
+/** Refuses a restore while only new or cleared machines answer. They cannot run etcd yet, and a rebuild requires that keelson finds all machines empty. */
 function noFormerMember(view: View): Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
   // A replaced machine counts as unreachable, although its replacement answers.

@@ -10,7 +10,7 @@ import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { hasMoved } from '../../state/kubelet-flags.ts';
 import type { PlanRefusal } from './types.ts';
 
-/** Refuses to switch on the verification of kubelets while a node serves a certificate that keelson cannot sign. */
+/** Refuses to make API servers verify the kubelets' serving certificates while a node serves a certificate that keelson cannot sign. */
 export const unverifiedKubelets: PlanRefusal = (view) => {
   const { config, controlPlanes, nodes } = view.desired;
   if (!hardeningArguments(config, 'apiServer').some(({ name }) => name === KUBELET_CA_FLAG)) return [];

@@ -8,7 +8,7 @@ import { endsMember } from './ends-member.ts';
 /** Refuses to start or restart anything on an etcd machine whose data directory is missing or unknown. The rule applies only after the bootstrap. */
 export const dataGone: SafetyRule = (step, view) => {
   if (!isBootstrapped(view.desired.cluster.phase) || !view.desired.hosts.has(step.on) || endsMember(step)) return [];
-  // A member that has yet to join, or to move its data directory, has no data there yet. The rule is checked again after the join.
+  // An etcd member that has yet to join, or to move its data directory, has no data in the configured directory yet. The rule is checked again after the join.
   if (isToJoin(view, step.on) || formerDataDir(view, step.on) !== null) return [];
   const data = view.facts.hosts.get(step.on)?.etcdData;
   if (data?.is !== 'known')

@@ -51,7 +51,7 @@ function paramOf({ params }: PlannedStep, name: string): unknown {
 export function removalProblems(view: View, host: HostId): readonly Finding[] {
   const voters = votersOf(view);
   const rest = voters.filter((member) => member.host !== host);
-  // Removing a member without a vote does not change the quorum.
+  // Removing an etcd member that is not a voter does not change the quorum.
   if (rest.length === voters.length) return [];
   const need = quorumOf(rest.length);
   const healthy = rest.filter((member) => memberHealth(view, member.host) === null).length;

@@ -6,7 +6,7 @@ import { voters } from '../../state/new-member.ts';
 import type { SafetyRule } from '../types.ts';
 import { endsMember } from './ends-member.ts';
 
-/** A healthy member may be disturbed only while all other members are healthy. An unhealthy member may be repaired while another one is unhealthy. */
+/** A step may disrupt a healthy etcd member only while all other members are healthy. An unhealthy member may be repaired while another one is unhealthy. */
 export const othersHealthy: SafetyRule = (step, view) => {
   if (endsMember(step) || !isBootstrapped(view.desired.cluster.phase) || memberHealth(view, step.on) !== null)
     return [];

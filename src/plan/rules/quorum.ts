@@ -24,7 +24,7 @@ function etcdGoesOn(step: PlannedStep, view: View): boolean {
 export const quorum: SafetyRule = (step, view) => {
   if (endsMember(step) || !isBootstrapped(view.desired.cluster.phase)) return [];
   if (traitsOf(step).besideEtcd === true) return [];
-  // A single member has no quorum to keep. The person who approves the plan accepts that etcd is unavailable for a moment.
+  // A single-member etcd has no quorum to keep. The person who approves the plan accepts that etcd is unavailable for a moment.
   if (voters(view).length === 1) return [];
   const { stay, need, healthy } = quorumMargin(view, step.on);
   if (stay >= need) return [];

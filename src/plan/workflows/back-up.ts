@@ -5,7 +5,7 @@ import { leaderOf } from '../../state/quorum.ts';
 import { backupMade, endOf } from '../../steps/backup/backup-made.ts';
 import { type Candidate, candidateList } from '../candidate.ts';
 
-/** Lists the step that makes a backup now. Only one machine makes the backup, preferably one whose member is not the leader. */
+/** Lists the step that makes a backup now. Only one machine makes the backup, preferably one whose etcd member is not the leader. */
 export function backUpCandidates(view: View): readonly Candidate[] {
   const { found, add } = candidateList();
   const leader = leaderOf(view);

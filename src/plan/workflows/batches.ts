@@ -5,7 +5,7 @@ import { batchBegins } from '../../steps/drain/batch-begins.ts';
 import type { Add } from '../candidate.ts';
 
 export interface WorkerSteps {
-  /** The workers in their order. The zone of the first one is finished first. */
+  /** The workers, in the order of their upgrade or reboot. All workers in the first worker's zone are handled before any other zone. */
   hosts: readonly HostId[];
   /** Whether the worker's disruptive step is still to come. If not, the worker is done, or only waits for its pods. */
   isDue: (on: HostId) => boolean;
@@ -27,7 +27,7 @@ export function inBatches(
   const keys = new Map(hosts.filter((on) => !isDue(on)).map((on) => [on, addWorker(on, after)]));
   const zones = [...Map.groupBy(hosts.filter(isDue), (on) => zoneOf(view, on)).values()];
   const { pause, beforeBatch } = view.desired.config.spec.upgrade ?? {};
-  // No worker begins until the workers that an earlier run has disrupted work again.
+  // No further worker is upgraded or rebooted until the workers that an earlier run has disrupted work again.
   let last = [...after, ...keys.values()];
   if (pause === undefined && beforeBatch === undefined) {
     for (const on of zones.flat()) keys.set(on, addWorker(on, last));

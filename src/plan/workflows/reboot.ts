@@ -67,7 +67,7 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
     if (machine !== null && (boots[host] === undefined || machine.rebootFor !== undefined))
       boots[host] = machine.bootId;
   }
-  // A new request also waits for a machine that has already rebooted, and whose pods are not ready yet.
+  // A new reboot request also waits for a machine that has already rebooted, and whose pods are not ready yet.
   for (const { id } of view.desired.machines)
     if (
       awaitsPods(view, id) &&
@@ -75,7 +75,7 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
       (boots[id] === undefined || intent.which === 'all')
     )
       boots[id] = before?.boots[id] ?? '';
-  // A held machine keeps its entry only if it has rebooted, so that a later command does not reboot it twice.
+  // A machine in `held` (excluded from this run) stays in the request only if it has already rebooted, so that a later command does not reboot it twice.
   for (const host of intent.held ?? [])
     if ((machineFacts(view, host)?.bootId ?? boots[host]) === boots[host]) delete boots[host];
   return { of, boots };

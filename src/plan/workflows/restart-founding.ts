@@ -35,7 +35,7 @@ export function restartStages(view: View, desire: Policy['desire']): readonly St
   ];
 }
 
-/** Returns the view as it will be after the machines were cleared: no etcd runs, and there is no etcd data. */
+/** Returns the view as it will be after the machines were cleared for a new bootstrap: no etcd runs, and there is no etcd data. */
 function clearedView({ desired, facts }: View): View {
   const hosts = new Map([...facts.hosts].map(([on, host]): [HostId, HostFacts] => [on, clearedHost(host)]));
   const etcd = mapFact(facts.etcd, () => ({ endpoints: new Map() }));

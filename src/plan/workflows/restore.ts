@@ -41,7 +41,7 @@ export function restoreCandidates(
   const there = view.desired.members.filter(({ host }) => !isSilent(view, host));
   // Prefers a machine that has already joined: a machine that is new in cluster.yaml, or was cleared by hand, lacks the software or files that etcd needs.
   const able = there.filter(({ host }) => !isToJoin(view, host) && !wasCleared(view, host));
-  // In the middle of an upgrade, only some machines still have the backup's minor version of etcd.
+  // Prefers a machine with the backup's minor version of etcd. In the middle of an upgrade, only some machines still have that version.
   const first =
     able.find(({ host }) => isSameMinor(wantedEtcd(view, host) ?? '', backup.etcdVersion)) ?? able[0] ?? there[0];
   if (first === undefined) return found;
@@ -84,7 +84,7 @@ function serversToResume(view: View, first: HostId): readonly HostId[] {
   const hosts = standingControlPlanes(view)
     .map(({ host }) => host)
     .filter((on) => !isSilent(view, on) && isKnownMachine(view, on));
-  // A stacked API server needs the member on its machine.
+  // With stacked etcd, an API server needs the etcd member on its own machine, and only the machine `first` has a restored member.
   return config.spec.etcd.topology === 'stacked' ? hosts.filter((on) => on === first) : hosts;
 }
 
@@ -93,7 +93,7 @@ function startKubelet(view: View, on: HostId, add: Add): readonly string[] {
   const why = 'it has to run the restored member';
   if (isHalfAdded(view, on)) return [add(kubeletService, on, [], why)];
   const units = view.facts.hosts.get(on)?.units;
-  // If the units are unknown, the step is listed, and the planner reports why it cannot judge the step.
+  // If the state of the systemd units is unknown, the step is still listed. The planner then reports why it cannot tell whether the step is needed.
   const runs = units?.is === 'known' && units.value.get(KUBELET)?.active === 'active';
   if (runs || wasCleared(view, on) || isToJoin(view, on)) return [];
   const { topology } = view.desired.config.spec.etcd;

@@ -9,7 +9,7 @@ import { applyCandidates } from './apply/index.ts';
 /** Lists the steps for one pass of a rotation of the encryption key. Apart from creating the new key, these are the same passes as in `apply`. */
 export function encryptionStages(present: View, { stolen }: IntentOf<'rotate'>): readonly Stage[] {
   const running = present.desired.encryption?.rotation;
-  // A thief may have the new key of a rotation in progress, too.
+  // After a theft, a new rotation may begin although one is in progress, because the thief may have that rotation's new key, too.
   const begins =
     running === undefined ||
     (stolen === true &&

@@ -38,7 +38,7 @@ export function keyRotationStages(view: View, { undo, keys = [], stolen }: Inten
 function passStages(view: View, after: readonly string[]): readonly Stage[] {
   const made = applyCandidates(view, after);
   const { found, add } = candidateList();
-  // A DaemonSet cannot restart its pod on a worker that is down.
+  // The pod network is restarted for new tokens only while no worker is down, because a DaemonSet cannot restart its pod on such a worker.
   if (tokenMark(view) !== null && view.desired.away.length === 0 && !formerKeyStillSigns(view))
     add(tokensRenewed, OPERATOR, keysOf(made), 'the next pass refuses the tokens that they have copied');
   const candidates = [...made, ...found];

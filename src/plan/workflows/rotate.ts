@@ -56,7 +56,7 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-/** Returns the keys of the steps that a pass needs. A rotation does not depend on optional steps (`mayWait`), but waits until the vault is copied. */
+/** Returns the keys of the steps that a rotation pass must wait for: all except the optional ones (`mayWait`), but including the copies of the vault. */
 export function keysOf(candidates: readonly Candidate[]): readonly string[] {
   return candidates
     .filter((one) => traitsOf(one).mayWait !== true || one.kind === vaultCopied.kind)
@@ -92,7 +92,7 @@ function viewAt({ desired, facts }: View, to: RotationState, cross: string | und
   return { desired: wanted, facts: { ...facts, vault: { ...vault, value } } };
 }
 
-/** Warns that etcd stops for a moment with each restart of one of two members. */
+/** Warns that rotating a stolen etcd CA interrupts a two-member etcd: it accepts no writes while either member restarts. */
 export function stopOfEtcd({ desired }: View, { stolen, keys, encryption }: IntentOf<'rotate'>): readonly Finding[] {
   if (stolen !== true || keys !== undefined || encryption === true || desired.members.length !== 2) return [];
   const message = 'etcd has two members: it takes no writes while either restarts, and pods keep running';

@@ -8,7 +8,7 @@ import { type Candidate, candidateList } from '../candidate.ts';
 import type { Stage } from '../stage.ts';
 import type { IntentOf } from '../types.ts';
 
-/** Returns the stages of a pass, after a first one that records a theft. No key changes before the vault knows that it is stolen. */
+/** Returns the stages of a rotation pass, preceded by a stage that records a key theft. No key is replaced before the vault records it as stolen. */
 export function afterTheft(
   view: View,
   { theft = [] }: IntentOf<'rotate'>,
@@ -32,7 +32,7 @@ export function afterTheft(
   ];
 }
 
-/** Returns the stage that tells the machines that a rotation has ended. `ending` has the step that ends it. */
+/** Returns the stages that end a rotation, and then copy the vault's updated history to the machines. `ending` has the step that ends the rotation. */
 export function afterEnd(view: View, ending: readonly Candidate[]): readonly Stage[] {
   const { found, add } = candidateList();
   const after = ending.map(({ key }) => key);

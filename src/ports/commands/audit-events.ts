@@ -22,7 +22,7 @@ export interface AuditFilter {
 export function auditEvents(folder: string, filter: AuditFilter, most: number): ReadCommand {
   const { since, until, verb, user, namespace, resource } = filter;
   const oldest = Math.max(0, Math.floor((since?.getTime() ?? 0) / 1000));
-  // The log has microseconds, and times are compared as text.
+  // The times are padded to microseconds, as in the audit log, because the script compares them as text.
   const times = [since, until].map((time) => time?.toISOString().replace('Z', '000Z') ?? '');
   const words = [verb, user, namespace, resource].map((word = '') => asInLog(word));
   const text = shellFile(import.meta.url, './audit-events.sh');

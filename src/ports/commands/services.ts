@@ -25,7 +25,7 @@ export function serviceLog(unit: string, seconds: number): ReadCommand {
   return readCommand('service-log', script(text, [unit, String(seconds)]));
 }
 
-/** `reload-or-restart` also starts a unit that does not run. */
+/** The systemctl commands that keelson uses. `reload-or-restart` also starts a unit that does not run. */
 export type SystemctlVerb =
   | 'daemon-reload'
   | 'enable'

@@ -2,7 +2,7 @@ import { script, type WriteCommand, writeCommand } from '../command.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** Runs a line of shell from cluster.yaml. A package manager prints much, so more output is allowed than usual. */
+/** Runs a shell command from cluster.yaml. The output limit is higher than usual, because the command may run a package manager, which prints a lot. */
 export function usersCommand(line: string): WriteCommand {
   return writeCommand('users-command', script('exec sh -c "$1" </dev/null', [line]), {
     mayBeLong: true,

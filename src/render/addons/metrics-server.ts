@@ -2,7 +2,7 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import { binding, clusterRole, NAMESPACE, namespaced, serviceAccount, workload } from './parts.ts';
 
 const NAME = 'metrics-server';
-/** This version supports Kubernetes 1.31 and later. */
+/** The image of metrics-server. This version supports Kubernetes 1.31 and later. */
 export const METRICS_SERVER_IMAGE = 'registry.k8s.io/metrics-server/metrics-server:v0.8.1';
 
 const READ = ['get', 'list', 'watch'];
@@ -39,7 +39,7 @@ export function metricsServerObjects(): readonly KubeObject[] {
         service: { name: NAME, namespace: NAMESPACE },
         group: 'metrics.k8s.io',
         version: 'v1beta1',
-        // metrics-server makes its own serving certificate at each start.
+        // TLS verification is skipped, because metrics-server creates a self-signed serving certificate at each start.
         insecureSkipTLSVerify: true,
         groupPriorityMinimum: 100,
         versionPriority: 100,

@@ -26,7 +26,7 @@ export function nodeProblemDetectorObjects(): readonly KubeObject[] {
   };
   return [
     serviceAccount(NAME),
-    // Every API server creates this role by itself.
+    // The ClusterRole is not among these objects, because every API server creates it by itself.
     binding('npd-binding', 'ClusterRole', `system:${NAME}`, NAME),
     workload('DaemonSet', NAME, {}, pod),
   ];

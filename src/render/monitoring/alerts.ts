@@ -1,11 +1,11 @@
 // The alerts follow those of etcd's and Kubernetes' own mixins, reduced to the metrics that `spec.monitoring` opens.
 
 export interface AlertFacts {
-  /** The jobs that the cluster has. */
+  /** The names of the cluster's Prometheus scrape jobs. */
   jobs: readonly string[];
-  /** A backup is late when the last one is older than this; null without a schedule. */
+  /** The age of the last backup at which an alert fires; null if no backups are scheduled. */
   backupLateSeconds: number | null;
-  /** The last day of upstream's support, as `2027-06-28`, by minor version. */
+  /** The last day of upstream support for each minor version of Kubernetes, such as `2027-06-28`. */
   supportEnds: ReadonlyMap<number, string>;
 }
 
@@ -162,7 +162,7 @@ function ofBackups(lateSeconds: number): readonly Alert[] {
     {
       job: 'keelson',
       alert: 'KeelsonBackupLate',
-      // The machine that made the last backup may be down, so its last value counts.
+      // `last_over_time` is used because the machine that made the last backup may be down, and no longer report the metric.
       expr: `time() - (max(last_over_time(${LAST_BACKUP}[${lateSeconds}s])) or min(keelson_backup_scheduled_timestamp_seconds)) > ${lateSeconds}`,
       for: '5m',
       severity: 'critical',

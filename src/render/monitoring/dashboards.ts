@@ -126,7 +126,7 @@ const dashboards: Readonly<Record<string, Readonly<Record<string, readonly Panel
   },
 };
 
-/** Returns Grafana's dashboards by name. `has` lists the cluster's jobs, and `backup` if it makes backups. */
+/** Returns the Grafana dashboards by name. `has` lists the cluster's Prometheus jobs, plus `backup` if the cluster makes backups. */
 export function dashboardsOf(cluster: string, has: readonly string[]): ReadonlyMap<string, object> {
   const found = new Map<string, object>();
   for (const [name, byJob] of Object.entries(dashboards)) {

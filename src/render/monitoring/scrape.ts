@@ -11,7 +11,7 @@ export interface ScrapeJob {
   name: string;
   /** The targets come from cluster.yaml and not from the API, so that Prometheus knows them even while the API is down. */
   targets: readonly ScrapeTarget[];
-  /** `verified` and `unverified` use TLS and the ServiceAccount's token. An unverified server makes its own certificate at each start. */
+  /** How Prometheus connects. `verified` and `unverified` use TLS and the ServiceAccount's token. `unverified` is for servers with self-signed certificates. */
   access: 'open' | 'verified' | 'unverified';
   interval?: string;
 }

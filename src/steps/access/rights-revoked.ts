@@ -13,7 +13,7 @@ const nameOf = ({ metadata: { namespace, name } }: KubeObject): string =>
   namespace === undefined ? name : `${namespace}/${name}`;
 
 /**
- * Removes the names that cluster.yaml no longer lists from keelson's bindings. It needs only one API server, and adds only the grants that replace
+ * Removes the subjects that cluster.yaml no longer lists from keelson's RBAC bindings. It needs only one API server, and adds only the grants that replace
  * them. The step `rights-given` does the same later, and lists the changes.
  */
 export const rightsRevoked = defineStep({
@@ -41,7 +41,7 @@ export const rightsRevoked = defineStep({
     const instead = Map.groupBy(replacingGrants(view, revoked), bindingText);
     const subjectsOf = (grants: readonly Grant[] = []) => grants.map(({ subject }) => subject);
     const refusals: string[] = [];
-    // A binding that the API server refuses must not keep the others from changing.
+    // If the API server refuses the change of one binding, the other bindings must still be changed.
     for (const { object } of [...cluster.rights.values()].filter(({ object: one }) => one.roleRef !== undefined)) {
       const name = nameOf(object);
       const grants = grantsIn(object);

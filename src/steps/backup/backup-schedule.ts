@@ -30,7 +30,7 @@ import { type Change, defineStep } from '../lib/types.ts';
 import { addPackages, packageManagerOf } from '../machine/package-manager.ts';
 
 const DESCRIPTION = 'Back up etcd';
-/** The file with the host keys of SSH backup targets. A key is recorded at the first connection, either from an operator's computer or from the machine. */
+/** The file with the host keys of SSH backup targets. A key is recorded at the first connection, from the user's computer or from the machine. */
 const HOST_KEYS = `${paths.backupState}/known_hosts`;
 
 /** Enables or disables scheduled backups on a machine with an etcd member. */
@@ -90,8 +90,8 @@ export const backupSchedule = defineStep({
       return content === undefined ? [] : [{ path, content, mode: '600' }];
     });
     const hostKeys = known.get(TARGET_HOST_KEYS);
-    // The machine is about to connect to the targets for the first time, or with a new SSH key. Its known_hosts file is replaced with the host keys that an
-    // operator's computer has recorded.
+    // The machine is about to connect to the targets for the first time, or with a new SSH key. Its known_hosts file is replaced with the host keys that the
+    // user's computer has recorded.
     if (hasOldKey(view, on) || !isThere(factOf(view, on, 'files'), paths.backupTimer)) {
       await must(world, makeDirectory(paths.backupState, '700'));
       if (hostKeys === undefined) await must(world, removePaths([HOST_KEYS]));

@@ -16,7 +16,7 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
   'kube.answer',
 ]);
 
-/** Makes requests that may be repeated. Tries one API server after the other, for up to `timeouts.nodeReady`. */
+/** A function that runs repeatable API requests. It tries one API server after the other, for up to `timeouts.nodeReady`. */
 export type AnyServer = <T>(requests: (call: KubeCall) => Promise<T>) => Promise<T>;
 
 /** Returns the machines whose API server was ready when the view was read. */
@@ -25,7 +25,7 @@ export function readyServers({ facts: { kube } }: View): readonly HostId[] {
   return servers.filter(([, server]) => server.is === 'ok' && server.ready).map(([host]) => host);
 }
 
-/** Prefers ready servers, and among them those that are not on the machine `beside`. The signal `pauses` aborts the wait between attempts. */
+/** Creates an {@link AnyServer} that prefers ready API servers, and among them those not on the machine `beside`. `pauses` aborts the wait between tries. */
 export function anyServer(world: World, view: View, beside: HostId, pauses = world.signal): AnyServer {
   const { clock, signal } = world;
   const ready = readyServers(view).toSorted((a, b) => Number(a === beside) - Number(b === beside));

@@ -20,21 +20,21 @@ const STEADY_MS = 3_000;
 
 type Place = Pick<Drain, 'node' | 'ask'>;
 
-/** Returns the workloads that a node waits for; null when it has no such annotation. */
+/** Returns the workloads whose pods must be ready again after a node's drain, from the Node's annotation; null when there is no such annotation. */
 export async function readAwaited({ kube }: World, { node, ask }: Place): Promise<readonly Awaited[] | null> {
   const { annotations = {} } = (await ask((call) => mustGet(kube, call, whichNode(node))))?.metadata ?? {};
   return annotations[AWAITED] === undefined ? null : awaitedIn(annotations);
 }
 
 /**
- * Records on the Node which workloads have ready pods there. The entries of an interrupted run are kept, because its
+ * Before a drain, records in a Node annotation which workloads have ready pods there. The entries of an interrupted run are kept, because its
  * evicted pods may still be missing. Pods that complete, such as those of Jobs, need no replacement that is ready.
  */
 export async function recordWorkloads(world: World, place: Place): Promise<void> {
   const { node, ask } = place;
   const known = (await readAwaited(world, place)) ?? [];
   const ready = (await ask((call) => readNodePods(world.kube, call, node))).flatMap(({ owner, ...pod }) => {
-    // A Node replaces no pod. It owns the mirrors of static pods, and the pods of keelson's test.
+    // Pods that a Node owns get no replacement. These are the mirrors of static pods, and keelson's own test pods.
     const isReplaced = owner !== undefined && owner.kind !== 'Node' && !pod.mirror && pod.completes !== true;
     const counts = isReplaced && pod.ready && pod.endsBy === null;
     return counts && !known.some(({ uid }) => uid === owner.uid) ? [{ owner, name: pod.name }] : [];
@@ -67,7 +67,7 @@ export async function awaitAgents(
   });
 }
 
-/** Waits until each workload has once had as many ready pods as before. Drains of other nodes may disturb it again after that. */
+/** Waits until each workload has as many ready pods as before the drain. Once is enough, because drains of other nodes may disturb it again. */
 export async function awaitReplacements(
   world: World,
   place: Place,
@@ -83,7 +83,7 @@ export async function awaitReplacements(
   });
 }
 
-/** Keeps only the workloads that are still missing pods in the Node's record, and describes what they miss. The next drain of the node waits for them. */
+/** Reduces the Node's annotation to the workloads that still miss pods, and describes what they miss. The next drain of the node waits for them. */
 export async function keepLacking(world: World, place: Place): Promise<readonly string[]> {
   const known = await readAwaited(world, place);
   if (known === null) return [];

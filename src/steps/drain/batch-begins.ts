@@ -34,7 +34,7 @@ export const batchBegins = defineStep<Batch, Batch>({
     if (line === undefined) return;
     world.note('running spec.upgrade.beforeBatch');
     const environment = { KEELSON_CLUSTER: config.metadata.name, KEELSON_NODES: nodes.replaceAll(',', ' ') };
-    // The first Ctrl-C ends the command too, because no batch follows it then.
+    // The first Ctrl-C also stops the user's command, because the batch will not start anyway.
     mustSucceed(world, 'spec.upgrade.beforeBatch', await world.runLocally(line, environment, world.idle));
   },
 });

@@ -6,7 +6,7 @@ import type { World } from '../../ports/world.ts';
 import { DNS_BUDGET } from '../../render/dns.ts';
 
 /**
- * Keeps keelson's own budget for CoreDNS from blocking a drain. `held` lists the pods whose eviction was refused.
+ * Keeps keelson's own PodDisruptionBudget for CoreDNS from blocking a drain. `held` lists the pods whose eviction was refused.
  *
  * - If the user has added a budget for the same pods, the API refuses every eviction. keelson's budget is deleted, and the user's budget decides.
  * - With `isLate`, the replacement of another pod has not become ready in time, for example because no other node can run it. The pods are deleted, as they would

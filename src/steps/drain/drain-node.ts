@@ -18,9 +18,9 @@ import { mustSucceed, oneLine } from './users-command.ts';
 
 export interface DrainOptions {
   purpose: 'upgrade' | 'reboot';
-  /** Whether the pods are evicted. If not, keelson still waits afterwards until they are ready. */
+  /** Whether the node's pods are evicted. Even if they are not, keelson waits after the upgrade or reboot until they are ready. */
   evicts: boolean;
-  /** Runs last, and rejects if the machine may not be disturbed after all. A drain can take long enough for another machine to fail. */
+  /** A final check after the drain, which rejects if the machine must not be stopped any more. Another machine may have failed during a long drain. */
   check?: () => Promise<void>;
 }
 
@@ -75,7 +75,7 @@ export async function returnNode(world: World, view: View, on: HostId): Promise<
   await place.ask((call) => annotate(world, call, place.node, AWAITED, null));
 }
 
-/** Returns the lines of a plan for the command that runs on each drained node. */
+/** Returns the lines of a plan for `spec.upgrade.onDrainedNode`, the user's command that runs on each drained node. */
 export function usersCommandChanges(view: View, evicts: boolean): readonly Change[] {
   const line = usersLine(view, evicts);
   return line === undefined ? [] : [{ summary: `run on it: ${oneLine(line)}` }];

@@ -29,7 +29,7 @@ const ENDING_POLL_MS = 1_000;
 const HELD_POLL_MS = 5_000;
 /** How long a kubelet must stay silent before the drain stops waiting for it. A busy or restarting one reports earlier. */
 const SILENT_MS = 60_000;
-/** How long keelson's own budget for CoreDNS may block an eviction. A shorter `timeouts.drain` shortens this time to half of it. */
+/** How long keelson's own PodDisruptionBudget for CoreDNS may block an eviction. A shorter `timeouts.drain` shortens this time to half of it. */
 const DNS_MS = 60_000;
 /** How long to wait until volumes are detached. The volumes of pods that stay on the node stay attached. */
 const DETACHED_MS = 60_000;
@@ -60,7 +60,7 @@ export interface Drain {
 
 /**
  * Evicts the pods of a cordoned node, and waits until they are gone and their volumes are detached. As in kubectl, only
- * the pods of the first list count: a replacement that tolerates the cordon may come back to this node. The drain fails
+ * the pods found at the start count: a replacement that tolerates the cordon may come back to this node. The drain fails
  * when no pod has gone for `timeouts.drain`.
  *
  * A kubelet cannot stop its pods when it reaches no API server, or when its container runtime is broken. The drain then
@@ -134,7 +134,7 @@ async function evictOnce(
   hooks: readonly PodWebhook[],
 ): Promise<Round> {
   const held = new Map<string, Held>();
-  // Nothing is evicted before the pods without a controller have completed, because the drain may yet fail for them.
+  // Nothing is evicted until the pods without a controller have completed, because these pods may still make the drain fail.
   for (const { uid } of left.filter(isAlone))
     held.set(uid, { code: 'drain.alone', why: 'it has no controller, and has not completed' });
   if (held.size > 0) return { left, held };
@@ -144,7 +144,7 @@ async function evictOnce(
   await pLimit(AT_A_TIME).map(
     running.filter(({ uid }) => !held.has(uid)),
     async ({ namespace, name, uid }) => {
-      // Any other answer means that the pod was evicted or is gone. A new pod with its name may run on another node.
+      // Any answer except `blocked` and `refused` means that the pod was evicted or is gone. The uid protects a new pod with the same name on another node.
       const answer = await kube.evict(call, { namespace, name }, { uid });
       if (answer.is === 'blocked') held.set(uid, { code: 'drain.budget', why: answer.message });
       if (answer.is === 'refused') held.set(uid, { code: 'drain.late', why: answer.message });

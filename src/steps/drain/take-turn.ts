@@ -25,7 +25,7 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
 }
 
 /**
- * Returns the budgets that cannot spare a pod for each node of a batch, and whose pods may be unable to run elsewhere.
+ * Returns the PodDisruptionBudgets that cannot spare a pod for each node drained in parallel, and whose pods may be unable to run elsewhere.
  * Otherwise two drains could deadlock: each uses up one such budget, and waits for the other budget until it times out.
  */
 async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {

@@ -13,7 +13,7 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Writes the EncryptionConfiguration of the vault's state to a control plane. Its API server keeps using the old file until it restarts. */
+/** Writes the EncryptionConfiguration for the keys in the vault to a control plane. Its API server keeps using the old file until it restarts. */
 export const encryptionFilePlaced = defineStep({
   kind: 'encryption-file-placed',
   risk: 'safe',
@@ -37,7 +37,7 @@ export const encryptionFilePlaced = defineStep({
   },
 });
 
-/** Removes the files of earlier passes, and with them the retired keys. */
+/** Removes the EncryptionConfiguration files of earlier encryption passes from a control plane, and with them the retired keys. */
 export const encryptionFilesRemoved = defineStep({
   kind: 'encryption-files-removed',
   risk: 'safe',

@@ -4,7 +4,7 @@ import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { keysFrom, readNote, writeNote } from './note.ts';
 
-/** Writes the keys into etcd, encrypted like the vault, before any API server gets them. So each backup has the keys to its own objects. */
+/** Stores the encryption keys in etcd, encrypted like the vault, before any API server gets them. So each backup has the keys to its own objects. */
 export const encryptionKept = defineStep({
   kind: 'encryption-kept',
   risk: 'safe',
@@ -24,7 +24,7 @@ export const encryptionKept = defineStep({
     const present = view.desired.encryption;
     if (present === undefined) throw new Error('the vault has no encryption');
     const note = await readNote(world, view);
-    // When this run has restored etcd from a backup, its plan could not know which keys the data needs.
+    // Keys found in etcd are added to the vault: if this run has restored etcd from a backup, its plan could not know which keys the data needs.
     const state = withKeysOf(note, present);
     if (state !== present) await world.vault.storeEncryption(state, await keysFrom(world, note, state));
     const keys: Record<string, string> = {};

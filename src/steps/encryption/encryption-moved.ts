@@ -35,7 +35,7 @@ function ofServers(hosts: readonly HostId[]): readonly FactRef[] {
   return hosts.flatMap((on) => (['files', 'node'] as const).map((fact) => ({ on, fact })));
 }
 
-/** Records in the vault that a pass begins. The step checks again with fresh facts that the pass may begin. */
+/** Records in the vault that the next pass of a change to encryption at rest begins. The step first checks with fresh facts that the pass may begin. */
 export const encryptionMoved = defineStep<Params, Stored>({
   kind: 'encryption-moved',
   risk: 'safe',
@@ -71,7 +71,7 @@ export const encryptionMoved = defineStep<Params, Stored>({
   },
 });
 
-/** Describes how the planned state differs from the vault's. */
+/** Describes how the planned encryption state differs from the one in the vault. */
 function differences(view: View): readonly string[] {
   const [from, to] = [recordedEncryption(view), view.desired.encryption];
   if (to === undefined) return [];

@@ -9,7 +9,7 @@ import type { EncryptionState } from '../../ports/encryption.ts';
 import type { World } from '../../ports/world.ts';
 import { memberDoes } from '../etcd/member-does.ts';
 
-/** Returns a member that was last seen to be part of a quorum, or else the first one. */
+/** Returns an etcd member that was last seen to be part of a quorum, or else the first member. */
 export function servingMember({ desired, facts: { etcd } }: View): Member {
   const members = [...desired.members, ...desired.leaving.flatMap(({ member }) => member ?? [])];
   const serves = ({ host }: Member) =>
@@ -26,14 +26,14 @@ export async function readNote(world: World, view: View): Promise<EncryptionNote
   return parseNote(memberDoes(member, reply).value);
 }
 
-/** Returns the revision of the write. */
+/** Writes the note, keelson's record in etcd of how objects are encrypted. Returns the revision of the write. */
 export async function writeNote(world: World, view: View, note: EncryptionNote): Promise<string> {
   const member = servingMember(view);
   const endpoint = clientEndpoint(view.desired, member);
   return memberDoes(member, await world.etcd.put(endpoint, ENCRYPTION_KEY, JSON.stringify(note), world.signal));
 }
 
-/** Changes the note that an earlier step has written. Returns the revision of the write. */
+/** Changes keelson's encryption note in etcd, which an earlier step has written. Returns the revision of the write. */
 export async function changeNote(
   world: World,
   view: View,
@@ -44,7 +44,7 @@ export async function changeNote(
   return writeNote(world, view, { ...note, ...change(note) });
 }
 
-/** Decrypts those keys in the note that the state needs and the vault does not have. */
+/** Decrypts the keys that the encryption state needs and the vault does not have. They come from keelson's encryption note in etcd. */
 export async function keysFrom(
   { vault }: World,
   note: EncryptionNote | null | undefined,

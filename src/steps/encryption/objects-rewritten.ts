@@ -17,7 +17,7 @@ import { changeNote, servingMember } from './note.ts';
 
 const KINDS: Readonly<Record<Encryptable, string>> = { secrets: 'Secret', configmaps: 'ConfigMap' };
 const PAGE = 200;
-/** An object has at most 1.5 MiB, so a page of this size always fits into one answer. */
+/** The fewest objects to read from etcd in one request. An object has at most 1.5 MiB, so this many always fit into one response. */
 const SMALLEST_PAGE = 4;
 const AT_ONCE = 8;
 /** The maximum number of attempts to rewrite an object after a refusal or a conflict. */
@@ -107,7 +107,7 @@ async function* pagesOf({
       { prefix, after, limit },
       world.signal,
     );
-    // Large objects make an answer too long or too slow.
+    // Retry with fewer objects per request, because large objects can make the response too long or too slow.
     if (reply.is === 'failed' && limit > SMALLEST_PAGE) {
       limit = Math.max(SMALLEST_PAGE, Math.floor(limit / 4));
       continue;
@@ -141,7 +141,7 @@ function nothingAt(prefix: string): KeelsonError {
 }
 
 /**
- * Sends an empty patch, which cannot overwrite anybody's change. The API server then stores the object again, unless it already uses the first key. Returns why
+ * Sends an empty patch, which cannot overwrite anybody's change. The API server then stores the object again, unless it uses the current key. Returns why
  * the patch failed, or null.
  */
 async function rewrite({ world, resource, through }: Work, path: string): Promise<string | null> {
@@ -173,7 +173,7 @@ export const formerValuesCleared = defineStep({
     const member = view.desired.members.find(({ host }) => host === on);
     if (member === undefined) throw new Error(`${on} has no member of etcd`);
     const endpoint = clientEndpoint(view.desired, member);
-    // The write makes a revision that nobody has compacted yet.
+    // This write creates a new etcd revision, so the compaction below has a revision that is not compacted yet.
     const revision = await changeNote(world, view, () => ({}));
     memberDoes(member, await world.etcd.compact(endpoint, revision, world.signal));
     await letAnotherLead(world, view, on);

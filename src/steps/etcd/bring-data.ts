@@ -9,7 +9,7 @@ import type { World } from '../../ports/world.ts';
 import { manifestVersion } from '../../render/manifest.ts';
 import { must } from '../lib/must.ts';
 
-/** Returns a finding when the member's etcd version cannot use the data. */
+/** Returns a finding when the member's etcd version cannot use the backup's data. */
 export function otherVersion(manifest: ManifestFact, on: HostId, etcdVersion: string): Finding | null {
   const version = minorOf(manifest.is === 'made' ? manifestVersion(manifest.text) : null);
   if (version === null || version === minorOf(etcdVersion)) return null;

@@ -64,7 +64,7 @@ export const etcdCertificates = defineStep({
     // etcd is stopped before the files are replaced. Once the files are correct, keelson can no longer detect that the running etcd still uses the old CA.
     if (knowsFormerCa(view, on)) await must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir));
     const manifest = files.text.get(paths.manifest);
-    // The prepared manifest tells every later run that the member has not restarted with the new CA yet.
+    // A copy of the manifest is left as a marker. It tells every later run that the member has not restarted with the new CA yet.
     if (awaitsLastRestart(view, on) && manifest !== undefined)
       await placeFiles(world, view, on, [{ path: paths.preparedManifest, content: manifest, mode: '600' }]);
     const put: FileSpec[] = [{ path: etcdCa.certPath, content: ca.certificate, mode: CERTIFICATE_MODE }];

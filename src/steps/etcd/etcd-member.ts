@@ -247,7 +247,7 @@ function manifestDifference(view: View, on: HostId, manifest: ManifestFact): Cha
   ];
 }
 
-/** Whether the replacement of a manifest was interrupted, for example by a power cut: the prepared manifest still exists. */
+/** Whether the replacement of a manifest was interrupted, for example by a power cut: the staged copy of the new manifest still exists. */
 function leftover(view: View, on: HostId): boolean {
   return isThere(factOf(view, on, 'files'), paths.preparedManifest);
 }

@@ -37,7 +37,7 @@ export function traceOf(view: View, on: HostId): Trace | null {
   return config.includes(token) || manifest || process || data ? { manifest, process, data } : null;
 }
 
-/** Stops etcd on one machine, and keeps its data. */
+/** Stops etcd on one machine before a failed bootstrap starts again. The data is kept. */
 export const foundingStop = defineStep({
   kind: 'founding-stop',
   risk: 'disruptive',
@@ -59,7 +59,7 @@ export const foundingStop = defineStep({
   apply: (_params, world, view) => must(world, endStaticPod(paths.manifest, view.desired.config.spec.etcd.dataDir)),
 });
 
-/** Empties the data directory of one machine, after etcd was stopped on all machines. */
+/** Empties etcd's data directory on one machine before a failed bootstrap starts again. etcd was stopped on all machines before. */
 export const foundingClear = defineStep({
   kind: 'founding-clear',
   risk: 'destructive',

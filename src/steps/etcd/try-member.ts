@@ -47,7 +47,7 @@ export async function pullMemberImage(world: World, view: View, on: HostId, imag
   });
 }
 
-/** Rejects when the member is about to become etcd 3.7, and would crash on the requests that etcd 3.5 has left in its log. */
+/** Rejects when the member is about to become etcd 3.7, and would crash on the v2 requests that etcd 3.5 has left in its write-ahead log. */
 export async function mustReadLog(world: World, view: View, on: HostId, to: string | null): Promise<void> {
   const obstacle = to === null ? null : replayObstacle(view, on, to);
   if (obstacle === null || !(await replaysV2(world.host, view, world.signal))) return;

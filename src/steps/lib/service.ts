@@ -33,8 +33,8 @@ export interface Service {
 }
 
 /**
- * Describes a service that tells systemd when it is ready, so that a short wait is enough. A bootstrap skips even that wait, because nothing depends on the
- * service yet, and the next steps use it.
+ * Describes a service that notifies systemd when it is ready, so a short wait after its restart is enough. A bootstrap skips the wait: nothing depends on the
+ * service yet, and the next steps test it by using it.
  */
 export function serviceOf(unit: string): Service {
   return {
@@ -147,7 +147,7 @@ export const STARTS_MS = 60_000;
 export const POLL_MS = 500;
 /** haproxy tries for about two seconds to bind its ports, and then abandons the reload. */
 const RELOADS_MS = 15_000;
-/** After this many exits the wait ends early, so that a rollback comes before Kubernetes marks the node as NotReady. */
+/** After this many exits of a restarted service the wait ends early, so that a rollback comes before Kubernetes marks the node as NotReady. */
 const EXITS = 3;
 
 /**
@@ -177,12 +177,12 @@ async function problemOf(
     const isDown = unit?.sub === 'auto-restart';
     exits = { count: exits.count + Number(isDown && !exits.isDown), isDown };
     if (instance !== runs.instance) runs = { instance, since: now };
-    // A failed reload sets the generation to 0.
+    // A `generation` of 0 means that systemd has seen the last reload fail.
     stays = instance !== null && instance !== old && unit?.generation !== 0 && now - runs.since >= staysMs;
     return stays || exits.count >= EXITS || hasEnded(unit) ? null : 'it does not stay up';
   });
   if (stays) return null;
-  // This read rejects if the state is still unknown, so that no rollback rests on a guess.
+  // This read rejects if the unit's state is still unknown, so that files are never rolled back on a guess.
   const last = await unitOf(world, view, service);
   return isReload && last?.active === 'active' && last.mainPid === before?.mainPid ? 'unloaded' : 'exits';
 }

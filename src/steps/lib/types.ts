@@ -63,7 +63,7 @@ export interface StepTraits {
   sparesEtcd?: true | ((view: View, on: HostId) => boolean);
   /** The step writes through the Kubernetes API, and not to a machine or the vault. */
   changesCluster?: true;
-  /** The step applies manifests, and its risk follows from the objects that exist. */
+  /** The step applies Kubernetes manifests. Its risk depends on which objects already exist in the cluster. */
   appliesManifests?: true;
   /** Only an API server can tell whether the step is done. */
   seenByApi?: true;
@@ -123,7 +123,7 @@ export interface Step<S extends StoredParams = StoredParams, V = View> {
   bind: (params: unknown, on: HostId) => BoundStep<V>;
 }
 
-/** A step on machines that is not safe must state what it stops, even if that is nothing. */
+/** Requires a machine step whose risk is not `safe` to declare `stops`, even if it stops no service. */
 type StatesStops<V> = V extends View ? { risk: 'safe' } | { stops: unknown } : unknown;
 
 /** Defines a kind of step. If the type parameter `S` is omitted, the step takes no params. */

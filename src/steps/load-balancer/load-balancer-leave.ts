@@ -84,7 +84,7 @@ export function balances({ facts }: View, on: HostId): boolean {
 const MOVES = 'another machine takes the virtual IP';
 const CUTS = 'connections through it are closed';
 
-/** Returns the static pods to remove. The kubelet still runs, and stops a pod after the pod's manifest was removed. */
+/** Returns the load balancer's static pods to remove. The kubelet still runs, and stops a pod after the pod's manifest was removed. */
 function podsOf(view: View, on: HostId): { path: string; means: string }[] {
   const files = factOf(view, on, 'files');
   return [

@@ -52,7 +52,7 @@ export const loadBalancerPods = defineStep({
     { on, fact: 'balancer' },
     { on, fact: 'balancerUse' },
     'kube',
-    // keepalived's password is derived from the cluster's uid.
+    // The step reads the vault, because keepalived's password is derived from the cluster's uid.
     'vault',
   ],
   judge: (_params, view, on) => {

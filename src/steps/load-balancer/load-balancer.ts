@@ -61,7 +61,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
     { on, fact: 'balancer' },
     { on, fact: 'balancerUse' },
     { on, fact: 'machine' },
-    // keepalived's password is derived from the cluster's uid.
+    // The step reads the vault, because keepalived's password is derived from the cluster's uid.
     'vault',
   ],
   judge: ({ among, dead }, view, on) => {

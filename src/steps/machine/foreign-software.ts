@@ -25,7 +25,7 @@ export function foreignSoftware(view: View, on: HostId, manifest: BundleManifest
   const isOurs =
     isMarked(files, paths.containerdUnit) ||
     isMarked(files, paths.containerdConfig) ||
-    // keelson has installed containerd from packages.
+    // containerd also counts as keelson's if keelson has installed it from packages, and nobody else has configured it.
     ((isMarked(files, paths.aptSource) || isMarked(files, paths.dnfSource)) && !hasSomebodysConfig);
   const strange = manifest.files.find(({ install, sha256 }) => (programs.get(install) ?? sha256) !== sha256);
   // Without the list of installed files, keelson cannot tell which programs are its own.

@@ -70,7 +70,7 @@ export async function recordRestored(world: World, view: View, on: HostId, etcdC
   await placeFiles(world, view, on, [{ path: paths.record, content, mode: '644' }]);
 }
 
-/** Writes a deleted record again before a reset, so that the reset can continue after an interruption. cluster.yaml need not list the machine. */
+/** Recreates a machine's deleted host.json before a reset, so that an interrupted reset can continue. cluster.yaml need not list the machine. */
 export async function recordAgain(world: World, view: View, on: HostId): Promise<void> {
   const { uid, name: clusterName, etcdClusterId } = view.desired.cluster;
   const { machineId } = factOf(view, on, 'machine');

@@ -43,7 +43,7 @@ export const imageRegistries = defineStep({
       ...fileChanges(files, record),
       ...obsolete,
     ];
-    // If the files are already correct, the finding is only a warning, so that it does not block a renewal or a restore.
+    // A containerd that ignores the registry files blocks the step only if the files change. Otherwise it would also block a renewal or a restore.
     const unheard = changes.length === 0 ? null : unheardRegistries(view, on, 'error');
     return unheard === null ? needed(changes) : { is: 'blocked', finding: unheard };
   },

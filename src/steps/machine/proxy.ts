@@ -80,7 +80,7 @@ export const machineProxy = defineStep({
   },
 });
 
-/** Reads the proxy's files for a rollback. The facts omit the variables, because they may contain a password. */
+/** Reads the proxy's files for a rollback. The facts omit the proxy variables, because they may contain a password. */
 async function presentFiles(world: World, view: View, on: HostId): Promise<PreviousFile[]> {
   const own = [paths.proxyVariables, paths.proxyDropIn];
   const texts = parseTexts((await ask(world.host, readSecretFiles(own), world.signal)).stdout);

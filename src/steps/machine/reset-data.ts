@@ -19,7 +19,7 @@ export async function endData(world: World, view: View, on: HostId, scope: Reset
   await must(world, clearData(dataDir, moves || keeps(view, on, scope) ? 'keep' : 'remove'));
 }
 
-/** Returns the lines of the plan about the member's data. */
+/** Returns the lines of the plan that say what a reset does with the etcd member's data. */
 export function dataLines(view: View, on: HostId, scope: ResetScope): readonly string[] {
   const { dataDir } = view.desired.config.spec.etcd;
   const stays = 'which stays until you remove it: it may have writes that are newer than the backup';

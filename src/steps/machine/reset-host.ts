@@ -260,7 +260,7 @@ async function removeSoftware(world: World, view: View, remains: Remains, socket
       output: placed.stderr,
     });
   for (const path of told(placed, 'kept')) world.note(`left in place, changed since keelson placed it: ${path}`);
-  // The package's own containerd takes over again.
+  // The bundle's containerd was removed, so the service is restarted with the distribution's containerd.
   if (containerd === null && files.includes(paths.runtimeDropIn)) await restartService(world, view, containerdService);
 }
 

@@ -15,7 +15,7 @@ import { trustsAnother, wasNode } from '../../state/node-remains.ts';
  */
 export type ResetScope = 'cluster' | 'host' | 'leaving';
 
-/** Whether a reset has nothing to do on the machine, because it has no record. A machine of the cluster that has only lost its record is reset all the same. */
+/** Whether a reset skips the machine because it has no host.json. A machine of the cluster that has only lost this file is still reset. */
 export function isLeftAlone(view: View, on: HostId, scope: ResetScope): boolean {
   return factOf(view, on, 'record').is === 'absent' && (scope === 'host' || !hasLostRecord(view, on));
 }

@@ -99,7 +99,7 @@ function missing(view: View, on: HostId): readonly BundleFile[] {
   return bundleOf(view).manifest.files.filter(({ install, sha256 }) => placed.get(install) !== sha256);
 }
 
-/** Finds a program that the step would replace, or a drop-in that it would overrule. */
+/** Returns a finding when the step would replace somebody else's program, or override somebody else's drop-in for containerd. */
 function foreignFile(view: View, on: HostId): Finding | null {
   const { programs } = factOf(view, on, 'foundSoftware');
   const path =

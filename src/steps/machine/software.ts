@@ -40,7 +40,7 @@ export const bundlePrograms = placesPrograms('bundle-programs', 'programs', () =
 /** Installs only the bundle's container runtime. An upgrade does this before it replaces the Kubernetes programs. */
 export const runtimePrograms = placesPrograms('runtime-programs', 'container runtime', isOfRuntime);
 
-/** Returns a program of a bundle, with its place on a machine. */
+/** Returns a bundle's program as a file to upload, with its source path and its installation path on a machine. */
 export function artefactOf({ directory }: Bundle, file: Bundle['manifest']['files'][number]): Artefact {
   const { path, install, mode, sha256, sizeBytes } = file;
   return { source: `${directory}/${path}`, path: install, mode: mode.replace(/^0/, ''), sha256, sizeBytes };

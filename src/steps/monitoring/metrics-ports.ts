@@ -49,7 +49,7 @@ export const metricsPorts = defineStep({
 
     const wrong = metricsOn(view.desired, on).filter((port) => changesOf(view, on, port).length > 0);
     const sockets = wrong.map(({ socket }) => socket);
-    // A socket stops before its file changes, so that a running socket never has an older file.
+    // A socket is stopped before its unit file changes, so that no socket keeps running with outdated settings.
     const present = wrong.filter(({ socketPath }) => isThere(factOf(view, on, 'files'), socketPath));
     await closeSockets(world, present);
     if (wrong.some(({ source }) => source === 'keelson')) await must(world, makeDirectory(paths.metricsFolder, '755'));
@@ -96,7 +96,7 @@ function changesOf(view: View, on: HostId, wanted: MetricsPort): readonly Change
 
 function filesOf({ source, socket, socketPath, servicePath, address, port }: MetricsPort): readonly FileSpec[] {
   const isOwn = source === 'keelson';
-  // kubeadm gives etcd and kube-proxy the loopback address of the machine's own family.
+  // kubeadm gives etcd and kube-proxy the loopback address of the machine's IP family (IPv4 or IPv6).
   const loopback = address.includes(':') && (source === 'etcd' || source === 'kube-proxy') ? '::1' : '127.0.0.1';
   const service = isOwn ? answerService(paths.metricsScript) : forwardService(source, socket, loopback, port);
   return [

@@ -58,7 +58,7 @@ export const addonsApplied = defineStep({
     const earlier: KubeManifest[] = [];
     for (const addon of view.desired.addons) {
       await removeReplacedJobs(world, call, view, missing(view, addon));
-      // The other objects come first, because one of them may be the webhook without which an object cannot be read.
+      // Readable objects are applied before an unreadable one is reported, because one of them may be the webhook that is needed to read it.
       await mustApply(world, call, missing(view, addon), earlier);
       earlier.push(...missing(view, addon));
       const [problem] = unreadOf(view, addon);
@@ -78,7 +78,7 @@ function cacheInUse({ desired }: View): Finding {
 }
 
 /**
- * Refuses a file that expects `kubectl apply -n`, because its objects would land in `default`. The file is accepted if such objects already exist, or may
+ * Refuses an add-on file whose objects name no namespace, because they would land in `default`. The file is accepted if such objects already exist, or may
  * come with a restored backup.
  */
 function needsNamespace(view: View, addon: Addon): readonly Finding[] {

@@ -7,12 +7,12 @@ import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import { titleOf } from './manifest-changes.ts';
 
-/** Returns the Jobs and pods that an earlier keelson has created from these hooks. They are deleted first, because one that is still pending could run. */
+/** Returns the Jobs and pods that an older keelson created from skipped Helm or Argo CD hooks. They are deleted first, because a pending one could run. */
 export function startedHooks(view: View, listed: readonly KubeManifest[]): readonly KubeObject[] {
   return listed.flatMap(({ object }) => clusterOf(view)?.hooks?.get(keyOf(object)) ?? []);
 }
 
-/** Adds the plan's lines for the hooks among the `listed` manifests. A skipped hook alone is no change, so it is named only beside other changes. */
+/** Adds the plan's lines for skipped Helm and Argo CD hooks among `listed`. Skipping a hook is no change, so it is shown only beside other changes. */
 export function withHooks(view: View, listed: readonly KubeManifest[], changes: readonly Change[]): readonly Change[] {
   const [deleted, skipped]: [Change[], Change[]] = [[], []];
   for (const { object, where } of listed) {

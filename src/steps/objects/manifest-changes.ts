@@ -61,7 +61,7 @@ export async function mustApply(
   throw new KeelsonError('kube.refused', message, { host: call.on, ...(action === undefined ? {} : { action }) });
 }
 
-/** Whether the answer may change when a workload has started: an operator may define the kind, and the API server answers 500 while a webhook is down. */
+/** Whether the API's answer may change once a workload has started: an operator may define the kind, or a webhook that is down causes a 500. */
 function awaitsProgram(answer: KubeApplied): boolean {
   return answer.is === 'unknown-kind' || (answer.is === 'refused' && answer.status >= 500);
 }

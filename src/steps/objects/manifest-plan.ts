@@ -62,7 +62,7 @@ export function disturbsPods(view: View, manifests: readonly KubeManifest[]): bo
   });
 }
 
-/** Deletes the Jobs whose manifests cannot be applied to them. Rejects before that if the API server would refuse the new Job. */
+/** Deletes the Jobs that must be recreated because an immutable field changes. Rejects before a deletion if the API server would refuse the new Job. */
 export async function removeReplacedJobs(
   world: World,
   call: KubeCall,
@@ -74,7 +74,7 @@ export async function removeReplacedJobs(
     if (fact === undefined || fact.live === null || !isReplaced(fact)) continue;
     const metadata = { ...object.metadata, name: `${object.metadata.name.slice(0, 50).replace(/\W+$/, '')}-trial` };
     const tried = await world.kube.create(call, { ...object, metadata }, { dryRun: true });
-    // A quota that the old Job fills is no obstacle.
+    // An exceeded quota is ignored, because deleting the old Job may free the quota.
     if (tried.is === 'refused' && !tried.message.includes('exceeded quota'))
       throw new KeelsonError(
         'kube.refused',
@@ -97,7 +97,7 @@ export function warningsOf(fact: KubeChangeFact | undefined): readonly Change[] 
 
 function aboveQuota({ sent, used = {} }: KubeChangeFact): readonly string[] {
   return Object.entries(amountsOf(sent)).flatMap(([name, limit]) => {
-    // Sums of millicores are not exact.
+    // The amount is rounded, because floating-point sums of millicores are not exact.
     const amount = Math.round((used[name] ?? 0) * 1000) / 1000;
     if (amount <= readQuantity(limit)) return [];
     const text = /memory|storage/.test(name) ? size(amount) : amount;
@@ -106,7 +106,7 @@ function aboveQuota({ sent, used = {} }: KubeChangeFact): readonly string[] {
   });
 }
 
-/** A Job's pod template is immutable. The API server's refusal quotes the whole template, so the word "immutable" may be cut off. */
+/** Whether a Job must be recreated because an immutable field changes. The refusal quotes the whole pod template, so "immutable" may be cut off. */
 function isReplaced({ sent, dryRun }: KubeChangeFact): boolean {
   if (sent.apiVersion !== 'batch/v1' || sent.kind !== 'Job' || dryRun?.is !== 'refused') return false;
   return dryRun.status === 422 && /spec\.template: Invalid value|field is immutable/.test(dryRun.message);

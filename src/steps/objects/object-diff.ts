@@ -29,7 +29,7 @@ function textOf(object: KubeObject, live: KubeObject): string {
   );
 }
 
-/** Annotations are left out too, because tools keep copies of the data in them. */
+/** Returns a Secret without its values, for a diff. Annotations are left out too, because tools keep copies of the data in them. */
 function hidden({ metadata: { labels }, type, data }: KubeObject, live: KubeObject): object {
   const old = isMap(live.data) ? live.data : {};
   const keys = Object.entries(isMap(data) ? data : {}).map(([key, value]) => [

@@ -22,7 +22,7 @@ export function getsBaseline(view: View, object: KubeObject): boolean {
   return editors.length + admins.length > 0 && clusterOf(view)?.rights.has(keyOf(object)) !== true;
 }
 
-/** Returns a warning if the object is a binding that lets people run pods in a namespace whose level admits privileged ones. */
+/** Returns a warning if the object is a RoleBinding that lets people run pods in a namespace whose Pod Security level admits privileged pods. */
 export function reachesMachines(view: View, { kind, metadata, roleRef }: KubeObject): readonly Change[] {
   if (kind !== 'RoleBinding' || (roleRef as { name: string }).name === 'view') return [];
   const { rights, network } = view.desired;

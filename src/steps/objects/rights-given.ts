@@ -124,10 +124,10 @@ function peopleOf(object: KubeObject | undefined): readonly string[] {
   );
 }
 
-/** Returns the amounts that keelson sets or removes, each with the current value if that differs. */
+/** Describes the amounts that keelson sets or removes in a ResourceQuota or LimitRange, each with the current value if that differs. */
 function amountsText(before: KubeObject | undefined, after: KubeObject, dryRun?: KubeApplied): string {
   const old = before === undefined ? undefined : amountsOf(before);
-  // A LimitRange's list is replaced as a whole, but a quota keeps the keys of others.
+  // Server-side apply replaces a LimitRange's list as a whole, but a ResourceQuota keeps the keys that other managers have set.
   const kept = dryRun?.is === 'ok' ? amountsOf(dryRun.object) : old;
   const would = after.kind === 'LimitRange' ? amountsOf(after) : kept;
   const gone = Object.keys(old ?? {}).flatMap((name) => (would?.[name] === undefined ? [[name, 'none'] as const] : []));

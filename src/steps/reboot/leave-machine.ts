@@ -77,7 +77,7 @@ function whyServerNeeded(view: View, on: HostId): string | null {
   return down === undefined ? null : `the API server on ${down.host} is not ready: ${down.why}`;
 }
 
-/** Leaves out `on`, and the machines that are new in cluster.yaml. Nothing depends on the new machines, because they join after the upgrade. */
+/** Returns `all` without `on` and without the machines that have not joined yet. Nothing depends on those, because they join after the upgrade. */
 function besides<T extends { host: HostId }>(view: View, on: HostId, all: readonly T[]): readonly T[] {
   const ignored = [on, ...notJoined(view)];
   return all.filter(({ host }) => !ignored.includes(host));

@@ -48,7 +48,7 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   apply: async (request, world, view) => {
     const before = inventoryIn(view);
     if (before === undefined) throw new Error('no inventory to update');
-    // A request that is continued keeps its date, or stays without one.
+    // A reboot request that is being continued keeps its original date, if it has one. Only a new request gets the current time.
     const kept = before.reboot?.of === request.of ? before.reboot : { since: world.clock.now().toISOString() };
     await world.vault.saveInventory({ ...before, reboot: { ...kept, ...request } });
   },

@@ -21,7 +21,7 @@ import { defineStep } from '../lib/types.ts';
 import { deletePods, mustPatch, restartPods } from './restart-pods.ts';
 import { awaitNamespaces } from './trust-published.ts';
 
-/** Removes dropped keys from the cluster's objects, after the restore of a backup that was made before a rotation ended. */
+/** Removes keys that a rotation has retired from the cluster's objects. This is needed after restoring a backup from before the rotation's end. */
 export const formerKeysCleared = defineStep({
   kind: 'former-keys-cleared',
   traits: { changesCluster: true, seenByApi: true },
@@ -65,22 +65,22 @@ export const formerKeysCleared = defineStep({
   },
 });
 
-/** Whether the objects are older than the current Kubernetes CA. */
+/** Whether the cluster's objects, as restored from a backup, are older than the current Kubernetes CA. */
 function hasFormerCa(view: View): boolean {
   return (clusterOf(view)?.lastRotation ?? '') < replacedAt(view.desired, 'kubernetes-ca');
 }
 
-/** Kubelets start the backup's pods before the controller manager has published the current CA, and most programs read it only once. */
+/** Restarts the system pods after a restore. They started before the controller manager published the current CA, and most read the CA only once. */
 async function restartClients(world: World, view: View, call: KubeCall): Promise<void> {
   await awaitNamespaces(world, view, call);
   const published = world.clock.now().toISOString();
   const workloads = clusterOf(view)?.trust?.workloads.map(({ ref }) => ref) ?? [];
-  // The Deployments need the pod network and Services. One DaemonSet may wait for a webhook that needs another, so all restart together.
+  // DaemonSets come first, because Deployments need the pod network and Services. All restart together, because one may wait for a webhook that needs another.
   const daemonSets = workloads.filter(({ kind }) => kind === 'DaemonSet');
   await Promise.all(daemonSets.map((ref) => deletePods(world, call, ref)));
   for (const ref of workloads.filter(({ kind }) => kind !== 'DaemonSet'))
     await restartPods(world, call, ref, published).catch((error: unknown) => {
-      // A restored cluster may have too few machines for all replicas.
+      // An unfinished rollout is only logged, because a restored cluster may have too few machines for all replicas.
       if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
       world.note(error.message);
     });

@@ -14,14 +14,14 @@ import type { World } from '../../ports/world.ts';
 import { keysLacking } from '../../state/key-rotation.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-/** API servers and kubelets read a changed CA file at once, or at the latest after a minute. */
+/** How long to wait for API servers and kubelets to read a changed CA file. They do so within a minute. */
 const RELOADED = { withinMs: 75_000, everyMs: 3_000, mayStop: true };
 const KUBELET_PORT = 10_250;
 const NOBODY = 'keelson-proof';
-/** A message names at most this many things. */
+/** The maximum number of items that one message lists. */
 const MOST_NAMED = 8;
 
-/** A check of one process. `ask` returns the problem; null when the process has the keys of the current pass. */
+/** A check of one process. `ask` returns the problem; null when the process has the keys of the rotation's current pass. */
 interface Question {
   on: HostId;
   who: string;
@@ -29,7 +29,7 @@ interface Question {
 }
 
 /**
- * Rejects unless every API server and kubelet has the keys of the current pass. Each is tested on a new connection, with a client certificate of each CA.
+ * Rejects unless every API server and kubelet has the keys of the rotation's current pass. Each is tested on a new connection, with a certificate of each CA.
  * For API servers, the serving certificate and the keys that verify tokens are checked too.
  */
 export async function keysMustBeProved(world: World, view: View): Promise<void> {

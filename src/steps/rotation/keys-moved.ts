@@ -14,7 +14,7 @@ import { defineStep } from '../lib/types.ts';
 import { keysMustBeProved } from './key-proof.ts';
 import { passWords, stampOf, stateOf, type Word, wordOf } from './pass-words.ts';
 
-/** Programs read their token again once a minute. The kubelet needs some seconds to write all of them. */
+/** How long pods need to pick up new service account tokens. Programs reread their token once a minute, and the kubelet takes seconds to write them. */
 const TOKENS_READ_MS = 90_000;
 
 type Params = { to: Word; names: readonly ClusterKeyName[]; stolen: boolean };
@@ -41,7 +41,7 @@ const dropped: Texts = {
   'service-account': 'tokens of the dropped key stop working, also those in Secrets and their copies',
 };
 
-/** The effect of each pass on clients that keelson does not manage. */
+/** The effect of each pass of a key rotation on clients that keelson does not manage. */
 const effects: Readonly<Record<Word, Texts>> = {
   trust: {
     'kubernetes-ca': 'create a Kubernetes CA; pods of your own that use the API need a restart before the last pass',

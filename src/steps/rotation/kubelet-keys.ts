@@ -14,8 +14,8 @@ import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
 
 /**
- * Gives a node the Kubernetes CAs and the certificate from the vault, and restarts its kubelet, which reads kubelet.conf only at startup. The step runs
- * after all control planes have their keys, so that the kubelet gets tokens of the signing key for its pods.
+ * In a key rotation, gives a node the Kubernetes CAs and a new certificate, and restarts its kubelet, which reads kubelet.conf only at startup. The step runs
+ * after all control planes have their keys, so that the kubelet's pods get service account tokens from the current signing key.
  */
 export const kubeletKeys = defineStep({
   kind: 'kubelet-keys',
@@ -46,7 +46,7 @@ export const kubeletKeys = defineStep({
     const lacks = kubeletLacks(view, on);
     const content = view.desired.clusterKeys.get('kubernetes-ca') ?? '';
     const mark = { path: paths.kubeletKeys, mode: '600' };
-    // An empty mark tells the next run that the restart is still to come.
+    // The marker file is emptied first. That tells the next run that the kubelet still has to restart.
     if (needsRestart(lacks)) await placeFiles(world, view, on, [{ ...mark, content: '{}\n' }]);
     if (lacks.caFile) await placeFiles(world, view, on, [{ path: paths.kubernetesCa, content, mode: '644' }]);
     if (lacks.left.length > 0) await must(world, removePaths(lacks.left));

@@ -1,6 +1,6 @@
 import type { RotationState } from '../../ports/rotation.ts';
 
-/** The states of a rotation, as the params of steps name them. */
+/** The names of a rotation's passes, as they appear in the params of steps. */
 export const passWords = ['trust', 'issue', 'drop', 'issue-back', 'drop-back'] as const;
 export type Word = (typeof passWords)[number];
 

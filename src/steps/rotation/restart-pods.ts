@@ -8,7 +8,7 @@ import { listFacts } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-/** How long to wait for one more pod. */
+/** How long to wait for each further pod of a rollout. */
 const ROLLED_MS = 300_000;
 const POLL_MS = 1_000;
 
@@ -80,7 +80,7 @@ async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Pro
 /** Returns the number of pods that have not restarted, or do not run yet. */
 function pendingIn(object: KubeObject): number {
   const { metadata, spec, status = {} } = object as KubeObject & Workload;
-  // Only the workload's owner restarts these pods.
+  // With `OnDelete` no rollout happens, so there is nothing to wait for. The user has to delete these pods.
   if (spec?.updateStrategy?.type === 'OnDelete') return 0;
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
   const all = status.desiredNumberScheduled ?? status.replicas ?? 0;
@@ -88,7 +88,7 @@ function pendingIn(object: KubeObject): number {
   return all - updated + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
 }
 
-/** Sends a merge patch. An object that is gone needs none. */
+/** Sends a merge patch that has to succeed. An object that no longer exists is no error. */
 export async function mustPatch(
   { kube }: World,
   call: KubeCall,

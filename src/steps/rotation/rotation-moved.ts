@@ -39,7 +39,7 @@ export const passTexts: Readonly<Record<Word, { title: string; changes: readonly
   },
 };
 
-/** The changes that differ when the old CA cross-signs the new one. */
+/** The plan's text for each pass of the CA rotation, where it differs because the old CA cross-signs the new one. */
 const crossSigned: Readonly<Partial<Record<Word, readonly string[]>>> = {
   trust: ['the current CA cross-signs the new one; nothing restarts before the last pass'],
   issue: [

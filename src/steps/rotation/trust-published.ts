@@ -13,7 +13,7 @@ import { type Check, defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { mustPatch, restartPods } from './restart-pods.ts';
 
-/** A controller manager needs some seconds to become the leader, and then writes to every namespace. */
+/** How long to wait until the CAs are published. A controller manager first needs some seconds to become the leader, and then writes to every namespace. */
 const PUBLISHED = { withinMs: 300_000, everyMs: 1_000, mayStop: true };
 
 /**
@@ -58,7 +58,7 @@ export const trustPublished = defineStep({
     const call = { on: cluster.through, signal: world.signal };
     if (lacks.pods) await awaitNamespaces(world, view, call);
     if (lacks.extensions === 'many') await world.kube.remove(call, EXTENSION_TRUST);
-    // The controller manager writes a new token into a Secret that has none.
+    // The token is removed from each Secret, so that the controller manager writes a new one.
     for (const secret of lacks.tokens) await mustPatch(world, call, secret, { data: { token: null } });
     if (mark === null || lacks.workloads.length === 0) return;
     const isFirst = cluster.trust?.workloads.length === lacks.workloads.length;

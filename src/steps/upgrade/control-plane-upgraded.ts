@@ -154,7 +154,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
     }
     // The programs are already installed. This call only records that keelson has installed them.
     for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
-    // A load balancer uses an API server again only after two checks, a second apart. If there is no third server, the next one must not stop before that.
+    // A load balancer uses a restarted API server only after two checks, a second apart. With only two servers, the other must not stop before that.
     // A load balancer that needs a long shutdown delay is as slow to notice that a server is back.
     const servers = view.desired.controlPlanes.size;
     if (servers === 2 || (servers > 2 && delayMs !== null))
@@ -163,7 +163,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
   },
 });
 
-/** Describes the etcd that the member gets with the Kubernetes version `to`. */
+/** Describes the etcd version that the member gets with the Kubernetes version `to`. */
 function etcdOfHop(view: View, on: HostId, to: string): string {
   const { etcd, kubernetesVersion } = view.desired.config.spec;
   const own = ownEtcd(to);
@@ -174,13 +174,13 @@ function etcdOfHop(view: View, on: HostId, to: string): string {
   return stays ? `the image that kubeadm ${to} uses, but not below ${latest}` : `the image that kubeadm ${to} uses`;
 }
 
-/** Returns why the other machines cannot take over. Only working components need a substitute: after a restore, for example, no API server runs. */
+/** Returns why this control plane must not stop now; null if it may. Only working components need a substitute: after a restore, no API server runs. */
 function whyNotNow(view: View, on: HostId): string | null {
   if (componentProblem(view, on, 'kube-apiserver') === null) return whyNeeded(view, on);
   return memberHealth(view, on) === null ? whyMemberNeeded(view, on) : null;
 }
 
-/** Whether the control plane has the programs and manifests of the hop, and needs no further restart. */
+/** Whether the control plane has the programs and manifests of the version `hop.to`, and needs no further restart. */
 function isExchanged(view: View, on: HostId, hop: VersionChange): boolean {
   return isControlPlaneAt(view, on, hop) && !isStuck(view, on, hop.to);
 }

@@ -9,7 +9,7 @@ import type { Patches } from './run-kubeadm.ts';
 
 const SERVICE: KubeRef = { apiVersion: 'v1', kind: 'Service', namespace: 'kube-system', name: 'kube-dns' };
 
-/** The changes of kubeadm's phase `addon/coredns`. */
+/** The plan's lines for what the phase `addon/coredns` of `kubeadm upgrade` changes. */
 export const dnsChanges: readonly Change[] = [
   { summary: 'replace Deployment kube-system/coredns; its replicas, placement, resources, arguments and volumes stay' },
   { summary: 'update ConfigMap kube-system/coredns; your changes of the Corefile stay' },
@@ -34,7 +34,7 @@ export async function dnsPatches(world: World, call: KubeCall, deployment: KubeO
   return content === null ? {} : { [DNS_PATCH_FILE]: content };
 }
 
-/** Gives the Service the settings that it had before kubeadm replaced it. The patch has saved them in an annotation of the Deployment. */
+/** Restores the settings of CoreDNS's Service after kubeadm has replaced it. They were saved in an annotation of CoreDNS's Deployment. */
 export async function restoreDnsService(world: World, call: KubeCall): Promise<void> {
   const kept = (await read(world, call, DNS))?.metadata.annotations?.[DNS_SERVICE_KEPT];
   if (kept === undefined) return;

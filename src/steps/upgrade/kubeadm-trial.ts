@@ -10,7 +10,7 @@ import { notAtWork } from '../../state/components-at-work.ts';
 import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
-// kubeadm's parts of an upgrade run after the last control plane, when a rollback is no longer possible. So their
+// The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So their
 // preflight checks run earlier. They never stop a rollback or the repair of a control plane.
 
 /** Runs the preflight checks of `kubeadm upgrade node`. On a control plane they also pull the images of CoreDNS and pause. */
@@ -25,14 +25,14 @@ export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop
 }
 
 /**
- * Runs the preflight checks of `kubeadm upgrade apply` before the first control plane of a hop stops: the Corefile, the
+ * Runs the preflight checks of `kubeadm upgrade apply` before the first control plane stops for a new version: the Corefile, the
  * version of CoreDNS, a test Job, and the version skew. They cannot run while the machines are prepared, because the Job
  * may need the new pause image on any node.
  */
 export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
   if (!triesCluster(view, hop)) return;
   const ownDns = view.desired.config.spec.upgrade?.skipCoreDNS === true;
-  // keelson's own rules decide whether the control planes are healthy enough.
+  // kubeadm's check `ControlPlaneNodesReady` is ignored, because keelson's own safety rules decide whether the control planes are healthy enough.
   const ignored = ['ControlPlaneNodesReady', ...(ownDns ? ['CoreDNSUnsupportedPlugins', 'CoreDNSMigration'] : [])];
   world.note('running kubeadm’s preflight checks');
   await runKubeadm(world, view, on, { part: 'apply-preflight', version: hop.to, ignored });

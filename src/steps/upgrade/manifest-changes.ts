@@ -33,7 +33,7 @@ export function manifestChanges(view: View, on: HostId, to: string): readonly Ch
   ];
 }
 
-/** kubeadm 1.36 no longer mounts the directory of FlexVolume drivers into the controller manager. */
+/** Returns the plan's line for a removed volume: kubeadm 1.36 no longer mounts the FlexVolume directory into the controller manager. */
 function lostFlexVolume(view: View, on: HostId, to: string): readonly Change[] {
   const [name, path] = ['flexvolume-dir', componentManifests['kube-controller-manager']];
   const isKept = view.desired.config.spec.controlPlane?.controllerManager.extraVolumes.some((one) => one.name === name);
@@ -42,7 +42,7 @@ function lostFlexVolume(view: View, on: HostId, to: string): readonly Change[] {
   return [{ summary: `remove the volume ${name} from ${path}: FlexVolume drivers now need it in extraVolumes` }];
 }
 
-/** kubeadm 1.34 uses etcd 3.6, in which two of kubeadm's flags are no longer experimental. */
+/** Returns the plan's line for renamed etcd flags: kubeadm 1.34 uses etcd 3.6, in which two of kubeadm's flags are no longer experimental. */
 function renamedEtcdFlags(view: View, on: HostId, to: string): readonly Change[] {
   const [check, interval] = ['--experimental-initial-corrupt-check', 'watch-progress-notify-interval'];
   if (minorOf(to) < 34 || factOf(view, on, 'files').text.get(paths.manifest)?.includes(check) !== true) return [];
@@ -54,7 +54,7 @@ function replaced(view: View, on: HostId, path: string, next: string | undefined
   const summary = `replace ${path}`;
   const present = factOf(view, on, 'files').text.get(path);
   if (present === undefined || next === undefined) return { summary };
-  // The tag is left out of the comparison, because it differs for each hop, and other lines of the plan show it.
+  // The image tag is left out of the comparison, because it differs for each version, and other lines of the plan show it.
   const [old, image] = [manifestImage(present), manifestImage(next)];
   const tag = /:[^:/]+$/;
   const text = image === null ? next : next.replace(image, image.replace(tag, tag.exec(old ?? '')?.[0] ?? '$&'));

@@ -50,7 +50,7 @@ export async function newManifests(world: World, view: View, on: HostId, version
 
 /**
  * Returns etcd's manifest with the member's current image, if that is a later patch version. An intermediate version of
- * Kubernetes must not undo the patch version that etcd needs for a later hop.
+ * Kubernetes must not undo the patch version that etcd needs before its next minor version.
  */
 function withLaterPatch(view: View, on: HostId, manifest: string): string {
   const present = factOf(view, on, 'files').text.get(paths.manifest) ?? '';

@@ -24,7 +24,7 @@ export function placedPrograms(view: View, on: HostId, version: string): readonl
   return artefacts(view, version).map(({ name, artefact }) => ({ name, path: artefact.path }));
 }
 
-/** Returns the files that the exchange of the programs overwrites. */
+/** Returns the plan's lines for the files that change when an upgrade replaces the Kubernetes binaries. */
 export function programChanges(view: View, on: HostId, to: string): readonly Change[] {
   const placed = placedPrograms(view, on, to).map(({ path }) => path);
   const before = goneKubeletFlags(kubeletVersion(view, on) ?? to);

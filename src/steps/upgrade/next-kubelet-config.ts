@@ -54,7 +54,7 @@ export async function placeKubeletConfig(world: World, view: View, on: HostId, t
 
 function forVersion(view: View, on: HostId, to: string, text: string): string {
   const { config, files } = view.desired;
-  // The gates of cluster.yaml are meant for its version. An older kubelet may not know them.
+  // The feature gates in cluster.yaml are set only for the final version of the upgrade, because an older kubelet may not know them.
   const isFinal = to === config.spec.kubernetesVersion && !isAwaited(view, on, 'kubelet');
   const early = ['failCgroupV1', ...(isFinal ? ['featureGates'] : [])];
   const patched = patchedKubeletFields(files.patches[on] ?? []);

@@ -16,14 +16,14 @@ import { lookAgain } from '../reboot/leave-machine.ts';
 // Most minor versions use a new sandbox image, which containerd's configuration names. A node gets that file while it is upgraded, so that the next plan
 // need not disturb each node again.
 
-/** Returns the change of containerd's configuration that comes with the version, if there is one. */
+/** Returns the change of containerd's configuration that comes with the Kubernetes version `to`, if there is one. */
 export function runtimeChanges(view: View, on: HostId, to: string): readonly Change[] {
   return nextConfig(view, on, to).length === 0
     ? []
     : [{ summary: `restart containerd with the new bundle’s ${paths.containerdConfig} (containers keep running)` }];
 }
 
-/** Gives containerd the configuration that comes with the version. If this is interrupted, the next plan restarts containerd. */
+/** Gives containerd the configuration that comes with the Kubernetes version `to`. If this is interrupted, the next plan restarts containerd. */
 export async function configureRuntime(world: World, view: View, on: HostId, to: string): Promise<void> {
   const files = nextConfig(view, on, to);
   const { software } = view.desired;

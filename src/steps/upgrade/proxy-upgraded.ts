@@ -18,9 +18,9 @@ import { waitUntil } from '../lib/wait.ts';
 // kubeadm's phase for kube-proxy is not used. It replaces the whole DaemonSet and ConfigMap, and creates
 // them again where they were deleted. From v1.33 to v1.38 its DaemonSet differs only in the image.
 
-/** The time for each new pod. Its node has the image already. */
+/** How long to wait for each new kube-proxy pod. Its node already has the image. */
 const STARTS_MS = 180_000;
-/** If all Ready nodes have their pod after this time, the rollout is waiting: for a node that is down, or for `OnDelete`. */
+/** If all Ready nodes have their new pod after this time, the rollout counts as paused: by a node that is down, or by the strategy `OnDelete`. */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
 

@@ -76,7 +76,7 @@ function kubeletPatches(view: View, on: HostId): Patches {
 interface KubeadmRun {
   part: KubeadmPart;
   version: string;
-  /** The preflight checks that may fail, besides those of cluster.yaml. */
+  /** The preflight checks whose errors are ignored, in addition to those that cluster.yaml lists. */
   ignored?: readonly string[];
   patches?: string | null;
   skipped?: readonly string[];

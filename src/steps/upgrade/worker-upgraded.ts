@@ -102,7 +102,7 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
   },
 });
 
-/** Whether the worker runs the kubelet of the hop with its settings, and its Node is not known to be unready. */
+/** Whether the worker runs the kubelet of the version `hop.to` with that version's settings, and its Node is not known to be unready. */
 function isExchanged(view: View, on: HostId, hop: VersionChange): boolean {
   const present = kubeletVersion(view, on);
   const isReady = nodeFactOf(view, nodeOf(view, on).name)?.ready !== false;

@@ -107,7 +107,7 @@ export function endedTimers(view: View, on: HostId): readonly OwnTimer[] {
   return ownTimers.filter(({ name, timerPath }) => !wanted.includes(name) && isThere(files, timerPath));
 }
 
-/** Whether a certificate for which the machine keeps a successor has to be issued. */
+/** Whether a certificate that the machine renews automatically has to be issued again. Its prepared successor then has to be replaced too. */
 export function awaitsCertificates(view: View, on: HostId): boolean {
   return certificatesOfVault(view.desired, on).some((spec) => leafProblems(view, on, spec).length > 0);
 }

@@ -14,8 +14,8 @@ import { defineStep } from '../lib/types.ts';
 import { wordOf } from '../rotation/pass-words.ts';
 
 /**
- * Copies the vault's history to a machine, so that keelson can recognise an outdated vault. A machine that makes backups
- * also gets an encrypted copy of the vault, which it cannot decrypt. `after` tells two such steps of one plan apart.
+ * Copies the vault's history of key rotations to a machine, so that keelson can recognise an outdated vault. A machine that makes backups
+ * also gets an encrypted copy of the vault, which it cannot decrypt. The param `after` only distinguishes two such steps in one plan.
  */
 export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 'rotation' }>({
   kind: 'vault-copied',
@@ -57,13 +57,13 @@ interface Marker {
   content: string;
 }
 
-/** Whether machines have a history, or get one in this plan. */
+/** Whether machines keep a history of key rotations, or get one in this plan. */
 function hasHistory(view: View): boolean {
   const { rotation, keyRotation, encryption } = view.desired;
   return historyOf(view).serial > 0 || (rotation ?? keyRotation ?? encryption?.rotation?.stolen) !== undefined;
 }
 
-/** Returns the machines that get copies: members of etcd, and control planes. */
+/** Returns the machines that get a copy of the vault or of its history: etcd members and control planes. */
 export function keepersOfCopies(view: View): readonly HostId[] {
   const { members, controlPlanes, config } = view.desired;
   const hosts = members.map(({ host }) => host);
@@ -71,7 +71,7 @@ export function keepersOfCopies(view: View): readonly HostId[] {
   return config.spec.backup === undefined ? [] : hosts;
 }
 
-/** The digests in both files come from the desired state. So a plan that is going to change the vault has this step, too. */
+/** Returns the planned pass of each rotation, for the digests in the copied files. So a plan that advances a rotation also updates the copies. */
 function passesOf({ desired: { rotation, keyRotation, encryption } }: View): unknown {
   return [rotation && wordOf(rotation), keyRotation && wordOf(keyRotation), encryption?.serial].map(
     (one) => one ?? null,
@@ -88,7 +88,7 @@ function historyFile(view: View): readonly Marker[] {
   ];
 }
 
-/** Returns the file that says which keys the sealed vault has. It is written after that vault. */
+/** Returns the file that says which keys the machine's encrypted copy of the vault has. It is written after that copy. */
 function keysFile(view: View, on: HostId): readonly Marker[] {
   const { desired, facts } = view;
   if (desired.config.spec.backup === undefined || !desired.members.some(({ host }) => host === on)) return [];

@@ -7,7 +7,7 @@ import { badge, section, table } from './parts.ts';
 import type { Dated } from './time-line.ts';
 import { toned } from './tone.ts';
 
-/** One file on all machines that have it. `first` is the copy that expires first. */
+/** One certificate file, with its copies on all machines. `first` is the copy that expires first. */
 interface CertificateFile {
   first: CertificateReport;
   all: readonly CertificateReport[];
@@ -20,7 +20,7 @@ function filesOf(certificates: readonly CertificateReport[]): CertificateFile[] 
   );
 }
 
-/** Returns a row for each day on which the first copy of a file expires. So the number of rows does not grow with the machines. */
+/** Returns the time line's rows for certificates, one for each expiry day. Only a file's first copy to expire counts, so more machines add no rows. */
 export function certificateRows({ certificates, renewedUntil }: StatusReport): Dated[] {
   const isCa = ({ first }: CertificateFile): boolean => first.subject === first.issuer;
   const days = Map.groupBy(filesOf(certificates), (file) => `${isCa(file)} ${file.first.notAfter.slice(0, 10)}`);

@@ -5,7 +5,7 @@ import { type Content, type Html, html } from './html.ts';
 import { badge } from './parts.ts';
 import type { Toned } from './tone.ts';
 
-/** A machine or a pod in the picture. */
+/** A machine or a pod in the HTML report's diagram of the cluster. */
 export interface Tile {
   name: string;
   /** The address of a machine, or the node of a pod. */
@@ -13,7 +13,7 @@ export interface Tile {
   zone: string | null;
   roles: readonly string[];
   versions: readonly string[];
-  /** Absent if the report says nothing about single machines. */
+  /** The machine's state. Absent if the report has no state for individual machines. */
   state?: Toned;
   /** Set for a voter of etcd. `down` means that it is known not to work. */
   vote?: 'counts' | 'down';

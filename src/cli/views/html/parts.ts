@@ -62,7 +62,7 @@ export function table<T>(columns: readonly Column<T>[], rows: readonly T[]): Con
   </table></div>`;
 }
 
-/** A name and its value. A fact without a value is left out. */
+/** A name and its value, for a list of facts in an HTML report. A fact without a value is not shown. */
 export type Fact = readonly [name: string, value: Content];
 
 export function facts(all: readonly Fact[]): Html {
@@ -84,7 +84,7 @@ export function programOutput(text: string): Content {
   return text.trim() !== '' && html`<pre><span>${withoutSecretValues(text.trimEnd())}</span></pre>`;
 }
 
-/** Returns a time for readers who do not know that Z stands for UTC. */
+/** Formats a time with `UTC` instead of `Z`, because not every reader knows that notation. */
 export function utc(iso: string): string {
   return moment(iso).replace(/Z$/, ' UTC');
 }

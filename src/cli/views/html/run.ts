@@ -11,7 +11,7 @@ import { RISK_TONES } from './plan-steps.ts';
 import { toned } from './tone.ts';
 
 interface RunPageOptions {
-  /** Sentences about what is wrong with the journal. */
+  /** Sentences about what is wrong with the run's journal file. */
   damage: readonly string[];
   /** Whether to show the notes and the output of all steps, and not only of those that went wrong. */
   verbose: boolean;

@@ -60,7 +60,7 @@ export function isAboutBackups({ code, severity }: Finding): boolean {
   return severity === 'error' && code.startsWith('backup.');
 }
 
-/** What the report says about one machine. */
+/** The parts of a status report that concern one machine. */
 interface Seen {
   member?: MemberReport | undefined;
   server?: ApiServerReport | undefined;

@@ -36,7 +36,7 @@ export function auditNotes({ events, truncated, controlPlanes }: AuditReport, re
   ];
 }
 
-/** Returns notes on how far back each log reaches, and whether the requested period starts earlier. */
+/** Returns notes on how far back each audit log reaches, and whether the requested period starts earlier. */
 function reachNotes(sources: readonly AuditSource[], { since, until }: AuditRequest): string[] {
   const logs = sources.flatMap((source) => (source.is === 'read' ? [source] : []));
   if (logs.length === 0) return [];

@@ -63,7 +63,7 @@ export function sizeOf({ size, wanted, growing }: SetVolumeReport): string {
   return growing ? `${size} of ${wanted}` : (size ?? 'none yet');
 }
 
-/** Returns a note about members that still use the previous certificate. Their nodes mount the new one within two minutes. */
+/** Returns a note about etcd members that still use the previous certificate. Their nodes mount the new one within two minutes. */
 function olderIn(members: readonly SetMemberReport[], name: string): string {
   const older = members.filter(({ shows }) => shows.some((shown) => shown.name === name && !shown.current));
   return older.length === 0 ? '' : `; ${older.map(({ pod }) => pod).join(' and ')} will serve it within two minutes`;

@@ -1,6 +1,6 @@
 import { count, list } from './text.ts';
 
-/** If more than this number of machines have the same steps, they share one line. */
+/** Up to this many machines are named one by one. Longer lists are abbreviated to ranges. */
 export const MOST_TWINS = 5;
 
 /** Names a few machines one by one, and many as ranges. */

@@ -98,7 +98,7 @@ function hostLines(
     const note = harmless(step.notes.at(-1)?.text ?? '').replaceAll('\n', ' ');
     if (note === '') return [line];
     const whole = `${line}${style.dim(` · ${note}`)}`;
-    // The note explains why the step takes long, so it is never truncated.
+    // The step's note explains why the step takes long, so a note that does not fit is wrapped, never truncated.
     if (width(whole) < columns) return [whole];
     const indent = ' '.repeat(width(name) + 4);
     // Inserts spaces into words that are longer than the line, such as image names, so that they can be wrapped.

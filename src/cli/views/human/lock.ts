@@ -56,7 +56,7 @@ function headLines({ holder, hosts, dead }: LockReport, now: Date, style: Style)
 }
 
 /**
- * Reports that the lock is free if a majority of the machines has answered. Otherwise reports that its state is unknown, because the lock is decided by
+ * Reports that the cluster lock is free if a majority of the machines has answered. Otherwise reports that its state is unknown, because the lock is decided by
  * majority.
  */
 function freeLines(hosts: readonly HostLock[], style: Style): string[] {

@@ -5,7 +5,7 @@ import type { FieldChange } from '../../../operations/reports/field-changes.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
 import { names } from './host-names.ts';
 
-// The first screen of a plan, for the terminal and for the HTML report.
+// The summary at the top of a plan, for the terminal and for the HTML report.
 
 export const UNCHANGED = 'cluster.yaml has not changed since the last apply.';
 
@@ -54,7 +54,7 @@ function textOf(value: unknown): string | null {
   return `{${fields.flatMap(([name, text]) => (FILLED.test(text) ? `${name}: ${text}` : [])).join(', ')}}`;
 }
 
-/** A plan with more steps does not fit on one screen. */
+/** A plan with more steps than this does not fit on one screen, so its summary lists the risky steps. */
 const FEW_STEPS = 4;
 
 /** Returns the steps of a long plan that are not safe. Steps that differ only in their machine share one line. */

@@ -134,7 +134,7 @@ function riskLines(plan: Plan, { style, columns }: PlanViewOptions): string[] {
   return lines.length === 0 ? [] : [style.bold('Steps that are not safe'), ...lines, ''];
 }
 
-/** Returns the lines about machines that leave. They come before the steps, because the removal of a machine cannot be undone. */
+/** Returns the lines about machines that leave the cluster. They come before the steps, because the removal of a machine cannot be undone. */
 function leavingLines({ leaving = [] }: Plan, style: Style, columns: number): string[] {
   if (leaving.length === 0) return [];
   return [
@@ -178,7 +178,7 @@ function byHost({ steps, leaving = [] }: Plan, hosts: PlanReport['hosts']): Grou
     ...hosts.map((h) => h.host),
     ...steps.map((s) => s.on).filter((on) => on !== OPERATOR),
   ];
-  // The operator's computer is listed first if it has the first step. Otherwise it is listed last, as in a reset.
+  // The computer that runs keelson is listed first if it has the first step. Otherwise it is listed last, as in a reset.
   const order = steps[0]?.on === OPERATOR ? [OPERATOR, ...machines] : [...machines, OPERATOR];
   return [...new Set(order)].flatMap((host) => {
     const own = steps.filter((s) => s.on === host);
@@ -292,7 +292,7 @@ export function marginText(
   return [`waits for step ${waits}; then ${stay} of ${voters} members of etcd stay up, ${need} needed`];
 }
 
-/** Returns the members that stay up during a step, the quorum, and the disruptive steps on other machines that the step waits for. */
+/** Returns the number of etcd members that stay up during a step, the quorum size, and the disruptive steps on other machines that the step waits for. */
 export function marginOf(
   step: PlannedStep,
   voters: number,
@@ -301,7 +301,7 @@ export function marginOf(
   if (step.quorum === undefined) return null;
   const { stay, need } = step.quorum;
   const after = plan.steps.filter((s) => step.needs.includes(s.id) && s.risk !== 'safe' && s.on !== step.on);
-  // The steps that this step waits for repair members that are unhealthy now. So these members count as up.
+  // This step waits for earlier steps that repair etcd members which are unhealthy now. So these members count as up.
   const back = Math.min(voters - 1, stay + new Set(after.map(({ on }) => on)).size);
   return { stay: Math.max(stay, back), need, after };
 }

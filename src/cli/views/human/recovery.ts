@@ -5,7 +5,7 @@ import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { count, harmless, list } from './text.ts';
 
-/** Describes the vault that a recovery will write. The user sees this before confirming. */
+/** Describes the vault that a recovery will rebuild. The user sees this before confirming. */
 export function recoveryLines(plan: RecoveryPlan, style: Style, columns: number): string[] {
   const { cluster, clusterUid, folder, lost, etcdClusterId, kubernetesVersion, hosts, keys, findings } = plan;
   return [
@@ -39,7 +39,7 @@ function placeOf(from: RecoveryPlan['keys'][number]['from'], style: Style): stri
   return from === 'vault' ? 'the old vault' : from;
 }
 
-/** Returns the result of a recovery. */
+/** Returns the result of a vault recovery. */
 export function recoveredLines(
   { folder, identityMade, setAside, next, unlisted }: RecoveryReport,
   command: string,

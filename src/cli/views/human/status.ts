@@ -45,7 +45,7 @@ export function statusLines(given: StatusReport, { style, columns, verbose, rows
   return lines.length < rows ? lines : [...lines, '', ...verdict];
 }
 
-/** Returns a member's problems. If the member's health is unknown, they are joined into one line, because the findings explain the reason. */
+/** Returns an etcd member's problems. If the member's health is unknown, they are joined into one line, because the findings explain the reason. */
 function problemsOf({ health, problems }: MemberReport): readonly string[] {
   return health === 'unknown' && problems.length > 1 ? [problems.join('; ')] : problems;
 }

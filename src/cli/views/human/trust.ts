@@ -6,7 +6,7 @@ import { harmless } from './text.ts';
 export function hostKeyLines({ scanned }: HostKeyScan, style: Style, columns: number): string[] {
   const rows = scanned.map((host) => ({ host, twins: twinsOf(host, scanned) }));
   const failed = scanned.flatMap(({ result }) => (result.is === 'failed' ? [result.error] : []));
-  // If all scans have failed, the command itself reports the first error. So that error is not repeated here.
+  // If all host key scans have failed, the command itself reports the first error. So that error is not repeated here.
   const told = failed.length === scanned.length ? failed.slice(1) : failed;
   return [
     ...table(

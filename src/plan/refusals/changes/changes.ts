@@ -17,7 +17,7 @@ export const changes: PlanRefusal = (view) => {
   const { configuredCa, caCertificate } = desired;
   const isOther = configuredCa !== null && caCertificate !== null && !isSameCertificate(configuredCa, caCertificate);
   if (!isBootstrapped(desired.cluster.phase)) {
-    // The CA in the vault can be replaced only until kubeadm has given it to an API server.
+    // During the bootstrap, etcd's CA in the vault can be replaced only until kubeadm has given it to an API server.
     const held = facts.vault.is === 'known' && facts.vault.value.is === 'open' && facts.vault.value.caCertificate;
     const late = desired.members.find(({ host }) => isBehindApiServer(view, host));
     if (!held || held === caCertificate || late === undefined) return [];
@@ -64,12 +64,12 @@ export const changes: PlanRefusal = (view) => {
   if (inventory.algorithm !== spec.pki.algorithm)
     found.push(refusal('change.algorithm', `keys are ${inventory.algorithm}; cluster.yaml says ${spec.pki.algorithm}`));
   found.push(...versionPath(view));
-  // During a rotation, cluster.yaml may name either the old or the new CA.
+  // During a rotation of etcd's CA, cluster.yaml may name either the old or the new CA.
   const isComing = configuredCa !== null && isSameCertificate(configuredCa, desired.rotation?.other ?? '');
   if (isOther && !isComing) {
     found.push(refusal('change.ca', 'the CA that cluster.yaml names is not the one that the members trust'));
   }
-  // During a rotation the signing CA may differ from the inventory's, because the rotation keeps its own record.
+  // During a rotation of etcd's CA, the signing CA may differ from the CA in the inventory, because the vault records the rotation separately.
   const isHeld = desired.rotation !== undefined;
   if (
     !isHeld &&

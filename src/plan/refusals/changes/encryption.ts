@@ -33,7 +33,7 @@ export function oldEncryption(view: View): Finding[] {
   return [refusal('safety.vault-old', message, first.host)];
 }
 
-/** Refuses changes after which API servers would lack keys. */
+/** Refuses changes to cluster.yaml after which API servers would lack the keys to decrypt stored objects. */
 export const encryptionChanges: PlanRefusal = (view) => {
   const { desired } = view;
   if (hasOwnKeys(desired) && encryptionFile(desired.encryption) !== null) {
@@ -79,7 +79,7 @@ export const rotateEncryption: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }
   const pending = unready(view, 'the encryption key');
   if (pending.length > 0) return pending;
   if (noteIn(view) === undefined) return [notNow('etcd does not answer', 'Run keelson status.')];
-  // An interrupted pass may have left the API servers down, so it may continue without a ready one.
+  // A key rotation that is in progress may continue without a ready API server, because an interrupted pass may have left the API servers down.
   const isDown = clusterOf(view) === null && encryption?.rotation === undefined;
   return isDown ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };

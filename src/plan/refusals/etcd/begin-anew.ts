@@ -15,7 +15,7 @@ import { oldVault } from '../vault/old-vault.ts';
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
 /**
- * Refuses while machines that cluster.yaml no longer lists still belong to the cluster. Such a machine could keep running with its data beside the new cluster.
+ * Refuses a rebuild from a backup while machines that cluster.yaml no longer lists still belong to the cluster. They could keep running beside the new one.
  * The vault would also forget these machines, although their private keys stay valid.
  */
 const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
@@ -38,7 +38,7 @@ const heldElsewhere: RestoreRefusal = (view, { destroyed }) => {
   });
 };
 
-/** Refuses a minor version that is older than the lost cluster's. The cluster's workers still run, and a kubelet must not be newer than an API server. */
+/** Refuses to rebuild a lost cluster with an older minor version. Its workers still run, and a kubelet must not be newer than an API server. */
 const olderVersion: RestoreRefusal = (view) => {
   const before = inventoryIn(view)?.kubernetesVersion;
   const { nodes, config } = view.desired;
@@ -50,7 +50,7 @@ const olderVersion: RestoreRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', message), action }];
 };
 
-/** Refuses an upgrade of control planes that have outlived their etcd. The restore would run `kubeadm init` there, and skip the upgrade's checks and order. */
+/** Refuses a newer Kubernetes version when control planes have survived the loss of etcd. The restore would run `kubeadm init` there, not a checked upgrade. */
 const newerVersion: RestoreRefusal = (view) => {
   const { controlPlanes, config } = view.desired;
   const now = config.spec.kubernetesVersion;

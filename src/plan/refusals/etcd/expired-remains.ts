@@ -13,21 +13,21 @@ import { trustsOurs } from '../../../state/node-remains.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses while kubeadm has yet to finish on a machine whose certificates have expired since it began. kubeadm keeps the certificates that it finds, so each
- * run would wait for an API server that nobody accepts.
+ * Refuses a plan if an unfinished `kubeadm init` or `join` has left certificates that are now expired. kubeadm keeps the certificates that it finds, so each
+ * run would wait for an API server whose certificate no client accepts.
  */
 export const expiredRemains: PlanRefusal = (view) =>
   [...view.desired.controlPlanes.keys()].flatMap((host, place) => {
     const end = expiryOn(view, host);
     if (end === null || isKnownMachine(view, host)) return [];
-    // Other steps renew the certificates of a finished control plane. Only `kubeadm init` runs before those steps.
+    // A control plane on which kubeadm has finished is not refused, because other steps renew its certificates. Only `kubeadm init` runs before those steps.
     if (isControlPlane(view, host) && (isMade(view) || place > 0)) return [];
     const message = `kubeadm has yet to finish on ${host}, and would keep the certificates there, which expired at ${end}`;
     return [{ ...refusal('kubeadm.expired', message, host), action: actionFor(view, host) }];
   });
 
 function actionFor(view: View, host: HostId): string {
-  // `kubeadm reset` deletes etcd's data, which the quorum may need.
+  // `kubeadm reset` is advised only for a machine without etcd data, because it deletes that data, which the quorum may need.
   if (isMade(view) && !holdsData(view, host)) return `Run kubeadm reset on ${host}, and then the same command again.`;
   const renew = `Run kubeadm certs renew all on ${host}, reboot it, and run the same command again.`;
   const anew =

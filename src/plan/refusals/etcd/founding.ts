@@ -38,7 +38,7 @@ export const founding: PlanRefusal = (view) => {
   });
 };
 
-/** Returns the finding for a record of an unknown etcd cluster. During a restore keelson cannot tell an old vault from a machine that has missed an earlier restore. */
+/** Refuses a host record that names an unknown etcd cluster. In a restore, the vault may be old, or the machine has missed an earlier restore. */
 function unknownCluster(view: View, host: HostId, id: string): Finding {
   const found = refusal(
     'safety.vault-old',
@@ -78,7 +78,7 @@ function dataFindings(view: View, host: HostId, recorded: boolean): Finding[] {
   ];
 }
 
-/** Finds static pods and CA keys of another control plane. */
+/** Finds static pod manifests and CA keys on the machine that belong to another cluster's control plane. */
 function strangers(view: View, host: HostId): Finding[] {
   const files = view.facts.hosts.get(host)?.files;
   if (files?.is !== 'known') return [];

@@ -24,7 +24,7 @@ import { foundingMembers, isBeginning } from './founding-members.ts';
  */
 export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   if (!isBootstrapped(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
-  // A machine that has never been a member has lost nothing. Another refusal reports such a machine.
+  // A machine that has never been an etcd member has lost no data. The refusal `foundingMembers` reports such a machine.
   if (foundingMembers(view, intent).length > 0) return [];
   const members = presentMembers(view);
   const gone = members.filter(({ host }) => lossOf(view, host) === 'data');
@@ -34,35 +34,35 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const losses = { members, gone, aside: gone.filter(({ host }) => isBetween(view, host)), former };
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
-  // API servers work, so etcd has a quorum. Its member list can be read after the plan.
+  // If the plan only replaces etcd's certificates, the working API servers prove a quorum. etcd's member list can be read after this plan has run.
   return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
 };
 
 interface Losses {
-  /** The members that cluster.yaml lists. */
+  /** The etcd members that cluster.yaml lists. */
   members: readonly Member[];
-  /** The listed members without data. */
+  /** The etcd members in cluster.yaml that have no data. */
   gone: readonly Member[];
-  /** The listed members whose data an unfinished restore has moved aside. */
+  /** The etcd members in cluster.yaml whose data an unfinished restore has moved aside. */
   aside: readonly Member[];
   /** The members that cluster.yaml no longer lists. */
   former: readonly Member[];
 }
 
-/** Returns the finding if no machine has data in use. */
+/** Returns a refusal if no machine has etcd data in its data directory; otherwise null. */
 function totalLoss(view: View, { members, gone, aside, former }: Losses): Finding | null {
   // If a leaving member still has its data, the other members can join it again.
   if (former.some(({ host }) => holdsData(view, host)) || gone.length < members.length) return null;
   const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
   if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
-  // If cluster.yaml lists only new machines, the old ones must be known to be empty.
+  // If cluster.yaml lists only new machines, the data counts as lost only if all old machines answer and are empty.
   if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isSilent(view, host))) return null;
   const { cluster, config } = view.desired;
   const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
   return refusal('safety.all-data-gone', message);
 }
 
-/** Finds the members without data if the others cannot have a quorum. A safety rule checks the actual quorum right before a member is replaced. */
+/** Returns refusals for etcd members without data if the other members cannot form a quorum. A safety rule checks the live quorum before each replacement. */
 function withoutQuorum(view: View, losses: Losses): Finding[] {
   const { gone, aside, former } = losses;
   const all = voters(view);
@@ -97,7 +97,7 @@ function isEmpty({ facts }: View, host: HostId): boolean {
 /** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
-  // Only client URLs prove that a member has started, since initial members are named from the start. Lists without a quorum count too: etcd asks any member.
+  // Only client URLs prove that a member has started: initial members have names at once. Member lists without a quorum count too, as etcd asks any member.
   const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
     const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;

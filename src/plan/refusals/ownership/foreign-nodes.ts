@@ -30,7 +30,7 @@ export const foreignControlPlanes: PlanRefusal = (view) =>
     return ofAnotherCluster(view, host).map((found) => ({ ...found, action }));
   });
 
-/** Refuses a restore whose `apply` would be refused because of a worker. In an outage, the worker can wait. */
+/** Refuses a restore if the `apply` after it would be refused because a worker is a foreign node. The advice is to leave that worker out for now. */
 export const foreignWorkers: PlanRefusal = (view, intent) =>
   foreignNodes(view, intent).flatMap((found) =>
     found.host === undefined || view.desired.controlPlanes.has(found.host)
@@ -57,7 +57,7 @@ function ofAnotherCluster(view: View, host: HostId): Finding[] {
         },
       ];
     }
-    // A copy of the vault from before a rotation does not know the cluster's own CA, and another refusal says so.
+    // If the vault is a copy from before a CA rotation, the cluster's own CA looks foreign. Another refusal reports that case, so it is skipped here.
     return facts.files.is === 'known' && trustsAnother(view, host) && oldKeys(view).length === 0
       ? [refusal('safety.foreign-control-plane', why, host)]
       : [];
@@ -77,7 +77,7 @@ function joinedByHand(view: View, { host, name, role }: Node): Finding[] {
   if (facts?.record.is !== 'known' || facts.record.value.is !== 'absent') return [];
   const state = facts.node.is === 'known' ? facts.node.value : null;
   if (state === null || isKnownMachine(view, host) || !trustsOurs(view, host)) return [];
-  // Only a restore moves data aside, so this machine has lost its record. The advice below would delete that data.
+  // Only a restore moves etcd data aside, so this machine was not joined by hand, but has lost its host record. The advice below would delete that data.
   if (clustersAside(view, host).length > 0) return [];
   if ([...traces(state), ...keys(facts)].length === 0) return [];
   const registered = registeredAs(view, host) ?? name;

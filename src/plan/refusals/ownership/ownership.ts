@@ -54,7 +54,7 @@ export const formerOwnership: PlanRefusal<IntentOf<'restore'>> = (view, { destro
     if (replaced || destroyed.includes(host) || fact?.is !== 'known' || fact.value.is !== 'record') return [];
     const { clusterName, clusterUid } = fact.value.record;
     const isOurs = clusterUid === desired.cluster.uid;
-    // If somebody makes the machine a node of another cluster by hand, keelson's record stays on the machine.
+    // The machine's CA is checked too, because keelson's host record stays on a machine that somebody has joined to another cluster by hand.
     if (isOurs && !(files?.is === 'known' && trustsAnother(view, host))) return [];
     const whose = isOurs ? 'another Kubernetes cluster' : `cluster ${clusterName} (${clusterUid})`;
     const message = `${host}, which cluster.yaml no longer lists, now belongs to ${whose}`;

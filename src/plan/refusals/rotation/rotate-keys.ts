@@ -25,7 +25,7 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
   if (wrong.length > 0) return wrong;
   const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;
-  // An interrupted pass may have left the API servers down, and must be able to repair them.
+  // A rotation that is in progress may continue without a ready API server, because an interrupted pass may have left the API servers down.
   const mends = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
   return clusterOf(view) === null && !mends ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };
@@ -41,7 +41,7 @@ export const upgradeInRotation: PlanRefusal = (view) => {
 
 const ETCD = 'Run keelson rotate etcd-ca.';
 
-/** keelson must verify which keys the API servers accept for tokens. They publish these keys only if the service account issuer is an https URL. */
+/** Refuses to rotate the service account key unless the issuer is an https URL. Only then do API servers publish their keys, which keelson must verify. */
 function unprovable({ desired }: View, keys: readonly string[]): Finding[] {
   const args = desired.config.spec.controlPlane?.apiServer.extraArgs ?? [];
   const issuer = args.find(({ name }) => name === 'service-account-issuer')?.value;

@@ -25,7 +25,7 @@ export function unready(view: View, what: string): Finding[] {
   return why === null ? [] : [refusal('rotate.not-ready', `keelson does not replace ${what} now: ${why}`)];
 }
 
-/** Returns the refusal of any other rotation while this one is in progress. */
+/** Returns the refusal of a new rotation while `keyRotation`, a rotation of Kubernetes' keys, is in progress. */
 export function another(keyRotation: KeyRotation): Finding {
   const what = list([...keyRotation.others.keys()].map((name) => keyTitles[name]));
   return notNow(

@@ -10,7 +10,7 @@ import { another, unready } from './rotate-now.ts';
 export const rotate: PlanRefusal<IntentOf<'rotate'>> = (view, { undo }) => {
   const { rotation, config, configuredCa, caCertificate } = view.desired;
   const { vault } = view.facts;
-  // A recovered vault may have both rotations. That of etcd's CA comes first.
+  // A recovered vault may record rotations of both etcd's CA and Kubernetes' keys. The rotation of etcd's CA may then continue, because it comes first.
   if (view.desired.keyRotation !== undefined && rotation === undefined) return [another(view.desired.keyRotation)];
   const isHeld = configuredCa !== null && caCertificate !== null && isSameCertificate(configuredCa, caCertificate);
   if (isHeld && rotation === undefined)

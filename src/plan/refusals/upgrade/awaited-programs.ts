@@ -20,7 +20,7 @@ import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
  */
 export function awaitedPrograms(view: View, change: VersionChange): readonly Finding[] {
   const kubelets = awaitedOn(view, 'kubelet');
-  // Workers do not block the upgrade: keelson records the new version without them, and upgrades them later.
+  // Old kubelets on workers do not block the upgrade: keelson records the cluster's new version anyway, and upgrades these workers later.
   const isDue = isRollback(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }

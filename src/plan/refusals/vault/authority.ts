@@ -18,7 +18,7 @@ export const authority: PlanRefusal = (view) => {
   if (facts.vault.is === 'unknown') return [];
   const { ca: files } = desired.config.spec.pki;
   const founded = isBootstrapped(desired.cluster.phase);
-  // During a rotation `caCertificate` holds two CAs, and the signing CA comes first. This is true even in a copy of the vault that has no record of the rotation.
+  // During a CA rotation `caCertificate` holds two CAs, the signing CA first. This is true even in a copy of the vault that has no record of the rotation.
   const [held = null] = certificatesIn(founded ? (desired.caCertificate ?? '') : '');
   const signing = held ?? desired.caCertificate ?? desired.configuredCa;
   const leaves = [...desired.hosts.values()].flatMap((host) => (founded ? toIssue(view, host) : host.certificates));

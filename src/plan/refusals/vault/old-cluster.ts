@@ -48,8 +48,8 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
 };
 
 /**
- * Whether a restore that the vault does not record has stopped members, and no reachable machine has its data. That restore was interrupted, or was made with
- * another copy of the vault. Its member may run on any unreachable machine, and is a quorum by itself.
+ * Whether a restore that the vault does not record has stopped members, and no reachable machine has the restored data. That restore was interrupted, or used
+ * another copy of the vault. The restored member may run on any unreachable machine, and is a quorum by itself.
  */
 function hasLostTrack(view: View, known: readonly HostId[]): boolean {
   return (
@@ -84,7 +84,7 @@ function votersAmong(view: View, known: readonly HostId[], alive: readonly HostI
   return known.filter((host) => alive.includes(host) || counts(host));
 }
 
-/** Returns the voters in etcd’s own lists. If neither cluster.yaml nor the vault knows a voter, the result has the name that etcd reports. */
+/** Returns the voters in the member lists that etcd reports. A voter that neither cluster.yaml nor the vault knows appears under its etcd member name. */
 function listedVoters(view: View): readonly (readonly string[])[] {
   const { members, leaving } = view.desired;
   const all: readonly Member[] = [...members, ...leaving.flatMap(({ member }) => (member === null ? [] : [member]))];

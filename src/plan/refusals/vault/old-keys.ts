@@ -27,7 +27,7 @@ function isLater(view: View, mark: RotationMark): boolean {
   const { keyRotation } = desired;
   if (keyRotation?.begunAt === mark.begunAt) return rankOf(mark) > rankOf(keyRotation);
   if (keyRotation !== undefined && mark.begunAt > keyRotation.begunAt) return true;
-  // A vault that was recovered during a rotation knows only the keys that sign, and is not old.
+  // A vault that was recovered during a key rotation knows only the signing keys, but does not count as outdated.
   const isAfterApply = mark.begunAt > (inventoryIn(view)?.appliedAt ?? '');
   return clusterKeyNames.some((name) => {
     const known: readonly (string | null)[] = ownHalves(desired, name).map(publicKeySha256);

@@ -32,7 +32,7 @@ export const oldVault: PlanRefusal = (view) => {
     ...leaving.map(({ host }) => host).filter((host) => isEnded(host) || hasOurRecord(view, host)),
   ];
   // The old data and the restored data may be on different machines, and cluster.yaml may list neither. Without a sign of a restore, leaving machines are left
-  // out: they may have missed an earlier one.
+  // out: they may have missed an earlier restore.
   const hosts = all.some(isEnded) ? all : listed;
   const recorded = hosts.flatMap((host) => {
     const fact = view.facts.hosts.get(host)?.record;
@@ -42,7 +42,7 @@ export const oldVault: PlanRefusal = (view) => {
   // The ids of the clusters that restores have replaced. A restore moves the old data to a directory that is named after the old cluster's id.
   const ended = new Set(hosts.flatMap((host) => clustersAside(view, host)));
   const later = recorded.filter(({ id }) => id !== present && !ended.has(id));
-  // After a restore the machines get the new id one by one. A machine that was unreachable during the restore has the old id until it joins again.
+  // After a restore the machines get the new etcd cluster id one by one. A machine that was unreachable during the restore has the old id until it joins again.
   const isOld = ended.has(present) || (restoredOn(view) === undefined && !recorded.some(({ id }) => id === present));
   const [first] = isOld ? later : servedInstead(view, present, ended);
   if (first === undefined) return restoredElsewhere(view, present);

@@ -74,7 +74,7 @@ function inOrder({ view, made, standing }: Site): readonly Node[] {
   const controlPlanes = view.desired.nodes.filter((node) => node.role === 'control-plane');
   if (!made) return controlPlanes;
   const stands = ({ host }: Node): boolean => isKnown(view, host) && standing.some((node) => node.host === host);
-  // While no API server answers, known and new machines rank equally, because the first machine only has to be able to start an API server.
+  // While no API server answers, new control planes rank the same as those of the last apply: the first machine only has to be able to start an API server.
   const others = situationOf(view).api === 'silent' ? () => 1 : ({ host }: Node) => (isKnown(view, host) ? 1 : 2);
   const rank = (node: Node): number => (stands(node) ? 0 : others(node));
   return controlPlanes.toSorted((a, b) => rank(a) - rank(b));

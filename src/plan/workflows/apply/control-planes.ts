@@ -38,7 +38,7 @@ export function joinControlPlanes(
   const hardensLast = stacked && controlPlanes.length === 1 && goingMachines(view).some(isControlPlane);
   // If etcd has only two voters, neither may restart, so a third member joins first. A member that counts for the quorum but has no data also joins first.
   const joinsFirst = stacked && (votersLeft(view) === 2 || rejoining.length > 0);
-  // The repairs wait until after the joins only if all components work, because a join may depend on a broken component.
+  // Existing control planes are repaired after the joins only if all their components work, because a join may depend on a broken component.
   const keepsLater =
     joinsFirst && standing.length > 0 && components.every((component) => notAtWork(view, component).length === 0);
   let joined = reached;
@@ -68,7 +68,7 @@ export function joinOneByOne(
   const { view, add, stacked, place, ready } = site;
   const { spec } = view.desired.config;
   // keelson always places the keys itself if etcd is external, because kubeadm's Secret would give all control planes the same client key for etcd.
-  // During a rotation a control plane needs files that the Secret does not have.
+  // During a rotation of Kubernetes' keys, a joining control plane also needs files that kubeadm's Secret does not have.
   const manual = spec.controlPlane?.certificates === 'manual' || !stacked || view.desired.keyRotation !== undefined;
   const waits = { within: spec.timeouts.nodeReady };
   const carried: string[] = [];

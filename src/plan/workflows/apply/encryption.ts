@@ -18,20 +18,20 @@ import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../st
 import { formerValuesCleared, objectsRewritten } from '../../../steps/encryption/objects-rewritten.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Returns the view as it will be when the next pass of the encryption has begun; the same view when none can begin. `rotation` asks for a new key. */
+/** Returns the view as it will be once the next pass of an encryption change has begun; the same view if none can begin. `rotation` asks for a new key. */
 export function atNextPass(view: View, rotation?: EncryptionState['rotation']): View {
   const next = view.desired.controlPlanes.size === 0 ? null : nextPass(view, rotation);
   return next === null ? view : { ...view, desired: { ...view.desired, encryption: { ...next.state, sha256: '' } } };
 }
 
-/** The steps that come before an API server starts with the vault's state. Each step is added once. The functions return the keys to wait for. */
+/** The steps that an API server needs before it starts with the vault's encryption keys. Each is added once. The functions return step keys to wait for. */
 export interface EncryptionKeys {
-  /** Begins the pass, and gives the keys to etcd and to all existing control planes. etcd must be running once the steps in `after` are done. */
+  /** Begins the encryption pass, and copies the encryption keys to etcd and all existing control planes. etcd must run once the steps in `after` are done. */
   readonly begin: (after: readonly string[]) => readonly string[];
   readonly give: (on: HostId, after: readonly string[]) => readonly string[];
 }
 
-/** `ready` returns the keys of the steps after which kubeadm's files may be written to a machine. */
+/** Returns the functions that add the steps for encryption keys. `ready` returns the steps after which kubeadm's files may be written to a machine. */
 export function encryptionKeys(view: View, ready: (on: HostId) => readonly string[], add: Add): EncryptionKeys {
   const state = stateOf(view);
   if (state === undefined) return { begin: () => [], give: () => [] };
@@ -43,7 +43,7 @@ export function encryptionKeys(view: View, ready: (on: HostId) => readonly strin
   };
   const begin: EncryptionKeys['begin'] = (after) => {
     const moved = movePass(view, state, after, add);
-    // If etcd does not answer, no pass begins and this step is left out, because repairs must not wait for etcd.
+    // If etcd does not answer, no encryption pass begins and the keys are not stored in etcd, because repairs must not wait for etcd.
     const kept =
       noteIn(view) === undefined
         ? moved
@@ -69,7 +69,7 @@ function movePass(view: View, state: EncryptionState, after: readonly string[], 
   return after;
 }
 
-/** Lists the steps that complete a pass. They run after the inventory step, which drops removed control planes that still had other keys. */
+/** Lists the steps that complete an encryption pass. They follow the inventory step, which drops removed control planes that had other encryption keys. */
 export function completePass(view: View, after: readonly string[], add: Add): void {
   const { desired } = view;
   const state = stateOf(view);
@@ -84,7 +84,7 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   const why = 'API servers encrypt an object only when they write it';
   let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
   const leader = leaderOf(view);
-  // With only two members, neither may pause. The note in etcd records the pending clean-up until a third member has joined.
+  // Clearing old values pauses a member, which a two-member etcd cannot afford. keelson's note in etcd records the pending clean-up until a third member joins.
   const members = hasHistory && desired.members.length !== 2 ? desired.members.map(({ host }) => host) : [];
   for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
     last = add(formerValuesCleared, on, [last], 'every backup would otherwise contain the old values');

@@ -14,7 +14,7 @@ export function letWrite(view: View, after: readonly string[], add: Add): readon
   return isFull(view) ? [add(etcdSpace, OPERATOR, whole, why)] : whole;
 }
 
-/** Lists the steps that defragment members with much unused space. The members are defragmented one at a time, the leader last. */
+/** Lists the steps that defragment etcd members with much unused space. The members are defragmented one at a time, the leader last. */
 export function defragment(view: View, after: readonly string[], add: Add): readonly string[] {
   if (isFull(view)) return after;
   const leader = leaderOf(view);

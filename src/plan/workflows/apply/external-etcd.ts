@@ -46,7 +46,7 @@ function foundEtcd(view: View, identity: string, claimOf: ClaimOf, add: Add): re
   });
   const found = started.map((s) => s.found);
   const founded = add(etcdFounded, OPERATOR, found, 'all members have to vote before any is hardened');
-  // The kubelets take over the members one by one, even though nobody uses the cluster yet. Members that start at the same moment would wait for 7 s, because
+  // The members restart as static pods one by one, even though nobody uses the cluster yet. Members that start at the same moment would wait for 7 s, because
   // their corruption checks query each other before any of them can answer.
   const running: string[] = [];
   for (const { on, kubelet } of started) running.push(...runMember(on, [founded, kubelet, ...running.slice(-1)], add));
@@ -90,7 +90,7 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   return [...joined, ...standing.filter((on) => !isUnhealthy(on)).flatMap((on) => keep(on, first))];
 }
 
-/** Returns the members that have to join: first the members that lost their data, then the new members. */
+/** Returns the etcd members that have to join: first the members that lost their data, then the new members. */
 function joiningMembers(view: View, hosts: readonly HostId[]): readonly HostId[] {
   return [...hosts.filter((on) => lossOf(view, on) !== null), ...hosts.filter((on) => isToJoin(view, on))];
 }

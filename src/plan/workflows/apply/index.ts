@@ -44,7 +44,7 @@ export function applyCandidates(view: View, after: readonly string[] = [], held 
   return found;
 }
 
-/** Lists the steps of a bootstrap, which also maintain an existing cluster. Returns the key of the step for the inventory. */
+/** Lists the steps that bootstrap a new cluster or maintain an existing one. Returns the key of the step that writes the inventory. */
 function converge(view: View, after: readonly string[], add: Add, found: readonly Candidate[]): string {
   const identified = add(clusterIdentity, OPERATOR, after, 'everything else refers to the cluster’s identity');
   const [identity = identified] = letWrite(view, [identified], add);
@@ -66,7 +66,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
     if (isUpgradeLeft(view, host) && !workersBehind(view).has(host))
       add(upgradeRemoved, host, last, 'no pending upgrade needs these files');
   const unseen = situationOf(view).api === 'silent';
-  // No step may wait for this one, because a saved plan without this step must still run.
+  // No step may depend on the step that scales CoreDNS, because a saved plan without that step must still run.
   if (nodes.length > 0 && !unseen)
     add(dnsSized, OPERATOR, last, 'DNS must scale with the cluster, and stay up during drains');
   const recorded = add(inventory, OPERATOR, [...last, ...access, ...kept], 'later changes are measured against it', {
@@ -81,7 +81,7 @@ function converge(view: View, after: readonly string[], add: Add, found: readonl
   scheduleBackups(view, [recorded, ...copied], add);
   // The cluster is complete without these steps, so they run after it is recorded in the inventory.
   if (!unseen) addExtras(view, [recorded], add);
-  // An add-on may use a namespace of `spec.namespaces`, and its default requests.
+  // Add-ons wait for the step that creates `spec.namespaces`, because an add-on may use such a namespace and its default resource requests.
   const spaces = found.filter(({ kind }) => kind === rightsGiven.kind).map(({ key }) => key);
   if (nodes.length > 0 && !unseen)
     add(addonsApplied, OPERATOR, [recorded, ...spaces], 'they need a cluster that works');

@@ -29,7 +29,7 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
   return [...begin, ...given.slice(-atOnce)];
 }
 
-/** Lists the step that updates the cluster's objects in a rotation. With a new Kubernetes CA it waits while a worker is down: pods cannot restart there. */
+/** Lists the step that updates the cluster's objects in a key rotation. With a new Kubernetes CA it waits while a worker is down: pods cannot restart there. */
 export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   if (desired.keyRotation === undefined) return after;

@@ -28,7 +28,7 @@ export function signKubelets(view: View, turn: Turn, after: readonly string[], a
 
 function turnOf({ desired, facts }: View, on: HostId): Turn {
   const files = facts.hosts.get(on)?.files;
-  // In a rotation the API servers must trust the new CA first.
+  // During a key rotation, kubelets get their serving certificates last, because the API servers must trust the new CA first.
   if (!verifiesKubelets(desired.config) || desired.keyRotation !== undefined || files?.is !== 'known') return 'last';
   const { text } = files.value;
   if (!text.has(paths.nodeKubeletConfig)) return 'joined';

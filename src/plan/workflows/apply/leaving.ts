@@ -12,7 +12,7 @@ import type { StoredNode } from '../../../steps/kubernetes/node/node-params.ts';
 import { resetHost } from '../../../steps/machine/reset-host.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Returns the leaving machines that answer. New machines join before these machines leave. */
+/** Returns the machines that are to be removed from the cluster and are still reachable. New machines join before these machines leave. */
 export function goingMachines(view: View): readonly Leaving[] {
   if (situationOf(view).etcd === 'stopped') return [];
   const order: readonly Leaving['role'][] = ['worker', 'control-plane', 'load-balancer', 'etcd'];

@@ -188,7 +188,7 @@ function besideLeaving(
 export function endpointAnswers(view: View, first: HostId, after: readonly string[], add: Add): readonly string[] {
   if (view.desired.endpoint === null) return after;
   const moved = carryEndpoint(view, [first], after, add);
-  // Only watchers probe the endpoint. If the watcher itself has to join, it tests the endpoint afterwards.
+  // Only the control planes in `endpointWatchers` probe the endpoint. If such a control plane has yet to join, it tests the endpoint after its join.
   if (!endpointWatchers(view.desired).includes(first)) return [...after, ...moved];
   const why = 'the others join through it';
   return [add(controlPlaneEndpoint, first, [...after, ...moved], why, { state: 'answers' })];

@@ -86,7 +86,7 @@ export function renewRuntime(view: View, on: HostId, after: readonly string[], a
     : [add(runtimeBesidePackages, on, after, why)];
 }
 
-/** Whether a node may need another containerd. With packages, the step itself finds that out. */
+/** Whether a node may need a different containerd. If containerd comes from a package, only the step that installs it can tell for certain. */
 export function renewsRuntime(view: View, on: HostId): boolean {
   const { software } = view.desired;
   return software.source === 'packages' ? software.runtime !== undefined : runsOtherContainerd(view, on);
@@ -135,7 +135,7 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
     [...software, system, network, kubeconfig],
     'a kubelet without a valid certificate exits at each start',
   );
-  // An old kubelet may not start with the new configuration. The rest of its upgrade repairs it.
+  // On a half-upgraded node the kubelet is not started here: the old kubelet may reject the new configuration. The rest of the node's upgrade repairs it.
   const isHalfUpgraded = isUnfinished(view, on) && hasOldKubelet(view, on);
   const named = [own, ...keepNodeName(view, on, own, add)];
   const started = isHalfUpgraded ? named : [add(nodeKubelet, on, named, 'kubeadm configures and starts it')];

@@ -2,7 +2,7 @@ import type { View } from '../../../facts/types.ts';
 import { endedSockets, metricsPorts } from '../../../steps/monitoring/metrics-ports.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the steps that close the ports of a former `spec.monitoring`. They come first, because kubeadm or a component may need such a port now. */
+/** Lists the steps that close the metrics ports after `spec.monitoring` was removed. They come first, as kubeadm or a component may need such a port now. */
 export function closeMetrics(view: View, after: readonly string[], add: Add): readonly string[] {
   const { config, machines } = view.desired;
   if (config.spec.monitoring !== undefined) return [];
@@ -10,7 +10,7 @@ export function closeMetrics(view: View, after: readonly string[], add: Add): re
   return open.map(({ id }) => add(metricsPorts, id, after, 'cluster.yaml has no spec.monitoring'));
 }
 
-/** Lists the steps that let others read the metrics. No other step waits for them. */
+/** Lists the steps that expose the metrics for `spec.monitoring`. No other step waits for them. */
 export function openMetrics({ desired }: View, after: readonly string[], add: Add): void {
   if (desired.config.spec.monitoring !== undefined)
     for (const { id } of desired.machines) add(metricsPorts, id, after, 'Prometheus cannot reach a loopback address');

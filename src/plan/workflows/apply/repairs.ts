@@ -28,7 +28,7 @@ export interface Repairs {
   readonly able: readonly Node[];
 }
 
-/** Lists the repairs that all other steps rely on. `members` are those whose certificates are repaired here. */
+/** Lists the repairs that all other steps rely on. `members` are the etcd members whose certificates are repaired here. */
 export function repairCluster(
   view: View,
   members: readonly { host: HostId }[],
@@ -55,7 +55,7 @@ export function repairCluster(
     }
     return last;
   };
-  // An API server needs the member on its machine.
+  // With stacked etcd, an API server can run only if the etcd member on its own machine can.
   const able = standing.filter(({ host }) => canReplace || !stacked || lossOf(view, host) !== 'data');
   return { mended, forgotten, replaceLost, rejoining: api === 'answers' ? cleared : [], able };
 }

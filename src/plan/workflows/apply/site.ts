@@ -27,7 +27,7 @@ export interface JoinSite {
 
 /** Everything that the stages of a Kubernetes cluster's plan share. The functions of this interface return the keys of the steps for which a stage must wait. */
 export interface Site extends JoinSite {
-  /** Whether the cluster has been complete at least once. */
+  /** Whether the cluster has been completely set up at least once. */
   readonly made: boolean;
   readonly keys: string;
   /** The keys of the steps that first replace damaged certificates, for each machine with an etcd member. */
@@ -50,7 +50,7 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
   const made = situationOf(view).goal !== 'bootstrap';
   const stacked = config.spec.etcd.topology === 'stacked';
   const claimOf = claims([identity], add);
-  // The steps for an external etcd have repaired its members already.
+  // The members of an external etcd are left out here, because the steps for the external etcd have already repaired them.
   const repairs = repairCluster(view, stacked ? members : [], { after: [keys], claimOf }, add);
   const { mended, rejoining } = repairs;
   const prepared = new Map<HostId, PreparedNode>();

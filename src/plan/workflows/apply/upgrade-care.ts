@@ -20,7 +20,7 @@ import { revokeRights } from './revocation.ts';
 import { placing } from './site.ts';
 import { controlPlaneUpkeep } from './upkeep.ts';
 
-/** The work that does not wait for the upgrade of the control planes. The functions return the keys of the last steps. */
+/** The repairs and renewals that do not wait for the upgrade of the control planes. The functions return the keys of the last steps. */
 export interface Care {
   /** The keys of the steps after which etcd accepts writes, dead machines are removed, and certificates are in place. */
   readonly cleared: readonly string[];
@@ -32,7 +32,7 @@ export interface Care {
 
 /**
  * Lists the repairs and renewals with which an upgrade begins. None of them depends on the version of a control plane.
- * Returns null if the upgrade has to wait for the next plan, because no API server answers with expired certificates.
+ * Returns null if the upgrade has to wait for the next plan, because no API server answers and API server certificates have expired.
  */
 export function careFirst(view: View, add: Add): Care | null {
   const { members, nodes } = view.desired;
@@ -62,7 +62,7 @@ export function careFirst(view: View, add: Add): Care | null {
       return joinNewMembers(view, { claimOf, mended, after: replaced }, add);
     },
     renew: (after) => {
-      // No step waits for this one, as in every other plan.
+      // As in every other plan, no step depends on the step that grants permissions.
       if (nodes.length > 0 && api === 'answers')
         add(rightsGiven, OPERATOR, after, 'permission changes must not wait for an upgrade');
       const renewed = members

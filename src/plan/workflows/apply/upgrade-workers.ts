@@ -15,11 +15,11 @@ import type { Add } from '../../candidate.ts';
 import { inBatches } from '../batches.ts';
 import { renewRuntime, renewsRuntime } from './machines.ts';
 
-/** Lists the upgrades of the workers that are behind. They come last, so that no other work waits for a drain. */
+/** Lists the upgrades of the workers that still run an older version. They come last, so that no other work waits for a drain. */
 export function upgradeBehind(view: View, held: ReadonlySet<HostId>, after: readonly string[], add: Add): void {
   const hop = workersChangeOf(view, held);
   const { etcd, api } = situationOf(view);
-  // A further plan follows in each of these cases, and its repairs go first.
+  // No worker is upgraded while the API or etcd is unusable, or during a rebuild from a backup. A further plan follows in these cases, and repairs come first.
   if (hop === null || api !== 'answers' || etcd !== 'usable' || view.desired.cluster.seed !== null) return;
   const hosts = [...workersBehind(view).keys()].filter((on) => !held.has(on) && canChange(view, on, hop));
   const prepared = new Map(hosts.map((on) => [on, prepare(on, [hop], after, add)]));
@@ -58,7 +58,7 @@ export function upgradeWorkers(
 }
 
 /**
- * Whether a worker can get the version now. It cannot while the user has yet to install a program, or if it has to
+ * Whether a worker can change to the target version now. It cannot while the user has yet to install a binary, or if it has to
  * change in the other direction, as when the control planes go back to a version that it has not reached yet.
  */
 function canChange(view: View, on: HostId, hop: VersionChange): boolean {
@@ -67,14 +67,14 @@ function canChange(view: View, on: HostId, hop: VersionChange): boolean {
   return present === null || compareVersions(present, hop.to) === 0 || !hasReached(present, hop);
 }
 
-/** Lists the steps that prepare a node for the version of each hop. Returns the key of the last step. */
+/** Lists the steps that prepare a node for each version on the upgrade path (`hops`). Returns the key of the last step. */
 export function prepare(on: HostId, hops: readonly VersionChange[], after: readonly string[], add: Add): string {
   const why = 'settings that the new components reject are found before anything is stopped';
   const [last = ''] = hops.reduce((before, hop) => [add(upgradePrepared, on, before, why, hop)], after);
   return last;
 }
 
-/** Lists the installation of the packages whose programs a node runs after the step `upgraded`. Returns the last key. */
+/** Lists the steps that install the packages of the binaries that a node runs after the step `upgraded`. Returns the key of the last step. */
 export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: Add): string {
   if (view.desired.software.source !== 'packages') return upgraded;
   return add(packagesUpgraded, on, [upgraded], 'the machine already runs their binaries by then', hop);

@@ -52,7 +52,7 @@ import { installPackages, prepare, removeStaged, upgradeWorkers } from './upgrad
 export function upgradeCluster(view: View, change: VersionChange, held: ReadonlySet<HostId>, add: Add): void {
   const care = careFirst(view, add);
   if (care === null) return;
-  // A renewal of certificates upgrades nothing, not even on machines that are not nodes.
+  // A certificate renewal never upgrades anything, even in a cluster that has only etcd machines and no nodes.
   const onlyRenews = view.desired.renewal !== undefined && view.desired.nodes.length === 0;
   const waits = onlyRenews || heldControlPlanes(view, held).length > 0;
   const way = hopsOf(view, change);
@@ -76,7 +76,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
 
   const signed = signKubelets(view, 'first', care.cleared, add);
-  // The preparation of workers is left out here: with a thousand workers, each later step would need all of them.
+  // These steps do not depend on the preparation of the workers: with a thousand workers, each later step would have a thousand dependencies.
   let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready, ...signed]), add);
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
@@ -87,7 +87,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   const upgraded = new Map<HostId, string>();
   for (const one of hops) {
     const exchange = (after: readonly string[], on: HostId): readonly string[] => {
-      // Each control plane gets containerd in its own turn. In a downgrade, containerd changes in the next plan.
+      // Each control plane gets the new containerd right before its own upgrade. In a downgrade, containerd changes in the next plan.
       const begin = one === hops[0] && !isRollback(hop) ? renewRuntime(view, on, after, add) : after;
       const key = add(controlPlaneUpgraded, on, begin, 'one control plane at a time', one);
       upgraded.set(on, key);
@@ -112,7 +112,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   for (const [on, key] of done) removeStaged(on, [...last, key], add);
 }
 
-/** Lists the steps that upgrade each member to the patch version that etcd requires before its next minor version. */
+/** Lists the steps that upgrade each etcd member to the patch version that etcd requires before its next minor version. */
 function patchEtcd(view: View, after: readonly string[], add: Add): readonly string[] {
   const version = etcdStop(view);
   if (version === null) return after;

@@ -17,7 +17,7 @@ export function scheduleUpkeep(
   const issuedOn = new Set(earlier.filter(({ kind }) => issuing.includes(kind)).map(({ on }) => on));
   const concerned = hosts.filter((on) => {
     const known = view.facts.hosts.get(on)?.files.is === 'known';
-    // If a machine gets its certificates only in a later plan, that plan also issues their replacements for automatic renewal.
+    // Skips a machine that gets its certificates only in a later plan. That plan also issues the spare certificates that automatic renewal switches to.
     if (known && !issuedOn.has(on) && awaitsCertificates(view, on)) return false;
     return dutiesOf(view.desired, on).length > 0 || (known && endedTimers(view, on).length > 0);
   });

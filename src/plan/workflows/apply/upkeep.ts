@@ -110,7 +110,7 @@ export function controlPlaneUpkeep(
 export function keepNodes(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   let previous = after;
-  // A worker that is behind gets the settings with its upgrade, because its current kubelet may reject them.
+  // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
   for (const { host } of desired.nodes.filter((node) => !workersBehind(view).has(node.host)))
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.

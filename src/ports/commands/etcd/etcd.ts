@@ -31,7 +31,7 @@ export function etcdManifest(kubeadmConfig: string, known = ''): ReadCommand {
   });
 }
 
-/** Returns the script's argument that says whether patches follow. Without patches the script starts fewer programs. */
+/** Returns the script argument that says whether kubeadm patches follow the configuration. Without patches the script starts fewer programs. */
 export function isPatched(config: string): string {
   return config.includes('\n#patch ') ? 'patched' : '';
 }

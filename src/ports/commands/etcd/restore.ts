@@ -4,10 +4,10 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 /** The prefix of the directories in etcd's data directory that contain the data from before a restore. */
 export const BEFORE_RESTORE = '.etcd-before-';
 
-/** Replaces the cluster id in the name of a set-aside data directory, if the member was removed from etcd by a restore or manually with etcdctl. */
+/** The word that stands for the cluster id in the name of a set-aside data directory, if the member was removed from etcd by a restore or with etcdctl. */
 export const LET_GO = 'removed';
 
-/** The prefix of a directory with restored data that no etcd has used yet. The name ends with the restore's unique token. */
+/** The prefix of a directory with restored etcd data that no etcd has used yet. The name ends with the restore's unique token. */
 export const RESTORED = '.etcd-restored-';
 
 /**

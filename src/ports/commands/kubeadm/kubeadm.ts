@@ -2,7 +2,7 @@ import type { Secret } from '../../../model/secret.ts';
 import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 
-/** Longer than all of kubeadm's own `timeouts` together, so that kubeadm itself can report the cause. */
+/** The timeout of a kubeadm command. It is longer than all of kubeadm's own `timeouts` together, so that kubeadm itself can report why it is stuck. */
 const TIMEOUT_MS = 15 * 60_000;
 
 const verbs = {

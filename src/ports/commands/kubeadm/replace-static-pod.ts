@@ -21,15 +21,15 @@ function puttingBack(
   return `set -- ${args.map(quote).join(' ')}\n${shellFile(import.meta.url, './put-back-manifests.sh')}\n`;
 }
 
-/** The timeout of these commands. On a slow machine the kubelet needs up to 30 s to clean up the old pod, and an API server needs another 30 s to stop. */
+/** The timeout for replacing a static pod. On a slow machine the kubelet needs up to 30 s to clean up the old pod, and an API server another 30 s to stop. */
 const TIME_MS = 120_000;
 
-/** The duration of one polling round of `let_go` in lib/static-pod.sh. */
+/** The duration of one polling round while `let_go` (lib/static-pod.sh) waits for the kubelet to clean up a pod. */
 const ROUND_MS = 31;
 /** The time from the end of an API server's shutdown delay until it is killed. */
 const KILL_MS = 1_500;
 
-/** Returns the round of `let_go` in which an API server with this shutdown delay is killed. */
+/** Returns the polling round in which `let_go` (lib/static-pod.sh) kills an API server with this shutdown delay. */
 export function killRound(delayMs: number): string {
   return String(Math.round((delayMs + KILL_MS) / ROUND_MS));
 }
@@ -73,7 +73,7 @@ export function swapManifest(
   });
 }
 
-/** The kernel truncates process names to 15 characters. */
+/** The length to which the kernel truncates process names. */
 const NAME_LENGTH = 15;
 
 /** Removes the manifest of a control plane component, and waits until its process has exited. The process is killed after 4 s. */

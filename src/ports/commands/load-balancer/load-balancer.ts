@@ -19,7 +19,7 @@ export function heardRouters(address: string, seconds: number): ReadCommand {
   return readCommand('heard-routers', listener(address, seconds));
 }
 
-/** Does the same as {@link heardRouters} during a run, but in a separate unit, so that other steps need not wait for the machine's shell. */
+/** Does the same as {@link heardRouters} during a run, but in a separate systemd unit, so that other steps need not wait for the machine's shell. */
 export function listenForRouters(address: string, seconds: number): WriteCommand {
   return writeCommand('listen-for-routers', listener(address, seconds), { mayBeLong: true });
 }

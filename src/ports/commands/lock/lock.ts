@@ -7,7 +7,7 @@ import type { LockHolder, LockMark, LockState, RunningUnit, Superseded } from '.
 /** The directory with the fencing number. It must survive a reboot, because without the fencing number a previous lock holder could write again. */
 export const STATE_DIRECTORY = '/var/lib/keelson';
 
-/** Reads the fencing number, the lock's holder, the last write, and keelson's units on the machine. */
+/** Reads the fencing number, the lock's holder, the last write, and keelson's systemd units on the machine. */
 export function lockState(directory = STATE_DIRECTORY): ReadCommand {
   return readCommand('lock-state', script(shellFile(import.meta.url, './lock-state.sh'), [directory]));
 }
@@ -54,7 +54,7 @@ export function fenceRaise(fence: number, from: Superseded, directory = STATE_DI
   return writeCommand('fence-raise', script(text, args), { timeoutMs: 60_000 });
 }
 
-/** Stops transient units of earlier runs, and removes their records. */
+/** Stops the transient systemd units of earlier runs, and removes their records. */
 export function stopUnits(names: readonly string[]): WriteCommand {
   const text = shellFile(import.meta.url, './units-stop.sh');
   return writeCommand('units-stop', script(text, names), { timeoutMs: 120_000 });

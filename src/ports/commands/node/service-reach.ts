@@ -21,7 +21,7 @@ export function podReach(resolvConf: string, name: string, servers: readonly str
   return readCommand('pod-reach', script(text, [resolvConf, pod, question(name), ...servers]), { timeoutMs: 15_000 });
 }
 
-/** Returns the query for a name, with each byte escaped. */
+/** Returns the DNS query for a name, with each byte escaped as `\xNN`. */
 function question(name: string): string {
   return Array.from(dnsQuestion(name), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
 }

@@ -97,7 +97,7 @@ export interface OtherControlPlane {
   goneFlags: readonly string[];
 }
 
-/** The timeout of an exchange. It is enough for a slow machine to stop and start all components. */
+/** The timeout for replacing the kubelet and the static pods during an upgrade. It is enough for a slow machine to stop and start all components. */
 const EXCHANGE_MS = 300_000;
 
 /**

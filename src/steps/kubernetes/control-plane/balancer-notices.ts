@@ -4,7 +4,7 @@ import type { World } from '../../../ports/world.ts';
 import { longShutdownDelayMs } from '../../../state/shutdown-delay.ts';
 
 /**
- * Waits until a slow load balancer has noticed that the machine's API server is back, so that the next one may stop. A load
+ * Waits until a slow load balancer has noticed that the machine's API server is back, so that the next API server may stop. A load
  * balancer that needs a long shutdown delay takes just as long to notice this.
  */
 export async function balancerNotices(world: World, view: View, on: HostId): Promise<void> {

@@ -65,19 +65,19 @@ export const componentFilesRemoved = defineStep({
   },
 });
 
-/** Returns the sets of files that the machine must have. Only control planes have any. */
+/** Returns the extra files that the control plane components need on the machine, one set for each component. Empty on other machines. */
 export function setsOf({ desired }: View, on: HostId): readonly FileSet[] {
   return desired.controlPlanes.has(on) ? fileSetsOf(desired.config, desired.files) : [];
 }
 
-/** Returns the directories of files that the machine has, and that cluster.yaml no longer asks for. */
+/** Returns the machine's directories with component files that cluster.yaml no longer needs. */
 export function formerSets(view: View, on: HostId): readonly string[] {
   const files = view.facts.hosts.get(on)?.files;
   const there = files?.is === 'known' ? (files.value.fileSets ?? []) : [];
   return there.filter((path) => !setsOf(view, on).some(({ folder }) => folder === path));
 }
 
-/** Compares digests, so that no content is read from the machine or shown in a plan. */
+/** Returns the changes to one component's files. Only digests are compared, so that no content is read from the machine or shown in a plan. */
 function changesOf(files: FilesFact, set: FileSet): readonly Change[] {
   const own = set.files.flatMap(({ name, sha256 }) => {
     const path = `${set.folder}/${name}`;
@@ -103,14 +103,14 @@ async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSe
   const manifest = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts['kube-apiserver'] : null;
   const runs = (factOf(view, on, 'node')?.componentArguments.get('kube-apiserver') ?? []).length > 0;
   if (manifest === null || !runs || isMounted(files, folder)) return;
-  // An upgrade tests the files itself, with the new version.
+  // Another image means that an upgrade is pending. The upgrade tests the files itself, with the new version.
   if (manifestImage(manifest) !== manifestImage(files.text.get(paths.apiServerManifest) ?? '')) return;
   world.note('trying the files with a second API server');
   try {
     await mustAccept(world, view, on, 'kube-apiserver', manifest);
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
-    // A later step may place another file that is missing now. The API server is tested again before its restart.
+    // A missing file outside this directory is no error: a later step may write it. The API server is tested again before its restart.
     if (error.message.includes('no such file') && !error.message.includes(FILES_VOLUME.mountPath)) return;
     await must(world, removePaths([folder]));
     const action =

@@ -70,7 +70,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
     const left = isThere(files, nextManifest(component));
     const hasOtherKeys = getsOtherKeys(view, on, component);
-    // A component that is down for a moment may start with the old keys before they are replaced.
+    // With changed keys, even a component that is down needs a restart: it may start with the old keys before they are replaced.
     const lags = hasOtherKeys || (running.length > 0 && component === 'kube-apiserver' && serverLags(view, on));
     if (changes.length === 0 && !other && !left && !lags) return { is: 'satisfied' };
     const edited = changes.some((change) => change.diff !== undefined);
@@ -78,7 +78,7 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const restarts = other || lags || (running.length > 0 && (edited || left));
     const reads = hasOtherKeys ? 'to read the changed keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
-    // kubeadm has generated `text` for the current pass of a rotation, and the plan may begin the next one.
+    // `text` is the manifest for the current pass of a key rotation. If this plan begins the next pass, the arguments that it changes are added here.
     for (const argument of changedByPass(view.desired, text))
       changes.push({ summary: `set ${argument} in ${componentManifests[component]}` });
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });
@@ -202,7 +202,7 @@ export async function started(
     looked = now;
     const words = await wordsOf(world, (text) => text);
     const ended = words?.logs.get(component)?.[0]?.instance ?? 0;
-    // The count includes earlier restarts with the same manifest. A component that runs may only be slow.
+    // Fail only if the component is not running now: `ended` includes earlier exits with the same manifest, and a running component may only be slow.
     if (ended >= ENDED_TIMES && words?.running.has(component) === false) throw down(on, component, state, words);
     return state;
   });
@@ -214,7 +214,7 @@ export async function started(
  * about the container.
  */
 function down(on: HostId, component: Component, state: string, words: NodeWords | null): KeelsonError {
-  // Controller manager and scheduler exit while their API server is down, so they are never the cause.
+  // The cause is looked for in etcd, the API server and this component. Controller manager and scheduler exit whenever their API server is down.
   const cause = words === null ? null : causeIn(words, on, '', ['etcd', 'kube-apiserver', component]);
   const complaint = words === null ? null : complaintOf(words, component);
   const why = complaint === null ? state : `${state}. Its log says: ${complaint}`;

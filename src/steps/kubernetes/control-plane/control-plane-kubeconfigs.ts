@@ -16,7 +16,7 @@ import { runPhase } from '../kubeadm/kubeadm.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
 /**
- * Recreates missing kubeconfigs of a control plane, with the machine's own kubeadm and the CA on that machine. In a rotation it also replaces those for other
+ * Recreates missing kubeconfigs of a control plane, with the machine's own kubeadm and the CA on that machine. A CA rotation also replaces those for other
  * CAs. A later step restarts their components.
  */
 export const controlPlaneKubeconfigs = defineStep({

@@ -7,7 +7,7 @@ import { machineFacts } from '../../../state/reboot.ts';
 import { waitUntil } from '../../lib/wait.ts';
 
 const LEASE = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };
-/** A kubelet renews its Lease every 10 s, and tries again within 7 s after a failure. */
+/** The age at which a kubelet's Lease counts as overdue. A kubelet renews its Lease every 10 s, and tries again within 7 s after a failure. */
 const LATE_MS = 12_000;
 /** The node controller marks a node and its pods as not ready after this time without a renewal. */
 const LOST_MS = 50_000;

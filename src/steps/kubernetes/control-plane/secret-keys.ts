@@ -101,7 +101,7 @@ export function keeperOfKeys({ desired, facts }: View): HostId | null {
   return desired.nodes.find(({ host, role }) => role === 'control-plane' && has(host))?.host ?? null;
 }
 
-/** Returns the digest of the copy in etcd; undefined when there is no copy, or etcd does not answer. */
+/** Returns the digest of the copy of the Secret encryption keys in etcd; undefined when there is no copy, or etcd does not answer. */
 function keptKeys({ facts }: View): string | undefined {
   if (facts.etcd.is !== 'known') return undefined;
   return [...facts.etcd.value.endpoints.values()].find(({ secretKeys: kept }) => kept !== undefined)?.secretKeys;

@@ -84,7 +84,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
-    // kubeadm keeps an existing certificate, so keelson issues it first. Clients that trust only the old CA would refuse a certificate from kubeadm.
+    // While the old CA cross-signs the new one, keelson issues the API server's certificate, and kubeadm keeps it. kubeadm's own would lack the chain.
     if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;

@@ -23,7 +23,7 @@ export const kubeadmConfigSettings = defineStep({
   title: () => 'write the control plane’s settings to kubeadm’s ConfigMap',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    // The ConfigMap of a backup cannot be read before the restored cluster answers.
+    // During a restore, the backup's ConfigMap cannot be read before an API server answers, so the step stays in the plan.
     if (clusterOf(view) === null && view.desired.cluster.seed !== null)
       return needed([{ summary: 'change ConfigMap kube-system/kubeadm-config, if the backup has other settings' }]);
     const text = clusterOf(view)?.kubeadmConfig ?? null;

@@ -32,7 +32,7 @@ import { apiServerBack } from '../control-plane/api-server.ts';
 import { runKubeadm, wordsOf } from './kubeadm.ts';
 import { leftByBootstrap, leftByInit } from './left-by-kubeadm.ts';
 
-/** The lifetime of the token. kubeadm needs the token only to sign the `cluster-info` ConfigMap. */
+/** The lifetime of the bootstrap token of `kubeadm init`. kubeadm needs the token only to sign the `cluster-info` ConfigMap. */
 const TOKEN_SECONDS = 60;
 
 /**
@@ -89,11 +89,11 @@ export const kubeadmInit = defineStep({
     const registration = registrationOf(view.desired, node);
     const runtime = factOf(view, on, 'runtime');
     const { spec } = config;
-    // This token is never used. Without it kubeadm would create a token that is valid for a day.
+    // No machine joins with this short-lived bootstrap token. Without it kubeadm would create a token that is valid for a day.
     const token = `${world.random.hex(3)}.${world.random.hex(8)}`;
 
     if (founds(factOf(view, on, 'etcdProcess'))) await endFounding(world, view, on);
-    // kubeadm writes the same manifest again, which restarts nothing.
+    // The API server is stopped so that it reads etcd's new CA. kubeadm would write the same manifest again, which restarts nothing.
     if (begun && view.desired.cluster.seed !== null && serverLags(view, on))
       await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
     await recordTold(world, view);

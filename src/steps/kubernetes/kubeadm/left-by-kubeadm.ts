@@ -17,7 +17,7 @@ export function leftByInit({ spec }: ClusterConfig): readonly string[] {
   ];
 }
 
-/** The checks that fail after an interrupted join. kubeadm checks for `ca.crt` only on workers, because control planes already have it before a join. */
+/** kubeadm's preflight checks that fail after an interrupted join. `ca.crt` is checked only on workers, because control planes have it before a join. */
 export const leftByJoin: readonly string[] = [
   `FileAvailable${named('/etc/kubernetes/kubelet.conf')}`,
   // kubeadm removes this file itself unless kubeadm is killed.
@@ -26,12 +26,12 @@ export const leftByJoin: readonly string[] = [
   'Port-10250',
 ];
 
-/** The checks that fail because an etcd member already runs in its bootstrap container before kubeadm runs. */
+/** kubeadm's preflight checks that fail because an etcd member already runs in its bootstrap container before kubeadm runs. */
 export function leftByBootstrap(config: ClusterConfig): readonly string[] {
   return config.spec.etcd.topology === 'stacked' ? [...ownDataDirectory(config), 'Port-2379', 'Port-2380'] : [];
 }
 
-/** The check that fails when the data directory is a mount point with `lost+found`. keelson itself checks for data before each join. */
+/** The preflight check that fails when etcd's data directory is a mount point with `lost+found`. keelson itself checks for data before each join. */
 export function ownDataDirectory({ spec: { etcd } }: ClusterConfig): readonly string[] {
   return etcd.topology === 'stacked' ? [`DirAvailable${named(etcd.dataDir)}`] : [];
 }

@@ -13,7 +13,7 @@ import type { Change } from '../../lib/types.ts';
 
 export const SOCKET_ANNOTATION = 'kubeadm.alpha.kubernetes.io/cri-socket';
 
-/** Returns a change when the Node of an older kubelet lacks the annotation. */
+/** Returns a change when the Node of an older kubelet lacks kubeadm's CRI socket annotation. */
 export function socketAnnotationChanges(view: View, on: HostId): readonly Change[] {
   const { name } = nodeOf(view, on);
   const node = nodeFactOf(view, name);
@@ -27,7 +27,7 @@ export async function completeSocketAnnotation(world: World, view: View, on: Hos
   if (socketAnnotationChanges(view, on).length > 0) await annotateSocket(world, view, on);
 }
 
-/** Gives the Node the annotation, unless it has one. */
+/** Gives the Node kubeadm's CRI socket annotation, unless it has one. */
 export async function annotateSocket(world: World, view: View, on: HostId): Promise<void> {
   const { name } = nodeOf(view, on);
   const [cluster, node] = [clusterOf(view), nodeFactOf(view, name)];

@@ -47,7 +47,7 @@ export const kubeletCertificate = defineStep({
   },
 });
 
-/** Gives a kubelet a client certificate of the signing CA, which it uses from its next start on. */
+/** Gives a kubelet a client certificate from the Kubernetes CA that currently signs. The kubelet uses it from its next start on. */
 export async function issueKubeletCertificate(world: World, view: View, on: HostId): Promise<void> {
   const { algorithm, leafValidity } = view.desired.config.spec.pki;
   const ca = await world.vault.clusterKey('kubernetes-ca');

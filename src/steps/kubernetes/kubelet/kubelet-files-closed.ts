@@ -34,7 +34,7 @@ export const kubeletFilesClosed = defineStep({
 });
 
 function openFiles(view: View, on: HostId): readonly { path: string; mode: string }[] {
-  // The step node-kubelet writes a bundle's drop-in, and decides its mode.
+  // With a bundle, kubeadm's drop-in is left out here, because the step `node-kubelet` writes it and sets its mode.
   const dropIn = view.desired.software.source === 'bundle' ? [] : [paths.kubeadmDropIn];
   return [paths.nodeKubeletConfig, ...dropIn, ...packagedKubeletUnits].flatMap((path) => {
     const fact = factOf(view, on, 'files').at.get(path);

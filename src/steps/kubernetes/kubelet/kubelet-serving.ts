@@ -20,7 +20,7 @@ const { certPath, keyPath } = KUBELET_SERVING;
 
 /**
  * Signs a kubelet's serving certificate with the Kubernetes CA, so that API servers, metrics-server and Prometheus can verify it. The kubelet needs no restart.
- * The key is kept, so that only one file changes. It is replaced only after a theft and by `certificates renew`.
+ * The private key is kept, so that only one file changes. The key is replaced only after keys were stolen, and by `certificates renew`.
  */
 export const kubeletServing = defineStep({
   kind: 'kubelet-serving',
@@ -56,7 +56,7 @@ export const kubeletServing = defineStep({
 function specOf(view: View, on: HostId): LeafSpec {
   const { name, address } = nodeOf(view, on);
   const { algorithm, autoRenew, leafValidity, caValidity } = view.desired.config.spec.pki;
-  // `autoRenew` promises that nothing expires between two runs of keelson. A worker cannot sign, so its certificate is valid as long as the CA.
+  // With `autoRenew` nothing may expire between two runs of keelson. A worker cannot renew this certificate itself, so it lasts as long as the CA.
   const validitySeconds = goDurationSeconds(autoRenew === true ? caValidity : leafValidity);
   return { commonName: name, ekus: ['serverAuth'], dns: [name], ips: [address], algorithm, validitySeconds };
 }

@@ -8,7 +8,7 @@ import { defineStep } from '../../lib/types.ts';
 import { runningConfig } from './node-kubelet.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
-/** Adds the node's name to the flags of a kubelet that has joined without it. The kubelet restarts only if it has already taken another name. */
+/** Adds the node's name to the flags of a kubelet that has joined without it. The kubelet restarts only if it already runs under a wrong node name. */
 export const nodeName = defineStep({
   kind: 'node-name',
   traits: { putsBack: true, mayWait: true },

@@ -56,8 +56,8 @@ export const dnsSized = defineStep({
 const BUDGET = `the PodDisruptionBudget ${DNS_BUDGET.metadata.name}`;
 
 /**
- * Zero replicas are kept, because they mean that another program serves DNS. A single node gets no budget, because nobody could ever drain it. Pods with a
- * user-defined budget get no second one, because the API refuses to evict a pod with two.
+ * Returns CoreDNS's replicas, and whether it gets a PodDisruptionBudget. Zero replicas stay zero, because another program then serves DNS. A single node gets
+ * no budget, because it could never be drained. Pods with a user-defined budget get no second one, because the API refuses to evict a pod with two.
  */
 function wantedOf(dns: Sized, size: ClusterSize): Pick<Sized, 'replicas' | 'hasOwnBudget'> {
   if (dns.replicas === 0) return { replicas: 0, hasOwnBudget: false };

@@ -60,7 +60,7 @@ export const dnsSpread = defineStep({
   },
 });
 
-/** Waits until the number of ready pods is the same as before, and returns the last state. */
+/** Waits until as many CoreDNS pods are ready as there were before the eviction, and returns CoreDNS's last state. */
 async function placed(world: World, call: KubeCall, before: KubeDnsFact): Promise<KubeDnsFact> {
   let seen = before;
   await waitUntil(world, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
@@ -79,7 +79,7 @@ function isSettled(dns: KubeDnsFact): boolean {
   return dns.pods.length < 2 || nodes.size > 1 || uidsOf(dns) === dns.together;
 }
 
-/** Returns the node on which all pods run; null when they run on several nodes, or when there are fewer than two pods. */
+/** Returns the node on which all CoreDNS pods run; null when they run on several nodes, or when there are fewer than two pods. */
 function onlyNodeOf({ pods }: KubeDnsFact): string | null {
   const nodes = new Set(pods.map(({ node }) => node));
   const [node = null] = nodes;

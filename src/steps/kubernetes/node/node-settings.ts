@@ -46,7 +46,7 @@ export const nodeSettings = defineStep({
       ...labelChanges(node, fact),
       ...taintChanges(node, fact),
       ...stayChanges(view, on, fact),
-      // A worker gets the annotation from the step that joins it.
+      // A worker gets kubeadm's CRI socket annotation from the step that joins it.
       ...(node.role === 'control-plane' ? socketAnnotationChanges(view, on) : []),
     ];
     return needed(changes.length > 0 ? changes : noteChanges(node, fact));
@@ -125,7 +125,7 @@ function givenLabels(fact: KubeNodeFact): string[] {
 }
 
 function givenTaints(node: Node, fact: KubeNodeFact): string[] {
-  // A control plane without the annotation has the taint that kubeadm has set.
+  // A control plane without keelson's annotation has kubeadm's default taint, which counts as set by keelson.
   const unnoted = node.role === 'control-plane' ? textOf(CONTROL_PLANE_TAINT) : '';
   return (fact.annotations[OUR_TAINTS] ?? unnoted).split(',').filter((taint) => taint !== '');
 }

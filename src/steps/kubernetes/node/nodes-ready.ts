@@ -88,7 +88,7 @@ export function waitingIn(view: View): Waiting[] {
       return [
         { node: name, why: `the kubelet of ${name} has not reported yet: its Node still describes an old machine` },
       ];
-    // A worker with an older version may need its upgrade to become Ready, and that step waits for it.
+    // A worker with an older version is skipped: it may become Ready only after its upgrade, and the upgrade step waits for that.
     if (joined || workersBehind(view).has(host)) return [];
     if (!node.ready)
       return [

@@ -3,7 +3,7 @@ import { type PodTrouble, podTroubles } from '../../../diagnosis/pod-trouble.ts'
 import type { HostId } from '../../../model/ids.ts';
 import type { World } from '../../../ports/world.ts';
 
-/** How long to wait for a problem that probably does not resolve itself. */
+/** How long to wait for a system pod whose problem will probably not resolve itself. */
 const LASTING_MS = 90_000;
 /** How long a pod may take to start before its problems are examined. */
 const PATIENCE_MS = 15_000;
