@@ -40,7 +40,7 @@ import type { Intent, PlannedStep } from './types.ts';
 type Kind = Pick<PlannedStep, 'kind'>;
 
 interface Reason {
-  /** This reason for a follow-up plan applies only to plans with one of these step kinds. By default it applies to all plans of `apply`. */
+  /** A further plan is announced only if the current plan has one of these step kinds. By default any plan of `apply` may announce it. */
   after?: readonly Kind[];
   /** Returns the work that is left; false when there is none. */
   left: (view: View, intent: Intent) => Later | false;

@@ -9,7 +9,7 @@ export function unsupportedVersion(version: string, ahead = 0): string | null {
   const { major = 1, minor = NEWEST_MINOR } = parseVersion(version) ?? {};
   if (major !== 1 || minor > NEWEST_MINOR + ahead) return 'is newer than the versions that this keelson supports';
   return minor < OLDEST_MINOR
-    ? 'is no longer maintained, and this keelson does not support the files of its kubeadm'
+    ? 'is no longer maintained, and this keelson does not support that version’s kubeadm configuration'
     : null;
 }
 

@@ -151,7 +151,7 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
 function replaceRestoredSettings(view: View, after: readonly string[], add: Add): readonly string[] {
   const { cluster, controlPlanes } = view.desired;
   if (cluster.seed === null || controlPlanes.size < 2 || possibleServers(view).length === 0) return [];
-  return [add(kubeadmConfigSettings, OPERATOR, after, 'control planes that the backup does not know join with it')];
+  return [add(kubeadmConfigSettings, OPERATOR, after, 'new control planes need these settings to join')];
 }
 
 function spreadDns({ view, add }: Site, after: readonly string[]): readonly string[] {

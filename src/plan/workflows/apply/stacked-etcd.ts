@@ -56,7 +56,7 @@ export function hardenMembers(
   const rank = (on: HostId): number => (memberHealth(view, on) === null ? 1 : 0);
   const there = members.filter(({ host }) => !isNew(view, host) && lossOf(view, host) === null);
   for (const { host } of there.toSorted((a, b) => rank(a.host) - rank(b.host))) {
-    // Broken components are repaired first, because restarting a healthy member also interrupts the API server on its machine.
+    // Broken components are repaired before a healthy etcd member restarts. That restart interrupts its API server, which may be the only working one.
     if (rank(host) === 1) previous = upkeep.restore(previous);
     // If kubeadm has not finished on a machine yet, kubeadm itself issues the missing certificates.
     if (stands.has(host) && !mended.has(host))

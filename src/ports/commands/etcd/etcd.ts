@@ -2,7 +2,7 @@ import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 import { NOT_INSTALLED } from '../machine.ts';
 
-/** The exit code of {@link etcdManifest} when it created nothing, because the same kubeadm would create the same manifest again. */
+/** The exit code of {@link etcdManifest} when it created nothing, because kubeadm has not changed since it generated the current manifest. */
 export const SAME_KUBEADM = 77;
 
 /**
