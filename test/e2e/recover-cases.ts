@@ -21,7 +21,7 @@ export function testRecovery(of: () => TestCluster): void {
     const processes = await ofAll(machines, processesOf);
     lose[what]?.(cluster);
     expect((await cluster.keelson(['plan'])).exitCode).not.toBe(0);
-    if (what.includes('folder')) await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
+    if (what.includes('directory')) await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);
     const { stderr, stdout } = await cluster.keelsonEnds(0, ['vault', 'recover', '--yes']);
     expect(stderr).toMatch(/kubernetes-ca +cp-0 +\/etc\/kubernetes\/pki\/ca\.key/);
     expect(stdout).toContain('There is nothing to apply.');
