@@ -70,6 +70,7 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   plan: [],
   apply: null,
   status: [],
+  test: null,
   production: [],
   audit: [],
   kubeconfig: ['--out', '-'],

@@ -32,6 +32,7 @@ const ofNodes = new Set([
   'kubeadm',
   'access',
   'namespaces',
+  'hardening',
   'encryption',
   'monitoring',
   'addons',
@@ -216,7 +217,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|containerdFrom|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca)$/;
+  /\.(?:identityFile|bundle|containerdFrom|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;

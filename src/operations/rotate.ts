@@ -38,7 +38,7 @@ export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
 type Rotate = IntentOf<'rotate'>;
 
 const never = new AbortController().signal;
-const WAITS_FOR_OTHERS = 'The rotation waits, because keelson does not know etcd’s other clients.';
+const WAITS_FOR_OTHERS = 'The rotation is paused, because keelson does not know etcd’s other clients.';
 const COPY_NOW =
   '\nThe keys have changed, so older copies of the vault are useless. Copy or commit its whole directory now, and run keelson backup create.';
 const FOR_OTHERS: Readonly<Record<Target['kind'], string>> = {

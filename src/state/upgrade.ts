@@ -142,7 +142,7 @@ export function hasReached(version: string, { from, to }: VersionChange): boolea
 }
 
 /** Whether the change leads to an older version. */
-export function isRollback({ from, to }: VersionChange): boolean {
+export function isWayBack({ from, to }: VersionChange): boolean {
   return compareVersions(to, from) < 0;
 }
 

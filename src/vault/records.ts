@@ -295,7 +295,7 @@ const RECIPIENTS_HEADER = '# keelson vault recipients, version ';
 
 /** Returns the text of recipients.txt, which `age -R` also accepts. */
 export function encodeRecipients(recipients: readonly string[]): string {
-  return `${RECIPIENTS_HEADER}${VERSION}\n# The sealed files of this directory can be opened by the identities of:\n${recipients.join('\n')}\n`;
+  return `${RECIPIENTS_HEADER}${VERSION}\n# The sealed files of this folder can be opened by the identities of:\n${recipients.join('\n')}\n`;
 }
 
 export function decodeRecipients(text: string, where: string): string[] {

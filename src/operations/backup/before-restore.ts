@@ -9,7 +9,7 @@ import { type BackupContext, type BackupRequest, createBackup } from './create.t
 export interface SavedBefore {
   file: string;
   /** Whether `restore --undo` accepts this file. */
-  isRollback: boolean;
+  isWayBack: boolean;
 }
 
 /**
@@ -26,10 +26,10 @@ export async function saveBefore(
   signal: AbortSignal,
   folder = '.',
 ): Promise<SavedBefore | null> {
-  const isRollback = !undoes && restoredOn(view) === undefined;
-  const out = join(folder, savedName(view.desired.cluster.name, context.ports.clock.now(), isRollback));
+  const isWayBack = !undoes && restoredOn(view) === undefined;
+  const out = join(folder, savedName(view.desired.cluster.name, context.ports.clock.now(), isWayBack));
   try {
-    return { file: (await createBackup(context, { ...request, out, force: false }, signal)).file, isRollback };
+    return { file: (await createBackup(context, { ...request, out, force: false }, signal)).file, isWayBack };
   } catch (error) {
     if (error instanceof KeelsonError && error.code === 'backup.member') return null;
     throw error;
@@ -40,9 +40,9 @@ export async function saveBefore(
  * Returns the file name for the backup that is made before a restore. The name contains `before-restore` if `--undo` may use the file, and `after-restore`
  * otherwise.
  */
-export function savedName(cluster: string, now: Date, isRollback: boolean): string {
+export function savedName(cluster: string, now: Date, isWayBack: boolean): string {
   const time = now.toISOString().slice(0, 19).replace(/\D/g, '');
-  return `${isRollback ? beginning(cluster) : `${cluster}-after-restore-`}${time}.backup`;
+  return `${isWayBack ? beginning(cluster) : `${cluster}-after-restore-`}${time}.backup`;
 }
 
 /** Returns the newest backup that was saved before a restore, which `restore --undo` uses. Rejects if `folder` has none. */

@@ -48,7 +48,7 @@ export async function saveSetBefore(
   const out = savedName(fullName(context.config), context.clock.now(), !undoes);
   try {
     const { file } = await backUpEtcdCluster(context, { ...request, out, force: false }, signal);
-    return { file, isRollback: !undoes };
+    return { file, isWayBack: !undoes };
   } catch (error) {
     if (error instanceof KeelsonError && error.code === 'backup.member') return null;
     throw error;

@@ -24,7 +24,7 @@ async function restored(flags: Partial<RestoreTargetRequest>, agrees = true) {
     restoreIntent: (request) => sim.clock.outside(restoreIntent(request, own.identityFile)),
     saveBeforeRestore: async () => {
       happened.push('save');
-      return { file: 'before.backup', isRollback: true };
+      return { file: 'before.backup', isWayBack: true };
     },
   };
   const process = sim.process();

@@ -181,6 +181,6 @@ function withoutSaving(result: PlanResult): PlanResult {
 }
 
 /** Returns a message that names the backup of the current data, and the command that restores this backup. */
-function savedLine(kind: Target['kind'], { file, isRollback }: SavedBefore): string {
-  return `The current data of the ${kind} is saved in ${file}: keelson restore ${isRollback ? '--undo' : file} brings it back.`;
+function savedLine(kind: Target['kind'], { file, isWayBack }: SavedBefore): string {
+  return `The current data of the ${kind} is saved in ${file}: keelson restore ${isWayBack ? '--undo' : file} brings it back.`;
 }

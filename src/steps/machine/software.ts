@@ -35,7 +35,7 @@ function bundleOf(view: View): Bundle {
 const STARTED_BY_NOBODY = 'kubeadm';
 
 /** Installs the bundle's programs: kubelet, kubeadm, containerd, runc, CNI plug-ins. */
-export const bundlePrograms = placesPrograms('bundle-programs', 'programs', () => true);
+export const bundlePrograms = placesPrograms('bundle-programs', 'binaries', () => true);
 
 /** Installs only the bundle's container runtime. An upgrade does this before it replaces the Kubernetes programs. */
 export const runtimePrograms = placesPrograms('runtime-programs', 'container runtime', isOfRuntime);

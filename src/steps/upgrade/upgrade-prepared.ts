@@ -84,8 +84,8 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
     await tryKubeadmOnNode(world, view, on, hop);
     // The file has one line for each prepared version, because all intermediate versions are prepared before the first upgrade begins. A rollback discards the
     // lines of all earlier preparations.
-    const isRollback = compareVersions(to, hop.from) < 0;
-    const lines = isRollback ? [] : preparedIn(view, on).split(/(?<=\n)/);
+    const isWayBack = compareVersions(to, hop.from) < 0;
+    const lines = isWayBack ? [] : preparedIn(view, on).split(/(?<=\n)/);
     const others = lines.filter((line) => !line.startsWith(`${to} `)).join('');
     const file = { path: paths.upgradePrepared, mode: '600', content: `${others}${preparedText(view, on, to)}` };
     await world.host.putFiles([file], world.signal);

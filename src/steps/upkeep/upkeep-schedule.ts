@@ -25,7 +25,8 @@ import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 
-const DESCRIPTIONS = { maintenance: 'Look after etcd’s database', renewal: 'Renew certificates that expire soon' };
+/** These texts are in the units on machines. Another wording would give every cluster a step. */
+const DESCRIPTIONS = { maintenance: 'Look after etcd’s database', renewal: 'Renew certificates that end soon' };
 /** How long after its scheduled time a maintenance job may still begin, unless cluster.yaml sets another limit. */
 const LASTS = '2h';
 const DAY_MS = 86_400_000;
@@ -46,7 +47,7 @@ export const upkeepSchedule = defineStep({
       [timerPath, servicePath].map((path) => ({ summary: `remove ${path}` })),
     );
     const duties = dutiesOf(view.desired, on);
-    if (duties.length === 0) return { ...needed(ends), title: `no longer schedule maintenance and renewals on ${on}` };
+    if (duties.length === 0) return { ...needed(ends), title: `stop scheduled maintenance and renewals on ${on}` };
     const files = factOf(view, on, 'files');
     const units = factOf(view, on, 'units');
     const changes = [

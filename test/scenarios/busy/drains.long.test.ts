@@ -155,7 +155,7 @@ describe('a budget that allows no eviction', () => {
   it('forbids the upgrade, unless cluster.yaml accepts it: then the drain waits until it opens', async () => {
     const { sim, run, upgraded } = await oldCluster('stacked-1+2');
     await deploy(sim, replicaSet('primary', 1), budget('primary', 0));
-    expect(await run()).toMatch(/^drain\.budget: .* lets no pod leave/);
+    expect(await run()).toMatch(/^drain\.budget: .* allows no eviction/);
     const onCall = (): void => {
       if (cordoned(sim).includes('worker-0')) present(sim)?.put(budget('primary', 1), 'an operator');
     };

@@ -232,7 +232,7 @@ it('restore --undo takes the same way back when it is given again', async () => 
   expect(await putBack(sim, shape)).toBe('nothing-to-do');
   expect(has(sim, members[0])).toBe(false);
   // The first attempt ends after it has saved the present data.
-  expect(await saveFirst(sim, shape, own, true)).toMatchObject({ isRollback: false });
+  expect(await saveFirst(sim, shape, own, true)).toMatchObject({ isWayBack: false });
   const chosen = await lastSaved('lab', own.folder);
   expect(chosen).toBe(wayBack?.file);
   expect(describeApplied(await restore(sim, sim.process(), shape, chosen, own))).toBe('done');

@@ -239,10 +239,10 @@ it('what a restore replaces is saved first, and is the way back until apply has 
   sim.ending = true;
   sim.stopClients();
   expect(describeApplied(await restore(sim, sim.process(), shape, file, own))).toBe('done');
-  expect(await saveFirst(sim, shape, own)).toMatchObject({ isRollback: false });
+  expect(await saveFirst(sim, shape, own)).toMatchObject({ isWayBack: false });
   expect(await putBack(sim, shape)).toBe('nothing-to-do');
   expect(await lastSaved('lab', own.folder)).toBe(first?.file);
-  expect(await saveFirst(sim, shape, own)).toMatchObject({ isRollback: true });
+  expect(await saveFirst(sim, shape, own)).toMatchObject({ isWayBack: true });
   expect(await lastSaved('lab', own.folder)).not.toBe(first?.file);
 });
 

@@ -81,7 +81,10 @@ describe('a vault that is lost in the second pass of a rotation of Kubernetes’
     sim.vault = emptyVault();
     expect(await recover(sim, stacked)).toMatchObject({
       findings: [
-        { code: 'recover.rotation', action: expect.stringMatching(crossSigns ? /end\.$/ : /new kubeconfigs/) },
+        {
+          code: 'recover.rotation',
+          action: expect.stringMatching(crossSigns ? /until it finishes\.$/ : /new kubeconfigs/),
+        },
       ],
       resume: 'keelson rotate kubernetes-ca front-proxy-ca service-account-key',
     });

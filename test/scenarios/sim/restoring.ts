@@ -215,7 +215,7 @@ export class Restores {
         if (restoredOn(view) !== undefined) return null;
         const saved = await saveFrom(sim, ports, view, writtenNow(sim));
         this.#wayBack = saved ?? this.#wayBack;
-        return saved === null ? null : { file: saved.backup.file, isRollback: true };
+        return saved === null ? null : { file: saved.backup.file, isWayBack: true };
       },
       backupFromMember: async ({ ports }, view) => {
         const best = await latestMember(ports, view, never);

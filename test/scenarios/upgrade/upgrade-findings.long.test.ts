@@ -128,7 +128,7 @@ describe('before another minor version, the plan says', () => {
     expect(await foundIn(sim, at(TO))).toEqual([
       'error drain.alone worker-0: no controller would recreate these pods of worker-0: default/by-hand',
       'error drain.budget worker-0: default/twice on worker-0 can never be evicted, because it has several PodDisruptionBudgets: one and two',
-      'error drain.budget worker-0: PodDisruptionBudget default/single allows no eviction, because it requires 1 of its 1: pods to be healthy single on worker-0',
+      'error drain.budget worker-0: PodDisruptionBudget default/single allows no eviction, because it requires 1 of its 1 pods to be healthy: single on worker-0',
       'warning drain.local-data -: 1 pod loses the data in emptyDir volumes: default/cache on worker-0',
     ]);
     // A patch version moves no pod.

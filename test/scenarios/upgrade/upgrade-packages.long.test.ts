@@ -76,7 +76,8 @@ it('a repository that this computer reads is asked before a plan is made', async
     refusals: [
       {
         code: 'software.no-package',
-        message: 'the package repository https://packages.example/ has no Kubernetes v1.36.3, but v1.35.5 and 1 older',
+        message:
+          'the package repository https://packages.example/ has no Kubernetes v1.36.3; it offers v1.35.5 and 1 older',
       },
     ],
   });

@@ -75,7 +75,7 @@ describe('while a worker is behind', () => {
     await deploy(sim, lonePod('job', 'worker-0', 'Never'));
     expect(isBound(sim, 'oncall')).toBe(true);
     const to = at(TO, 'stacked-1+4-worker-2', { changed: ['fewer people and namespaces'] });
-    expect(await applyOnce(sim, to)).toMatch(/^drain\.alone: .* worker-0 /);
+    expect(await applyOnce(sim, to)).toMatch(/^drain\.alone: .* worker-0: /);
     expect([nodesAt(sim, FROM), nodesAt(sim, TO)]).toEqual([['worker-0'], ['cp-0', 'worker-1', 'worker-3']]);
     expect([isBound(sim, 'oncall'), cordoned(sim), sim.check()]).toEqual([false, [], []]);
     expect(await applyOnce(sim, to)).toMatch(/^drain\.alone: /);

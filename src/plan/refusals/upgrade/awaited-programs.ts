@@ -3,13 +3,7 @@ import { type Finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { awaitedOn, isAwaited } from '../../../state/awaited-programs.ts';
 import { situationOf } from '../../../state/situation.ts';
-import {
-  hasReached,
-  isControlPlaneAt,
-  isRollback,
-  kubeletVersion,
-  type VersionChange,
-} from '../../../state/upgrade.ts';
+import { hasReached, isControlPlaneAt, isWayBack, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
 import { workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
 import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
 
@@ -21,7 +15,7 @@ import { isSettled } from '../../../steps/upgrade/settings-upgraded.ts';
 export function awaitedPrograms(view: View, change: VersionChange): readonly Finding[] {
   const kubelets = awaitedOn(view, 'kubelet');
   // Old kubelets on workers do not block the upgrade: keelson records the cluster's new version anyway, and upgrades these workers later.
-  const isDue = isRollback(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
+  const isDue = isWayBack(change) || (!isWorkLeft(view, change) && kubelets.some((on) => !isWorker(view, on)));
   return nextToInstall(view, change, awaitedOn(view, 'kubeadm'), isDue ? kubelets : []);
 }
 
@@ -47,7 +41,7 @@ function nextToInstall(
   const { to } = change;
   if (kubeadms.length > 0) {
     const message = `Kubernetes ${to} first needs the kubeadm of that version, which is not installed on ${kubeadms.join(', ')}`;
-    const leave = isRollback(change) ? '' : ' Leave the kubelets as they are: keelson tells you when to upgrade them.';
+    const leave = isWayBack(change) ? '' : ' Leave the kubelets as they are: keelson tells you when to upgrade them.';
     const action = `Install kubeadm ${to} on ${these(kubeadms)}, in any order: no service uses it.${leave} Then run the same command again.`;
     return [{ ...refusal('upgrade.programs-awaited', message), action }];
   }

@@ -4,7 +4,7 @@ import { compareVersions } from '../../../model/version.ts';
 import { isAwaited } from '../../../state/awaited-programs.ts';
 import { isClosed } from '../../../state/cordoned.ts';
 import { situationOf } from '../../../state/situation.ts';
-import { hasReached, isRollback, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
+import { hasReached, isWayBack, kubeletVersion, type VersionChange } from '../../../state/upgrade.ts';
 import { workersAtOnce } from '../../../state/worker-budget.ts';
 import { isUnfinished, workersBehind, workersChangeOf } from '../../../state/workers-behind.ts';
 import { packagesUpgraded } from '../../../steps/upgrade/next-packages.ts';
@@ -45,7 +45,7 @@ export function upgradeWorkers(
   // containerd does not reach all workers. In a downgrade, containerd changes in the next plan.
   const renewed: string[] = [];
   const addWorker = (on: HostId, before: readonly string[]): string => {
-    const isRenewed = !isRollback(hop) && renewsRuntime(view, on);
+    const isRenewed = !isWayBack(hop) && renewsRuntime(view, on);
     const begin = [prepared.get(on) ?? '', ...before];
     const needs = isRenewed ? renewRuntime(view, on, begin.concat(renewed[renewed.length - atOnce] ?? []), add) : begin;
     const key = add(workerUpgraded, on, needs, 'a kubelet must not be newer than an API server', hop);

@@ -14,7 +14,7 @@ import { situationOf } from '../../../state/situation.ts';
 import {
   hasToJoinAgain,
   isControlPlaneAt,
-  isRollback,
+  isWayBack,
   minorsOnTheWay,
   standingControlPlanes,
   type VersionChange,
@@ -81,14 +81,14 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
   // No worker can be drained while no API server answers, as after a restore.
-  const workersFirst = isRollback(hop) && situationOf(view).api !== 'silent';
+  const workersFirst = isWayBack(hop) && situationOf(view).api !== 'silent';
   const back = workersFirst ? upgradeWorkers(view, hop, unheld, last, add) : null;
   last = [...last, ...(back?.values() ?? [])];
   const upgraded = new Map<HostId, string>();
   for (const one of hops) {
     const exchange = (after: readonly string[], on: HostId): readonly string[] => {
       // Each control plane gets the new containerd right before its own upgrade. In a downgrade, containerd changes in the next plan.
-      const begin = one === hops[0] && !isRollback(hop) ? renewRuntime(view, on, after, add) : after;
+      const begin = one === hops[0] && !isWayBack(hop) ? renewRuntime(view, on, after, add) : after;
       const key = add(controlPlaneUpgraded, on, begin, 'one control plane at a time', one);
       upgraded.set(on, key);
       return [key];

@@ -45,7 +45,7 @@ export const nodeRuntime = defineStep({
     const stands = isKnownMachine(view, on);
     const kept = keepsContainerdConfig(view, on);
     const lacks = kept && !stands ? containerdLacks(view, on) : [];
-    if (lacks.length > 0) return { is: 'blocked', finding: unfitContainerd(on, lacks, DRAIN) };
+    if (lacks.length > 0) return { is: 'blocked', finding: unfitContainerd(on, lacks, MOVE_AWAY) };
     const changes: Change[] = kept ? [] : fileChanges(files, runtimeConfig(view, on));
     // containerd's defaults are unknown until it is installed. This change keeps the step in the plan, so that the configuration is checked before the machine
     // becomes a node.
@@ -70,7 +70,7 @@ export const nodeRuntime = defineStep({
   },
 });
 
-const DRAIN = ', or move that file away: keelson then writes its own';
+const MOVE_AWAY = ', or move that file away: keelson then writes its own';
 
 /**
  * Whether keelson leaves containerd's configuration unchanged. It does so in three cases: somebody else has changed the configuration, the configuration has
