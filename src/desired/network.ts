@@ -60,7 +60,7 @@ function manifestsOf(config: ClusterConfig, software: Software, { manifests }: O
   if (endpoint === null) throw new Error('the configuration has no endpoint that could be read');
   const objects = flannelObjects({
     image: network.cni.image ?? FLANNEL_IMAGE,
-    // With a bundle, flannel's CNI plug-in is already on the machine, because the bundle installs it with the other plug-ins.
+    // A bundle installs flannel's CNI plug-in with the other plug-ins, so it is already on the machine.
     cniPlugin:
       software.source === 'bundle'
         ? { from: 'machine' }

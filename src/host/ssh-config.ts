@@ -80,7 +80,7 @@ export function targetOptions(target: SshTarget, settings: SshSettings, recorded
   if (target.identityFile !== undefined) {
     const file = expandHome(target.identityFile);
     options.push('-o', `IdentityFile=${value(file)}`);
-    // Without `IdentitiesOnly`, ssh would first offer all keys of the agent, and sshd might close the connection before this key is tried.
+    // `IdentitiesOnly` keeps ssh from offering all keys of the agent first. sshd might otherwise close the connection before this key is tried.
     if (existsSync(file)) options.push('-o', 'IdentitiesOnly=yes');
   }
   // If a key is recorded for the machine, or configured in cluster.yaml, ssh ignores all other known_hosts files.

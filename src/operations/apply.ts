@@ -76,7 +76,7 @@ async function runPlans(target: Target, request: ApplyRequest): Promise<RunRepor
         note?.(before === null ? 'Nothing was changed.' : 'Nothing more was changed.');
         return null;
       }
-      // With a saved plan (`approved`), only that plan's steps may run, so no follow-up plan is made.
+      // A saved plan (`approved`) allows only its own steps, so no follow-up plan is made.
       const more = plan.later !== undefined && approved === undefined;
       if (!isSaved) isSaved = await saveFirst(target, planned, request, signals.cancel);
       const held: RunReport | null = before;

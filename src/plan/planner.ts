@@ -165,12 +165,12 @@ function ruleFindings(steps: readonly PlannedStep[], view: View, policy: Policy)
   const careful = steps.filter((s) => s.risk !== 'safe' && !later.has(s.id));
   const found = careful.slice(0, 1).flatMap((step) => policy.rules.flatMap((rule) => rule(step, view)));
   // Unhealthy etcd members do not refuse the plan if it first replaces damaged certificates, which may be the cause.
-  const mends = steps.some(
+  const isRepair = steps.some(
     (s) => s.kind === etcdCertificates.kind && s.risk === 'safe' && hasRepairableCertificates(view, s.on),
   );
   // A component on another control plane may be down because of a fault that the plan repairs first, such as a missing kubeconfig.
   const putsBack = steps.some((s) => s.risk === 'safe' && traitsOf(s).putsBack === true);
-  return found.filter(({ code }) => !(mends && OF_HEALTH.has(code)) && !(putsBack && code === 'safety.others-down'));
+  return found.filter(({ code }) => !(isRepair && OF_HEALTH.has(code)) && !(putsBack && code === 'safety.others-down'));
 }
 
 /**

@@ -10,7 +10,7 @@ import { etcdSetObjects } from '../render/index.ts';
 import { isOurs, labelledAs, namesOf } from '../render/names.ts';
 import type { TlsForm } from '../render/tls-form.ts';
 
-/** One object in its current state (`live`), and as the API server would store it after the change (`would`). */
+/** `live` is an object's current state, and `would` is what the API server would store after the change. */
 export type ObjectFact =
   | {
       is: 'known';

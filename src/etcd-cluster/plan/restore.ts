@@ -14,7 +14,7 @@ export interface SetRestore {
   /** The time at which the restore was requested. It distinguishes this restore from an interrupted one. */
   at: string;
   /**
-   * Where `keelson reset` would have archived the vault of the cluster that made the backup. If that directory exists (`isThere`), this etcd is that cluster's
+   * `keelson reset` would have archived the vault of the backup's cluster here. If that directory exists (`isThere`), this etcd is that cluster's
    * successor and may restore its backups.
    */
   retired?: { folder: string; isThere: boolean };

@@ -10,7 +10,7 @@ import { setFacts } from '../state/set.ts';
 
 type None = Record<string, never>;
 
-/** What each pass of a CA rotation does to the etcd members, as the plan shows it. */
+/** The plan shows these effects of each pass of a CA rotation on the etcd members. */
 const toMembers: Readonly<Record<Word, readonly string[]>> = {
   trust: ['create a CA, its key sealed in the vault', 'members restart one by one to trust it'],
   issue: ['the new CA signs from now on; nothing restarts'],

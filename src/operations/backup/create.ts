@@ -66,7 +66,7 @@ export async function createBackup(
   const { ports, subject } = context;
   const at = ports.clock.now().toISOString();
   const named = await placeFor(request, subject.config.metadata.name, at);
-  // Without a vault (before the first apply) the cluster has no identity yet, so a backup could not be restored.
+  // The cluster has no vault and no identity before the first apply, so a backup could not be restored.
   if ((await ports.vault.read()).is === 'absent')
     throw new KeelsonError(
       'vault.absent',

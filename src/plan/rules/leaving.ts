@@ -78,18 +78,18 @@ function listAgain(view: View): { action?: string } {
 
 /**
  * Refuses to remove the healthy member on `host` while other voters are unhealthy, with one finding for each of them. Dead voters that also leave are ignored,
- * and so are voters that the plan repairs first (`mended`). If the member itself is unhealthy, its removal does no harm, and only the quorum rule applies.
+ * and so are voters that the plan repairs first (`repaired`). If the member itself is unhealthy, its removal does no harm, and only the quorum rule applies.
  */
 export function unhealthyVoters(
   view: View,
   host: HostId,
-  mended: (on: HostId) => boolean = () => false,
+  repaired: (on: HostId) => boolean = () => false,
 ): readonly Finding[] {
   if (memberHealth(view, host) !== null) return [];
   const dead = new Set(view.desired.leaving.map((machine) => machine.host).filter((on) => isSilent(view, on)));
   return votersOf(view).flatMap((member): Finding[] => {
     const why = memberHealth(view, member.host);
-    if (member.host === host || why === null || dead.has(member.host) || mended(member.host)) return [];
+    if (member.host === host || why === null || dead.has(member.host) || repaired(member.host)) return [];
     const message = `${host} is not removed from etcd while ${member.name} is not healthy: ${why}`;
     return [refusal('safety.others-unhealthy', message, host)];
   });

@@ -7,7 +7,7 @@ import { badge, section, table } from './parts.ts';
 import type { Dated } from './time-line.ts';
 import { toned } from './tone.ts';
 
-/** One certificate file, with its copies on all machines. `first` is the copy that expires first. */
+/** This group has a certificate file's copies on all machines. `first` is the copy that expires first. */
 interface CertificateFile {
   first: CertificateReport;
   all: readonly CertificateReport[];

@@ -20,7 +20,7 @@ export function section(title: string, body: Content, about?: string): Html {
   return html`<section><h2>${title}</h2>${about !== undefined && html`<p class="about">${about}</p>`}${body}</section>\n`;
 }
 
-/** One entry of a list of findings, requirements or problems. */
+/** Returns one entry of a list of findings, requirements or problems. */
 export function entry(tone: Tone, body: Content): Html {
   return html`<li>${sign(tone)}<div>${body}</div></li>\n`;
 }

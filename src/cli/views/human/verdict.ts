@@ -52,7 +52,7 @@ export function verdictText(report: StatusReport, style: Style): string {
   if (etcd.phase === 'new' && !errors) return style.yellow('not founded');
   if ((etcd.phase === 'founding' || etcd.phase === 'founded') && !errors) return style.yellow('bootstrap not finished');
   if (kubernetes?.made === false && !errors) return style.yellow('Kubernetes not made yet');
-  // With an outdated copy of the vault, the machines refuse keelson's keys. A healthy cluster then only seems to be down.
+  // The machines refuse keelson's keys if this copy of the vault is outdated. A healthy cluster then only seems to be down.
   if (held !== true && findings.some(isOldVault)) return style.yellow('not known: the vault is an old copy');
   if (held === false && etcd.phase === 'handed-over') return style.red('down: etcd has no quorum, and takes no writes');
   if (held === true && well < voters) {

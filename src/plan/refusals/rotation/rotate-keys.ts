@@ -26,8 +26,8 @@ export const rotateKeys: PlanRefusal<IntentOf<'rotate'>> = (view, { undo, keys =
   const pending = [...unready(view, what), ...(keyRotation === undefined ? unprovable(view, keys) : [])];
   if (pending.length > 0) return pending;
   // A rotation that is in progress may continue without a ready API server, because an interrupted pass may have left the API servers down.
-  const mends = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
-  return clusterOf(view) === null && !mends ? [notNow('no API server is ready', 'Run keelson status.')] : [];
+  const isRepair = keyRotation !== undefined && (undo === true || keysLacking(view).length > 0);
+  return clusterOf(view) === null && !isRepair ? [notNow('no API server is ready', 'Run keelson status.')] : [];
 };
 
 /** Refuses an upgrade during a rotation, because kubeadm would write only one of the two CAs into the files and objects that it renews. */

@@ -38,7 +38,7 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   const [first] = controlPlanes;
   if (first === undefined) return [...etcd, ...site.cleared];
 
-  const begun = beginCluster(site, first, [...etcd, ...site.mended.values(), ...site.cleared]);
+  const begun = beginCluster(site, first, [...etcd, ...site.repaired.values(), ...site.cleared]);
   if (situationOf(view).api === 'silent') return [untilOneAnswers(site, begun)];
   const open = openCluster(site, first, [...begun, ...signKubelets(view, 'first', begun, add)]);
   const control = joinControlPlanes(site, controlPlanes, open);

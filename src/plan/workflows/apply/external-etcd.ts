@@ -59,8 +59,8 @@ function foundEtcd(view: View, identity: string, claimOf: ClaimOf, add: Add): re
  */
 function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] {
   const hosts = careOrder(view).map(({ host }) => host);
-  const mended = repairCertificates(view, hosts, claimOf, add);
-  const cleared = forgetDeadMembers(view, 'etcd', [...mended.values()], add);
+  const repaired = repairCertificates(view, hosts, claimOf, add);
+  const cleared = forgetDeadMembers(view, 'etcd', [...repaired.values()], add);
   const joining = joiningMembers(view, hosts);
   const standing = hosts.filter((on) => !joining.includes(on));
   const address = (on: HostId, after: readonly string[]): string =>
@@ -69,10 +69,10 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   // old address.
   const toldLater = currentLists(view).length === 0 || hosts.length === 1;
   const keep = (on: HostId, before: readonly string[]): readonly string[] => {
-    const begin = [claimOf(on), ...mended.values(), ...before];
+    const begin = [claimOf(on), ...repaired.values(), ...before];
     const ready = bringSoftware(view, on, begin, add);
     const kubelet = add(kubeletService, on, ready, WATCHES);
-    const certificates = mended.get(on) ?? add(etcdCertificates, on, begin, TLS);
+    const certificates = repaired.get(on) ?? add(etcdCertificates, on, begin, TLS);
     const told = toldLater ? [certificates] : [address(on, [certificates])];
     return [kubelet, certificates, ...runMember(on, [kubelet, ...told], add)];
   };
@@ -85,8 +85,8 @@ function keepMembers(view: View, claimOf: ClaimOf, add: Add): readonly string[] 
   const run = ill.filter((on) => !late.includes(on)).flatMap((on) => keep(on, []));
   const told = toldLater ? ill.map((on) => address(on, run)) : [];
   const back = [...run, ...told, ...late.flatMap((on) => keep(on, told))];
-  const joined = joinMembers(view, joining, { claimOf, mended, after: [...cleared, ...back] }, add);
-  const first = joining.length > 0 ? joined : [...cleared, ...(mended.size > 0 ? back : [])];
+  const joined = joinMembers(view, joining, { claimOf, repaired, after: [...cleared, ...back] }, add);
+  const first = joining.length > 0 ? joined : [...cleared, ...(repaired.size > 0 ? back : [])];
   return [...joined, ...standing.filter((on) => !isUnhealthy(on)).flatMap((on) => keep(on, first))];
 }
 
@@ -98,21 +98,21 @@ function joiningMembers(view: View, hosts: readonly HostId[]): readonly HostId[]
 interface BeforeJoin {
   claimOf: ClaimOf;
   /** The keys of the steps that first replace damaged certificates. */
-  mended: ReadonlyMap<HostId, string>;
+  repaired: ReadonlyMap<HostId, string>;
   after: readonly string[];
 }
 
 function joinMembers(
   view: View,
   joining: readonly HostId[],
-  { claimOf, mended, after }: BeforeJoin,
+  { claimOf, repaired, after }: BeforeJoin,
   add: Add,
 ): readonly string[] {
   let joined = after;
   for (const on of joining) {
     const ready = bringSoftware(view, on, [claimOf(on)], add);
     const kubelet = add(kubeletService, on, ready, WATCHES);
-    const certificates = mended.get(on) ?? add(etcdCertificates, on, [claimOf(on)], TLS);
+    const certificates = repaired.get(on) ?? add(etcdCertificates, on, [claimOf(on)], TLS);
     const step = lossOf(view, on) === null ? etcdMemberJoin : etcdMemberReplace;
     const join = add(step, on, [kubelet, certificates, ...joined], 'one member at a time');
     joined = [add(hostRecord, on, [join], NEVER_EMPTY, { state: 'founded' })];

@@ -14,7 +14,7 @@ import { repairCertificates } from './machines.ts';
 /** The repairs with which every plan for control planes begins, in their order. */
 export interface Repairs {
   /** The keys of the steps that replace damaged or expired certificates, for each machine with an etcd member. */
-  readonly mended: ReadonlyMap<HostId, string>;
+  readonly repaired: ReadonlyMap<HostId, string>;
   /** The keys of the steps that remove dead machines from the cluster. */
   readonly forgotten: readonly string[];
   /**
@@ -37,8 +37,8 @@ export function repairCluster(
 ): Repairs {
   const { goal, api } = situationOf(view);
   const hosts = members.map(({ host }) => host);
-  const mended = repairCertificates(view, hosts, claimOf, add);
-  const forgotten = goal === 'bootstrap' ? [] : forgetDead(view, [...after, ...mended.values()], add);
+  const repaired = repairCertificates(view, hosts, claimOf, add);
+  const forgotten = goal === 'bootstrap' ? [] : forgetDead(view, [...after, ...repaired.values()], add);
   const standing = standingControlPlanes(view);
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
   const lost = stacked ? hosts.filter((on) => lossOf(view, on) !== null) : [];
@@ -50,12 +50,12 @@ export function repairCluster(
     let last = begin;
     for (const on of canReplace ? lost.filter((host) => !cleared.includes(host)) : []) {
       const before = [...last, ...ready(on)];
-      const issued = mended.get(on) ?? add(etcdCertificates, on, before, 'mutual TLS between members and clients');
+      const issued = repaired.get(on) ?? add(etcdCertificates, on, before, 'mutual TLS between members and clients');
       last = [add(etcdMemberReplace, on, [...before, issued], 'it counts against the quorum')];
     }
     return last;
   };
   // With stacked etcd, an API server can run only if the etcd member on its own machine can.
   const able = standing.filter(({ host }) => canReplace || !stacked || lossOf(view, host) !== 'data');
-  return { mended, forgotten, replaceLost, rejoining: api === 'answers' ? cleared : [], able };
+  return { repaired, forgotten, replaceLost, rejoining: api === 'answers' ? cleared : [], able };
 }

@@ -31,7 +31,7 @@ export interface Site extends JoinSite {
   readonly made: boolean;
   readonly keys: string;
   /** The keys of the steps that first replace damaged certificates, for each machine with an etcd member. */
-  readonly mended: ReadonlyMap<HostId, string>;
+  readonly repaired: ReadonlyMap<HostId, string>;
   /** The keys of the steps that remove dead machines from the cluster, and replace members that have lost their data. */
   readonly cleared: readonly string[];
   /** Control planes that have lost their stacked etcd member, and must join again with kubeadm. The join creates a new member. */
@@ -52,11 +52,11 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
   const claimOf = claims([identity], add);
   // The members of an external etcd are left out here, because the steps for the external etcd have already repaired them.
   const repairs = repairCluster(view, stacked ? members : [], { after: [keys], claimOf }, add);
-  const { mended, rejoining } = repairs;
+  const { repaired, rejoining } = repairs;
   const prepared = new Map<HostId, PreparedNode>();
   for (const { host } of nodes) {
     const claim = claimOf(host);
-    prepared.set(host, prepareNode(view, host, [claim, ...mended.values()], claim, add));
+    prepared.set(host, prepareNode(view, host, [claim, ...repaired.values()], claim, add));
   }
   const ready = (on: HostId): readonly string[] => prepared.get(on)?.ready ?? [];
   const standing = standingControlPlanes(view);
@@ -75,7 +75,7 @@ export function prepareSite(view: View, identity: string, add: Add): Site {
     stacked,
     made,
     keys,
-    mended,
+    repaired,
     cleared,
     rejoining,
     standing,

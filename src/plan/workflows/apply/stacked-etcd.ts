@@ -40,7 +40,7 @@ function runsEtcd(view: View, on: HostId): boolean {
  * members whose manifest differs get a new one, one member at a time.
  */
 export function hardenMembers(
-  { view, add, mended, standing, upkeep, begin }: Site,
+  { view, add, repaired, standing, upkeep, begin }: Site,
   members: readonly { host: HostId }[],
   after: readonly string[],
 ): readonly string[] {
@@ -59,7 +59,7 @@ export function hardenMembers(
     // Broken components are repaired before a healthy etcd member restarts. That restart interrupts its API server, which may be the only working one.
     if (rank(host) === 1) previous = upkeep.restore(previous);
     // If kubeadm has not finished on a machine yet, kubeadm itself issues the missing certificates.
-    if (stands.has(host) && !mended.has(host))
+    if (stands.has(host) && !repaired.has(host))
       previous = [add(etcdCertificates, host, previous, 'mutual TLS between members and clients')];
     previous = [add(etcdMemberRun, host, previous, 'a member that lost its data can then not start')];
   }

@@ -41,10 +41,10 @@ export function careFirst(view: View, add: Add): Care | null {
   const writable = letWrite(view, [], add);
   revokeRights(view, writable, add);
   const repairs = repairCluster(view, members, { after: writable, claimOf }, add);
-  const { mended, forgotten, able } = repairs;
+  const { repaired, forgotten, able } = repairs;
   const place = placing(view, [], () => [], add);
   const upkeep = controlPlaneUpkeep(view, able, place, add);
-  const issued = upkeep.issue([...mended.values()]);
+  const issued = upkeep.issue([...repaired.values()]);
   const why = 'a kubelet needs it to start';
   const kubelets = able.flatMap(({ host }) => [
     add(nodeKubeconfig, host, issued, why),
@@ -59,14 +59,14 @@ export function careFirst(view: View, add: Add): Care | null {
     cleared,
     completeEtcd: (after) => {
       const replaced = repairs.replaceLost([...cleared, ...after], () => []);
-      return joinNewMembers(view, { claimOf, mended, after: replaced }, add);
+      return joinNewMembers(view, { claimOf, repaired, after: replaced }, add);
     },
     renew: (after) => {
       // As in every other plan, no step depends on the step that grants permissions.
       if (nodes.length > 0 && api === 'answers')
         add(rightsGiven, OPERATOR, after, 'permission changes must not wait for an upgrade');
       const renewed = members
-        .filter(({ host }) => !mended.has(host) && lossOf(view, host) === null && !isToJoin(view, host))
+        .filter(({ host }) => !repaired.has(host) && lossOf(view, host) === null && !isToJoin(view, host))
         .reduce(
           (last, { host }) => [add(etcdCertificates, host, last, 'renewals must not wait for an upgrade')],
           after,
