@@ -17,6 +17,7 @@ export interface GoBuild {
   readonly architecture: string;
   /** Builds the package's tests, instead of its program. */
   readonly tests?: true;
+  readonly tags?: string;
 }
 
 const oldestGo = { major: 1, minor: 26 };
@@ -56,8 +57,8 @@ export async function buildGoProgram(build: GoBuild, workDir: string, output: st
   await writeFile(join(workDir, 'go.mod'), goMod);
   const flags = linkerFlags(build.module, info.time);
   const cgo = build.module.cgo === true;
-  const { architecture, tests = false } = build;
-  await goBuild({ workDir, output, architecture, target: build.package, flags, cgo, tests });
+  const { architecture, tests = false, tags = cgo ? staticTags : '' } = build;
+  await goBuild({ workDir, output, architecture, target: build.package, flags, cgo, tests, tags });
 }
 
 /** Builds a single source file that needs the standard library alone. */
@@ -147,6 +148,7 @@ interface BuildCall {
   readonly flags: string;
   readonly cgo: boolean;
   readonly tests?: boolean;
+  readonly tags?: string;
 }
 
 /** Build tags that replace the C library's look-ups of names and users, which a static program cannot load. */
@@ -155,7 +157,7 @@ const staticLink = '-linkmode external -extldflags -static';
 
 async function goBuild(call: BuildCall): Promise<void> {
   const ldflags = [smallBinary, ...(call.cgo ? [staticLink] : []), call.flags].join(' ').trim();
-  const tags = call.cgo ? ['-tags', staticTags] : [];
+  const tags = call.tags ? ['-tags', call.tags] : [];
   const verb = call.tests === true ? ['test', '-c', '-vet=off'] : ['build'];
   await run(['nice', '-n', '5', 'go', ...verb, ...tags, '-ldflags', ldflags, '-o', call.output, call.target], {
     cwd: call.workDir,

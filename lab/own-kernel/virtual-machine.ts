@@ -19,7 +19,8 @@ const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 export function hasHardwareVirtualisation(): boolean {
   try {
     accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
-    return true;
+    // A /dev/kvm without these CPU flags is implemented in software, and needs a special kernel in the guest.
+    return /^flags.* (?:vmx|svm)\b/m.test(readFileSync('/proc/cpuinfo', 'utf8'));
   } catch {
     return false;
   }

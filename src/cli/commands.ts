@@ -529,6 +529,11 @@ export const commands: readonly CommandSpec[] = [
             parse: collect,
           },
           {
+            flags: '--addons',
+            description:
+              'also the charts and images of the pod network and the add-ons in cluster.yaml; implies --content cluster and that file’s Kubernetes version',
+          },
+          {
             flags: '--mirror <HOST=URL>',
             description:
               'a mirror to download from instead of dl.k8s.io, github.com, registry.k8s.io or ghcr.io; repeatable',
@@ -545,6 +550,7 @@ export const commands: readonly CommandSpec[] = [
             says: 'For an upgrade over several minor versions',
             line: 'keelson bundle create --kubernetes v1.36.3 --from v1.33.13 --content cluster --out ./bundle-v1.36.3',
           },
+          { says: 'With the charts and images that cluster.yaml needs', line: 'keelson bundle create --addons' },
           {
             says: 'With the image of kube-vip',
             line: 'keelson bundle create --content cluster --image ghcr.io/kube-vip/kube-vip:v1.0.1',

@@ -104,6 +104,9 @@ function withValue(path: Path, value: unknown): string {
   if (path.includes('access')) spec.access = { login: { issuer: 'https://login.example.com', client: 'kubernetes' } };
   if (path.includes('audit')) spec.audit = { space: '5Gi' };
   if (path.includes('proxy')) spec.proxy = { url: 'http://proxy.example.com:3128' };
+  const chart = { chart: './web', name: 'web', namespace: 'web' };
+  if (path.includes('cni') && ['chart', 'version', 'name', 'namespace', 'values'].some((field) => path.includes(field)))
+    spec.network = { cni: { kind: 'chart', ...chart } };
   if (path.includes('manifests')) spec.network = { cni: { kind: 'manifest' } };
   if (path.includes('maintenance')) spec.etcd = { ...spec.etcd, maintenance: { schedule: '0 3 * * sun' } };
   // A target of backups takes the fields of its kind alone.

@@ -143,7 +143,7 @@ function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
 const ONLY_WITH_OTHERS = [
   'spec.allowUntestedVersion',
   'spec.controlPlane.featureGates',
-  'spec.network.cni.manifests',
+  ...['manifests', 'chart', 'version', 'name', 'namespace', 'values'].map((field) => `spec.network.cni.${field}`),
   'spec.network.withoutKubeProxy',
 ];
 

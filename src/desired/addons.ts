@@ -1,10 +1,11 @@
-import { type AddonName, addonEntries, isAddonName, LOCAL_DNS } from '../config/fields/addons.ts';
+import { type AddonName, isAddonName, LOCAL_DNS } from '../config/fields/addons.ts';
 import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { METRICS_SERVER_IMAGE, metricsServerObjects } from '../render/addons/metrics-server.ts';
 import { NODE_LOCAL_DNS_IMAGE, nodeLocalDnsObjects } from '../render/addons/node-local-dns.ts';
 import { NODE_PROBLEM_DETECTOR_IMAGE, nodeProblemDetectorObjects } from '../render/addons/node-problem-detector.ts';
+import { releaseId } from './charts.ts';
 import { inNamespace } from './default-namespace.ts';
 import { withoutHooks } from './hooks.ts';
 import { allStamped } from './network.ts';
@@ -15,8 +16,10 @@ import { serviceAddresses } from './service-addresses.ts';
 export const ADDON = 'keelson.dev/addon';
 
 export interface Addon {
-  /** The entry of `spec.addons`: a name or a path. */
+  /** The entry of `spec.addons`: a name, a path, or the id of a release. */
   entry: string;
+  /** Set for a chart. It has no `manifests`, because helm installs its objects. */
+  isChart?: true;
   manifests: readonly KubeManifest[];
 }
 
@@ -57,7 +60,9 @@ export function addonFile(
   entry: string,
   files: OperatorFiles['addons'],
 ): readonly KubeManifest[] {
-  const listed = spec.addons?.filter((one) => typeof one !== 'string').find(({ file }) => file === entry);
+  const listed = spec.addons
+    ?.filter((one) => typeof one !== 'string')
+    .find((one) => 'file' in one && one.file === entry);
   return inNamespace(files?.[entry] ?? [], listed?.namespace);
 }
 
@@ -87,10 +92,13 @@ export function addonsOf(
   files: OperatorFiles,
   others: readonly KubeManifest[],
 ): readonly Addon[] {
-  const addons = addonEntries(config.spec.addons);
+  const { addons = [] } = config.spec;
   if (addons.length === 0) return [];
   const made = new Set(others.map(({ object }) => identityOf(object)));
-  return addons.map((entry) => {
+  return addons.map((listed): Addon => {
+    if (typeof listed === 'object' && 'chart' in listed)
+      return { entry: releaseId(listed), isChart: true, manifests: [] };
+    const entry = typeof listed === 'string' ? listed : listed.file;
     const own = addonManifests(config, entry, files.addons).filter(({ object }) => !made.has(identityOf(object)));
     for (const { object } of own) made.add(identityOf(object));
     return { entry, manifests: allStamped(own) };

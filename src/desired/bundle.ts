@@ -33,6 +33,8 @@ export type BundleManifest = z.infer<typeof BundleManifest>;
 
 /** The subfolder of a bundle that contains one bundle for each intermediate version of a multi-minor upgrade. */
 export const WAY = 'way';
+/** The subfolder of a bundle that contains the charts which cluster.yaml names by their address. */
+export const CHARTS = 'charts';
 
 export interface Bundle {
   /** The bundle's absolute path on the computer that runs keelson. */

@@ -9,6 +9,7 @@ import { withPatches } from '../render/patches.ts';
 import { addonsOf } from './addons.ts';
 import { authorityOf } from './authority.ts';
 import { type CertificateSpec, certificatesFor } from './certificates.ts';
+import { releasesOf } from './charts.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, kubeadmNodeOf, withExistingEtcd } from './kubeadm-cluster.ts';
 import { leavingOf } from './leaving.ts';
 import { endpointOf, loadBalancerOf } from './load-balancer.ts';
@@ -17,6 +18,7 @@ import { networkOf } from './network.ts';
 import { type Node, nodesOf } from './nodes.ts';
 import { noFiles, type OperatorFiles } from './operator-files.ts';
 import { paths } from './paths.ts';
+import { podNetworkOf } from './pod-network.ts';
 import { rightsOf } from './rights.ts';
 import type { Desired, DesiredHost, DesiredMachine, Member, Software } from './types.ts';
 
@@ -110,9 +112,11 @@ export function desire(
     away: [],
     endpoint: endpointOf(config),
     loadBalancer: loadBalancerOf(config, identity?.clusterUid ?? null, drains),
+    podNetwork: podNetworkOf(config),
     network,
     rights,
     addons: addonsOf(config, files, [...network, ...rights]),
+    releases: releasesOf(config, files.charts),
     files,
     clusterKeys: vault.is === 'open' ? vault.clusterKeys : new Map(),
     members,

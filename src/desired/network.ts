@@ -4,11 +4,12 @@ import type { ClusterConfig } from '../config/schema.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import { flannelObjects } from '../render/flannel.ts';
+import { chartManifests } from './charts.ts';
 import { withoutHooks } from './hooks.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint } from './kubeadm-cluster.ts';
 import { nodesOf } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
-import type { Software } from './types.ts';
+import type { Desired, Software } from './types.ts';
 
 /**
  * An annotation on each object that keelson applies. Its value is the digest of the object as it was sent. A plan compares this digest, and so can ignore
@@ -22,6 +23,11 @@ const FLANNEL_PLUGIN_IMAGE = 'ghcr.io/flannel-io/flannel-cni-plugin:v1.6.2-flann
 /** Returns the objects of the pod network: keelson's flannel, or the user's manifests in the order of the files. */
 export function networkOf(config: ClusterConfig, software: Software, files: OperatorFiles): readonly KubeManifest[] {
   return nodesOf(config).length === 0 ? [] : allStamped(manifestsOf(config, software, files));
+}
+
+/** Returns the objects of the pod network, also those that helm installs. */
+export function networkManifests({ network, releases }: Desired): readonly KubeManifest[] {
+  return [...network, ...chartManifests(releases.filter(({ isPodNetwork }) => isPodNetwork))];
 }
 
 /** Adds the digest annotation `APPLIED` to each manifest of a group that is applied together. */
@@ -55,7 +61,7 @@ function maySay(object: KubeObject): boolean {
 function manifestsOf(config: ClusterConfig, software: Software, { manifests }: OperatorFiles): readonly KubeManifest[] {
   const { network } = config.spec;
   if (network.cni.kind === 'manifest') return withoutHooks(manifests);
-  if (network.cni.kind === 'none') return [];
+  if (network.cni.kind !== 'flannel') return [];
   const endpoint = parseEndpoint(controlPlaneEndpoint(config));
   if (endpoint === null) throw new Error('the configuration has no endpoint that could be read');
   const objects = flannelObjects({

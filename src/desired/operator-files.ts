@@ -1,6 +1,7 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
 import type { Secret } from '../model/secret.ts';
+import type { Chart } from './charts.ts';
 
 /** A file that a component of the control plane reads. */
 export interface ComponentFile {
@@ -23,6 +24,8 @@ export interface OperatorFiles {
   forComponents?: readonly ComponentFile[];
   /** The objects in the files of `spec.addons`. The keys are their paths in cluster.yaml. */
   addons?: Readonly<Record<string, readonly KubeManifest[]>>;
+  /** The charts of the pod network and of add-ons, by the id of their release. */
+  charts?: Readonly<Record<string, Chart>>;
   /** The text of cluster.yaml, for backups. */
   configuration?: string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */

@@ -10,9 +10,11 @@ import type { ClusterKeyName, EtcdPhase, Seed } from '../ports/vault.ts';
 import type { Addon } from './addons.ts';
 import type { Bundle } from './bundle.ts';
 import type { CertificateSpec } from './certificates.ts';
+import type { Release } from './charts.ts';
 import type { Endpoint, LoadBalancer } from './load-balancer.ts';
 import type { Node } from './nodes.ts';
 import type { OperatorFiles } from './operator-files.ts';
+import type { PodNetwork } from './pod-network.ts';
 
 /** An etcd member, as configured. */
 export interface Member {
@@ -131,6 +133,9 @@ export interface Desired {
   /** The namespaces, role bindings and quotas that keelson applies. */
   rights: readonly KubeManifest[];
   addons: readonly Addon[];
+  /** The Helm releases of the pod network and of the add-ons. */
+  releases: readonly Release[];
+  podNetwork: PodNetwork;
   files: OperatorFiles;
   /** The public parts of the Kubernetes CAs and service account key, if the vault has them. During a rotation a value may have two, the signing one first. */
   clusterKeys: ReadonlyMap<ClusterKeyName, string>;

@@ -39,6 +39,8 @@ const kubeCalls: Calls<KubeApi> = {
   create: 'writes',
   remove: 'writes',
   evict: 'writes',
+  installChart: 'writes',
+  previewChart: 'reads',
   podLog: 'reads',
   kubeletHealth: 'reads',
   readyz: 'reads',

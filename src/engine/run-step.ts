@@ -30,6 +30,7 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
   'upgrade.webhook',
   'interrupted',
   'kubeadm.component',
+  'kube.chart',
   'kubelet.ends',
   'etcd.ends',
   'reboot.not-back',

@@ -76,10 +76,10 @@ export const artefactsProbe = defineProbe<ReadonlyMap<string, string>>({
         : ['/nonexistent'],
     ),
   ],
-  parse: (results, { config }) => {
+  parse: (results, { podNetwork }) => {
     // Pod networks other than keelson's flannel overwrite the CNI plug-ins at each start. With such a network, the bundle's plug-in files only have to exist,
     // and may have changed.
-    const others = config.spec.network.cni.kind === 'flannel' ? null : `${paths.cniPlugins}/`;
+    const others = podNetwork.plugin !== undefined ? null : `${paths.cniPlugins}/`;
     const now = new Map<string, string>();
     const stamped: [path: string, sha256: string, numbers: string][] = [];
     for (const line of lines(only(results).stdout)) {

@@ -11,6 +11,7 @@ import { readEtcd } from './etcd.ts';
 import { type HostSources, type Memory, readHosts } from './hosts.ts';
 import { readKube } from './kube.ts';
 import { withDryRuns } from './kube-dry-runs.ts';
+import { withPreviews } from './release-preview.ts';
 import type { ClusterFacts, Fact, FactRef, View } from './types.ts';
 
 export interface FactSources extends HostSources {
@@ -104,7 +105,8 @@ async function readKubeFact(
   if (!desired.clusterKeys.has('kubernetes-ca')) return known({ servers: new Map(), cluster: null }, sources.clock);
   const facts = await readKube(desired, sources.kube, signal, sources.hosts);
   const before = last?.facts.kube.is === 'known' ? last.facts.kube.value : null;
-  return known(await withDryRuns(facts, before, sources.kube, signal), sources.clock);
+  const tried = await withDryRuns(facts, before, sources.kube, signal);
+  return known(await withPreviews(tried, before, desired.releases, sources.kube, signal), sources.clock);
 }
 
 function known<T>(value: T, clock: Clock): Fact<T> {

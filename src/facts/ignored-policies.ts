@@ -1,3 +1,4 @@
+import { podNetworkOf } from '../desired/pod-network.ts';
 import type { Desired } from '../desired/types.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
@@ -27,8 +28,7 @@ export async function gatherIgnoredPolicies(
     if (policies.objects.length === 0) return [];
     const images = await listFacts(kube, call, { apiVersion: 'apps/v1', kind: 'DaemonSet' }, {}, imagesOf);
     if (images.is !== 'ok') return null;
-    const isFlannel =
-      config.spec.network.cni.kind === 'flannel' || images.objects.some((one) => one.includes('flannel'));
+    const isFlannel = podNetworkOf(config).isFlannel || images.objects.some((one) => one.includes('flannel'));
     if (!isFlannel || images.objects.some((one) => ENFORCES.test(one))) return [];
     return policies.objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
   } catch {

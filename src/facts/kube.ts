@@ -13,6 +13,7 @@ import { changedLimits, changesIn } from './kube-changes.ts';
 import { DNS, dnsFact, readDnsLists } from './kube-dns.ts';
 import { readHooks } from './kube-hooks.ts';
 import { podsOn } from './kube-pods.ts';
+import { readReleases } from './kube-releases.ts';
 import { readRights } from './kube-rights.ts';
 import { CLUSTER_INFO, joinAuthorities, KUBEADM_CONFIG, LAST_ROTATION, readTrust } from './kube-trust.ts';
 import { workloadFact } from './kube-workloads.ts';
@@ -104,18 +105,20 @@ async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promi
 /** Reads the state of the cluster through one API server. Returns null when that server no longer answers, although it was ready before. */
 async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Promise<KubeClusterFact | null> {
   try {
-    const [nodes, tokens, made, proxy, leases, ofNetwork, rights, dnsLists, addons, hooks] = await Promise.all([
-      listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
-      listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
-      Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
-      kube.get(call, PROXY_MAP),
-      Promise.all(LEADERS.map(async (name) => ({ name, got: await kube.get(call, leaseRef(name)) }))),
-      askFor(desired.network, kube, call),
-      readRights(desired, kube, call),
-      readDnsLists(kube, call),
-      readAddons(desired, kube, call),
-      readHooks(desired, kube, call),
-    ]);
+    const [nodes, tokens, made, proxy, leases, ofNetwork, rights, dnsLists, addons, hooks, releases] =
+      await Promise.all([
+        listAll(kube, call, { apiVersion: 'v1', kind: 'Node' }),
+        listAll(kube, call, { apiVersion: 'v1', kind: 'Secret' }, { namespace: 'kube-system', labels: JOIN_LABEL }),
+        Promise.all(MADE_BY_INIT.map(async (ref) => ({ ref, got: await kube.get(call, ref) }))),
+        kube.get(call, PROXY_MAP),
+        Promise.all(LEADERS.map(async (name) => ({ name, got: await kube.get(call, leaseRef(name)) }))),
+        askFor(desired.network, kube, call),
+        readRights(desired, kube, call),
+        readDnsLists(kube, call),
+        readAddons(desired, kube, call),
+        readHooks(desired, kube, call),
+        readReleases(desired.releases, kube, call),
+      ]);
     if (nodes.is !== 'ok' || tokens.is !== 'ok' || rights === null) return null;
     if (made.some(({ got }) => got.is === 'refused')) return null;
     const pods = await podsOfLeaving(desired, kube, call, nodes.objects);
@@ -133,7 +136,11 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...changedLimits(desired.rights, rights.rights),
       ...(addons?.changes ?? []),
     ]);
-    const own = [...there, ...network.map(({ found }) => found)];
+    const ofCharts = (ofNetwork: boolean): readonly KubeObject[] =>
+      desired.releases.flatMap(({ id, isPodNetwork }) =>
+        isPodNetwork === ofNetwork ? (releases.get(id)?.workloads ?? []) : [],
+      );
+    const own = [...there, ...network.map(({ found }) => found), ...ofCharts(true)];
     const clients = [...own, ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
     const joining = joinAuthorities(info);
@@ -164,8 +171,15 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...(addons === null ? {} : { addons: addons.fact }),
       ...(changes.size === 0 ? {} : { changes }),
       ...(hooks.size === 0 ? {} : { hooks }),
+      ...(releases.size === 0 ? {} : { releases }),
       ...rights,
-      workloads: [...own.flatMap(workloadFact), ...(addons?.workloads ?? [])],
+      workloads: [
+        ...own.flatMap(workloadFact),
+        ...(addons?.workloads ?? []),
+        ...ofCharts(false)
+          .flatMap(workloadFact)
+          .map((one) => ({ ...one, addon: true as const })),
+      ],
       dns: dnsFact(madeBy('Deployment', 'coredns'), dnsLists),
     };
   } catch {

@@ -10,6 +10,7 @@ import type { VaultState } from '../ports/vault.ts';
 import type { EncryptionNote } from './encryption.ts';
 import type { KubeAddonsFact } from './kube-addons.ts';
 import type { KubeChangeFact } from './kube-changes.ts';
+import type { ReleaseFact } from './kube-releases.ts';
 import type { KubeTrustFact } from './kube-trust.ts';
 import type { DiskFact } from './preflight/types.ts';
 
@@ -455,6 +456,8 @@ export interface KubeClusterFact {
   otherDefaults?: ReadonlyMap<string, readonly string[]>;
   /** The state of the add-ons' objects. Absent when the cluster has no add-ons, and cluster.yaml lists none. */
   addons?: KubeAddonsFact;
+  /** The Helm releases of cluster.yaml, by their ids. Absent when it lists no chart. */
+  releases?: ReadonlyMap<string, ReleaseFact>;
   /** The DaemonSets and Deployments of kubeadm, the pod network and the add-ons. A workload is left out until its controller has seen it. */
   workloads: readonly KubeWorkloadFact[];
   /** The state of CoreDNS; null when the cluster does not use kubeadm's CoreDNS. */

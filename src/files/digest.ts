@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
@@ -43,4 +45,11 @@ function counter() {
     }
   }
   return { tap, digest: (): FileDigest => ({ sha256: hash.digest('hex'), sizeBytes }) };
+}
+
+/** Returns the SHA-256 of a file, or of the names and contents in a directory. Hidden entries, such as `.git`, are left out. */
+export async function digestTree(path: string): Promise<string> {
+  if (!(await stat(path)).isDirectory()) return (await digestFile(path)).sha256;
+  const names = (await readdir(path)).filter((name) => !name.startsWith('.')).sort();
+  return sha256(JSON.stringify([names, await Promise.all(names.map((name) => digestTree(join(path, name))))]));
 }

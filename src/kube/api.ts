@@ -48,6 +48,8 @@ const LOG_BYTES = 1024 * 1024;
 /** The number of bytes by which a log may exceed `limitBytes`, because the server stops only at the end of the block that it is reading. */
 const LOG_SLACK_BYTES = 64 * 1024;
 
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1, application/json';
+
 const podKind: KubeKind = { apiVersion: 'v1', kind: 'Pod' };
 const pods: Resource = { plural: 'pods', namespaced: true };
 
@@ -59,8 +61,8 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
   const maxBytes = options.maxAnswerBytes ?? MAX_ANSWER_BYTES;
   const kinds = createKinds((call, request) => asking.ask(call, { ...request, repeatable: true }));
 
-  function read(call: KubeCall, path: string): Promise<Answer> {
-    return asking.ask(call, { method: 'GET', path, maxBytes, repeatable: true });
+  function read(call: KubeCall, path: string, headers: Ask['headers'] = {}): Promise<Answer> {
+    return asking.ask(call, { method: 'GET', path, headers, maxBytes, repeatable: true });
   }
 
   function change(call: KubeCall, request: Changed, { repeatable = false } = {}): Promise<Answer> {
@@ -154,7 +156,8 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
       if (resolved.is !== 'ok') return resolved;
       const path = collectionPath(kind.apiVersion, resolved.resource, query.namespace);
       const { labels: labelSelector, fields: fieldSelector, limit, continue: next } = query;
-      const answer = await read(call, path + queryOf({ labelSelector, fieldSelector, limit, continue: next }));
+      const headers = query.metadataOnly === true ? { accept: METADATA_ONLY } : {};
+      const answer = await read(call, path + queryOf({ labelSelector, fieldSelector, limit, continue: next }), headers);
       if (answer.status === 404) return notServed(kind);
       if (answer.status === 410) return { is: 'expired', message: saidBy(answer).message };
       if (answer.status !== 200) return refused(answer);
@@ -263,6 +266,11 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
       return { is: 'ok', ids: keys.flatMap((key) => (isMap(key) && typeof key.kid === 'string' ? [key.kid] : [])) };
     },
 
+    installChart: async (call, request) =>
+      (await import('./helm-upgrade.ts')).helmUpgrade(options, call, request, false),
+    previewChart: async (call, request) =>
+      (await import('./helm-upgrade.ts')).helmUpgrade(options, call, request, true),
+
     servedCertificate: asking.look,
     accepts: asking.accepts,
     nameRun: (id) => {
@@ -302,7 +310,9 @@ function pageIn(on: HostId, answer: Answer, kind: KubeKind): KubePage {
   const { resourceVersion, continue: next } = list.metadata;
   return {
     is: 'ok',
-    objects,
+    objects: objects.map((object) =>
+      object.kind === 'PartialObjectMetadata' ? { ...object, apiVersion: kind.apiVersion, kind: kind.kind } : object,
+    ),
     resourceVersion: typeof resourceVersion === 'string' ? resourceVersion : '',
     continue: typeof next === 'string' && next !== '' ? next : null,
   };

@@ -649,6 +649,11 @@ export const errorCodes = {
     action:
       'Remove the add-on or the manifest, delete the object, or let keelson manage the object by adding the annotation keelson.dev/applied.',
   },
+  'kube.chart': {
+    exit: 1,
+    when: 'helm is missing, cannot render or install a chart, or the chart’s pods do not become ready.',
+    action: 'Correct the chart’s values, or the cause that the message names. Then run keelson apply again.',
+  },
   'kube.skipped': {
     exit: 1,
     when: 'keelson does not apply or delete objects of an add-on, because a GitOps tool or a person has also applied them.',

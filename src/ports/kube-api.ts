@@ -1,5 +1,6 @@
 import type { HostId, RunId } from '../model/ids.ts';
 import type { KubeKind, KubeObject } from '../model/kube-object.ts';
+import type { Secret } from '../model/secret.ts';
 import type { CertificatePair } from './issuer.ts';
 
 /** The control plane that receives the request, and the signal that ends the call. */
@@ -55,6 +56,8 @@ export interface KubeSelection {
   labels?: string;
   /** A field selector, such as `spec.nodeName=worker-1`. Which fields can be selected depends on the kind. */
   fields?: string;
+  /** Whether the server may leave out everything but each object's metadata. */
+  metadataOnly?: boolean;
 }
 
 export interface KubePageQuery extends KubeSelection {
@@ -189,6 +192,23 @@ export interface KubeVisitor {
 /** The ids of the keys whose tokens an API server accepts. */
 export type KubeTokenKeys = { is: 'ok'; ids: readonly string[] } | KubeRefused;
 
+/** A revision of a Helm release. */
+export interface ChartRequest {
+  name: string;
+  namespace: string;
+  /** The chart's directory or archive on this computer. It is refused unless its content still has the digest `sha256`. */
+  path: string;
+  sha256: string;
+  values: Secret;
+  /** The labels of the revision's record. */
+  labels: Readonly<Record<string, string>>;
+  /** How long helm waits for each hook. */
+  timeoutMs: number;
+}
+
+/** helm's result. `manifest` has the release's objects as YAML, with the values of Secrets. */
+export type ChartInstalled = { is: 'ok'; manifest: string } | { is: 'failed'; message: string };
+
 /**
  * The API servers of a cluster's control planes, one request at a time. A call returns expected outcomes as a union. It rejects with the signal's reason when
  * the signal is aborted, with the original error when the credentials cannot be obtained, and with a `KeelsonError`:
@@ -239,6 +259,10 @@ export interface KubeApi {
   readonly remove: (call: KubeCall, ref: KubeRef, options?: KubeRemoval) => Promise<KubeRemoved>;
   /** Evicts a pod with a `policy/v1` Eviction, which respects PodDisruptionBudgets. `ok` means that the eviction has begun, not that the pod is gone. */
   readonly evict: (call: KubeCall, pod: KubePodRef, options?: KubeEviction) => Promise<KubeEvicted>;
+  /** Lets helm install or upgrade a release. helm runs the chart's hooks, skips its `crds` directories, and waits for no other pod. */
+  readonly installChart: (call: KubeCall, request: ChartRequest) => Promise<ChartInstalled>;
+  /** Returns what `installChart` would install, and changes nothing. */
+  readonly previewChart: (call: KubeCall, request: ChartRequest) => Promise<ChartInstalled>;
   readonly podLog: (call: KubeCall, pod: KubePodRef, query: KubeLogQuery) => Promise<KubeLog>;
   /** Makes this API server call a node's kubelet, as it does for `kubectl logs`. */
   readonly kubeletHealth: (call: KubeCall, node: string) => Promise<{ is: 'ok' } | KubeRefused>;

@@ -1,3 +1,4 @@
+import { chartManifests } from '../desired/charts.ts';
 import type { Desired } from '../desired/types.ts';
 import type { LiveGrant } from '../facts/live-grants.ts';
 import { grantedBy, subjectText } from '../model/rbac.ts';
@@ -10,7 +11,11 @@ const USUAL = new Set(['system:masters', 'kubeadm:cluster-admins', 'system:kube-
 
 /** Returns the RBAC grants, except those of Kubernetes itself, of `access.admins`, and of the manifests of the pod network and the add-ons. */
 export function ordinaryGrants(desired: Desired, grants: readonly LiveGrant[]): readonly LiveGrant[] {
-  const isOfFile = grantedBy([...desired.network, ...desired.addons.flatMap(({ manifests }) => manifests)]);
+  const isOfFile = grantedBy([
+    ...desired.network,
+    ...desired.addons.flatMap(({ manifests }) => manifests),
+    ...chartManifests(desired.releases),
+  ]);
   const admins = new Set(
     desired.config.spec.access?.admins?.map((name) => `${name.startsWith('group:') ? 'Group' : 'User'} ${name}`),
   );

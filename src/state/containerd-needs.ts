@@ -24,8 +24,8 @@ export function containerdLacks({ desired, facts }: View, on: HostId): readonly 
   const config = shown.value.is === 'containerd' ? shown.value : file;
   if (config === null) return [];
   const { cgroupDriver, restrictsOomScore, disablesCri, cniPlugins = [] } = config;
-  const { runtime, network } = desired.config.spec;
-  const wantsFlannel = network.cni.kind === 'flannel' && desired.nodes.some(({ host }) => host === on);
+  const { runtime } = desired.config.spec;
+  const wantsFlannel = desired.podNetwork.plugin !== undefined && desired.nodes.some(({ host }) => host === on);
   const cri = criSection(file?.version ?? 1);
   // `bin_dirs` exists since containerd 2.1, which accepts either `bin_dirs` or `bin_dir`.
   const hasList = file?.settings.some(({ name }) => name === 'bin_dirs') === true;

@@ -1,11 +1,10 @@
+import { podNetworkOf } from '../desired/pod-network.ts';
 import type { Desired } from '../desired/types.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { said } from '../model/text.ts';
 
 export const CNI_FOLDER = '/etc/cni/net.d';
-/** The file in which flannel describes the pod network to the container runtime. */
-export const FLANNEL_FILE = '10-flannel.conflist';
 
 /** Matches CNI files of programs that run containers without Kubernetes. No pod network for Kubernetes uses these names. */
 const OF_OTHERS = /podman|nerdctl|containerd-net|crio|docker|lxc|example|loopback/;
@@ -20,9 +19,9 @@ export function foreignNetwork(
   on: HostId,
   files: Iterable<string>,
 ): Finding | null {
-  const { kind } = config.spec.network.cni;
+  const { cniFile } = podNetworkOf(config);
   const [first] = [...files].toSorted((a, b) => (a < b ? -1 : 1));
-  if (first === undefined || (kind === 'flannel' ? first >= FLANNEL_FILE : !OF_OTHERS.test(first))) return null;
+  if (first === undefined || (cniFile === undefined ? !OF_OTHERS.test(first) : first >= cniFile)) return null;
   const file = `${CNI_FOLDER}/${said(first)}`;
   return finding(
     'check.cni',

@@ -67,7 +67,7 @@ export function hasMoved(view: View, on: HostId): boolean {
 
 /** Returns the address to which other nodes send a node's pod traffic, unless an administrator has overwritten it. flannel sets it only when it starts. */
 export function flannelAddress(view: View, on: HostId): string | undefined {
-  if (view.desired.config.spec.network.cni.kind !== 'flannel') return undefined;
+  if (!view.desired.podNetwork.isFlannel) return undefined;
   const annotations = nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {};
   const key = 'flannel.alpha.coreos.com/public-ip';
   return `${key}-overwrite` in annotations ? undefined : annotations[key];

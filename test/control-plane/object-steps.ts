@@ -1,7 +1,9 @@
 import { readKubeManifests } from '../../src/config/fields/kube-manifests.ts';
 import { desire } from '../../src/desired/desire.ts';
+import type { OperatorFiles } from '../../src/desired/operator-files.ts';
 import { readKube } from '../../src/facts/kube.ts';
 import { withDryRuns } from '../../src/facts/kube-dry-runs.ts';
+import { withPreviews } from '../../src/facts/release-preview.ts';
 import type { View } from '../../src/facts/types.ts';
 import { OPERATOR } from '../../src/model/ids.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
@@ -28,6 +30,7 @@ export function objectStep(
   kind: Step,
   spec: object,
   own: readonly KubeObject[] = [],
+  charts: OperatorFiles['charts'] = {},
 ): ObjectStep {
   const vault = openVault('handed-over');
   const { view: blind } = scene({
@@ -41,10 +44,11 @@ export function objectStep(
     config.spec.network.cni.kind === 'manifest'
       ? { manifests: listed, patches: {} }
       : { manifests: [], patches: {}, addons: { './own.yaml': listed } };
-  const desired = desire(config, vault, software, null, files);
+  const desired = desire(config, vault, software, null, { ...files, charts });
   const step = kind.bind({}, OPERATOR);
   const view = async (): Promise<View> => {
-    const kube = await withDryRuns(await readKube(desired, api, call.signal), null, api, call.signal);
+    const tried = await withDryRuns(await readKube(desired, api, call.signal), null, api, call.signal);
+    const kube = await withPreviews(tried, null, desired.releases, api, call.signal);
     if (kube.cluster === null) throw new Error('keelson sees no cluster');
     return { desired, facts: { ...blind.facts, kube: known(kube) } };
   };

@@ -22,6 +22,8 @@ export interface Servers {
   readonly port: number;
   readonly ca: CertificatePair;
   readonly admin: CertificatePair;
+  /** The path of a kubeconfig for other programs. */
+  readonly kubeconfig: string;
 }
 
 const issuer = createIssuer({ clock });
@@ -87,7 +89,7 @@ export async function startServers(processes: Processes, { flags = {}, seed }: O
     if (clock.monotonicMs() > end) throw new Error(`the API server is not ready: ${JSON.stringify(answer)}`);
   }
 
-  const servers = { api, call, port, ca, admin };
+  const servers = { api, call, port, ca, admin, kubeconfig: join(processes.dir, 'admin.conf') };
   await seed?.(servers);
 
   const client = ['--kubeconfig=admin.conf', '--secure-port=0', '--leader-elect=false'];

@@ -83,6 +83,7 @@ export async function publishImage(folder: string, { reference, architecture, co
   };
   await writeFile(join(manifests, digest), manifest);
   await writeFile(join(manifests, tag), JSON.stringify(index));
+  await writeFile(join(manifests, `sha256:${sha256(JSON.stringify(index))}`), JSON.stringify(index));
   return digest;
 }
 

@@ -64,6 +64,7 @@ const pureBuiltins = {
   'node:net': ['isIP', 'isIPv4', 'isIPv6'],
   'node:path': ['posix'],
   'node:util': ['isDeepStrictEqual', 'stripVTControlCharacters'],
+  'node:zlib': ['gunzipSync'],
 };
 
 function pureArea(imports: readonly string[], packages: readonly string[]): Area {

@@ -15,11 +15,10 @@ export const kernel = ofEachHost('check.kernel', (subject, say) => {
     `the kernel of ${id} lacks cgroup controllers that Kubernetes needs: ${list(missing)}`,
     `Boot it with the kernel parameters ${missing.map((name) => `cgroup_enable=${name}`).join(' ')}, or with a kernel that has these controllers.`,
   );
-  // flannel does not start without br_netfilter. Other pod networks, and other snapshotters of containerd, may need neither module.
-  const stopsFlannel =
-    view.desired.config.spec.network.cni.kind === 'flannel' && missingModules.includes('br_netfilter');
+  // Other modules are only a warning, because other snapshotters of containerd may not need them.
+  const stopsNetwork = view.desired.podNetwork.modules.some((name) => missingModules.includes(name));
   const modules = say(
-    isNew && stopsFlannel ? 'error' : 'warning',
+    isNew && stopsNetwork ? 'error' : 'warning',
     `the kernel of ${id} cannot load ${list(missingModules)}`,
     'Install the modules of the running kernel. On Red Hat-based systems, also install kernel-modules-extra. If an update has removed the modules, reboot the machine.',
   );

@@ -4,7 +4,6 @@ import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
 import { metricsUnits } from '../../desired/metrics.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { Member } from '../../desired/types.ts';
-import { OVERLAY_PORT } from '../../facts/preflight/overlay.ts';
 import { belongsToEtcd } from '../../facts/preflight/peers.ts';
 import { kubeletPort, waysOf } from '../../facts/preflight/reachability.ts';
 import type { Listener, PeersFact } from '../../facts/preflight/types.ts';
@@ -190,10 +189,10 @@ function unreachable(
 }
 
 /** Finds machines whose pod network packets do not arrive on other machines. */
-function unheard(all: readonly Subject[], { id: host, preflight: { overlay } }: Subject): Finding[] {
+function unheard(all: readonly Subject[], { id: host, view, preflight: { overlay } }: Subject): Finding[] {
   if (overlay === undefined || overlay === null || overlay.silent.length === 0) return [];
   const { asked, silent } = overlay;
-  const place = `${host} on UDP port ${OVERLAY_PORT}, which flannel uses for pod traffic`;
+  const place = `${host} on UDP port ${view.desired.podNetwork.tunnelPort}, which flannel uses for pod traffic`;
   if (silent.length === asked && asked > 1)
     return [finding('check.peers', 'error', `no other machine reaches ${place}`, { host })];
   return silent.map((address) => {

@@ -19,7 +19,7 @@ export const podNetworkSettings = ofEachHost('check.cni', (subject, say) => {
   const { id, view, node, preflight } = subject;
   const found = node === null ? null : foreignNetwork(view.desired, id, preflight.fitness?.cniFiles ?? []);
   // When keelson installs no pod network, the configuration that was found may belong to the user's own pod network.
-  const isOwn = view.desired.config.spec.network.cni.kind === 'none';
+  const isOwn = !view.desired.podNetwork.isInstalled;
   return found === null ? [] : [say(isOwn ? 'warning' : graveIfNew(subject), found.message, found.action)];
 });
 

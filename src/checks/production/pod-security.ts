@@ -1,3 +1,4 @@
+import { networkManifests } from '../../desired/network.ts';
 import { ordinaryGrants, SYSTEM_NAMESPACE } from '../../state/administrators.ts';
 import { list } from '../text.ts';
 import { NO_API } from './live.ts';
@@ -25,7 +26,7 @@ export function podSecurity({ view: { desired }, use, grants }: ProductionInput)
     .join(', ');
   const needsPrivileges = new Set([
     SYSTEM_NAMESPACE,
-    ...desired.network.map(({ object }) => object.metadata.namespace),
+    ...networkManifests(desired).map(({ object }) => object.metadata.namespace),
   ]);
   const names = open.map(([name]) => name);
   const hasDefault = controlPlane?.apiServer.extraArgs.some(({ name }) => name === ADMISSION) === true;

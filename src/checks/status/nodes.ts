@@ -155,7 +155,7 @@ export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
  */
 export const nodeNetworks = ofCluster(({ view, plan }) => {
   // keelson does not test a pod network that the user installs.
-  if (view.desired.config.spec.network.cni.kind === 'none') return [];
+  if (!view.desired.podNetwork.isInstalled) return [];
   return view.desired.nodes.flatMap(({ host, name }): Finding[] => {
     const node = nodeFactOf(view, name);
     if (node?.ready !== true) return [];

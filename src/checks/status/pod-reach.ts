@@ -17,7 +17,7 @@ export const podReach = ofCluster(({ view, reach }) => {
     file === null ? [] : [noResolver(host, file)],
   );
   const own = [...resolvers, ...unreachedKubelets(view, tested)];
-  return view.desired.config.spec.network.cni.kind === 'none' ? own : [...own, ...networkFindings(view, reach)];
+  return !view.desired.podNetwork.isInstalled ? own : [...own, ...networkFindings(view, reach)];
 });
 
 /** Finds the nodes whose pods cannot reach other nodes or DNS. */
@@ -57,7 +57,7 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
 
 /** A failed network test is only a warning if a policy may have blocked it: kube-system has a NetworkPolicy, or the pod network is not flannel. */
 function severityIn(view: View, tested: Tested): Finding['severity'] {
-  const isFlannel = view.desired.config.spec.network.cni.kind === 'flannel';
+  const isFlannel = view.desired.podNetwork.isFlannel;
   return isFlannel && !tested.some(([, { mayBeFiltered }]) => mayBeFiltered) ? 'error' : 'warning';
 }
 
@@ -86,7 +86,7 @@ function brokenPaths(view: View, tested: Tested): readonly Finding[] {
 }
 
 function pathAdvice(view: View, node: string): string {
-  if (view.desired.config.spec.network.cni.kind !== 'flannel')
+  if (!view.desired.podNetwork.isFlannel)
     return `Check that the firewall of ${said(node)} allows the pod network’s traffic, and restart the pod network’s pod there. If a NetworkPolicy blocks traffic from nodes to CoreDNS, you can ignore this finding.`;
   return `Check that the firewall of ${said(node)} allows UDP port 8472. A new flannel pod restores lost routes: kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${said(node)}`;
 }

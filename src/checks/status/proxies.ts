@@ -1,5 +1,6 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
+import { podNetworkOf } from '../../desired/pod-network.ts';
 import { bypassesProxy } from '../../desired/proxy.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
 import type { Desired } from '../../desired/types.ts';
@@ -32,7 +33,7 @@ function componentsOf({ config, nodes }: Desired): Record<string, { calls: reado
   return {
     kubelet: { calls: endpoint, action: ofService('kubelet') },
     // CNI plug-ins inherit containerd's environment. flannel's plug-in does not call the API server.
-    containerd: { calls: config.spec.network.cni.kind === 'flannel' ? [] : [api], action: ofService('containerd') },
+    containerd: { calls: podNetworkOf(config).isFlannel ? [] : [api], action: ofService('containerd') },
     'kube-proxy': { calls: endpoint, action: `${add}: kubectl -n kube-system edit daemonset kube-proxy.` },
     // The API server calls kubelets, webhooks and extension API servers.
     'kube-apiserver': {

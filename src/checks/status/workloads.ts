@@ -101,7 +101,7 @@ function missing({ desired, facts }: View): readonly Finding[] {
         ),
       ]
     : [];
-  if (desired.config.spec.network?.cni.kind !== 'flannel') return rights;
+  if (!desired.podNetwork.isFlannel) return rights;
   const dns = cluster?.workloads.find(({ name }) => name === 'coredns');
   return [
     ...rights,

@@ -3,6 +3,7 @@ import type { BundleReport, BundleRequest } from '../../operations/bundle/create
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
 import { word } from '../next-command.ts';
+import { openOptions } from '../open.ts';
 import type { Session } from '../session.ts';
 import { count, bytes as size } from '../views/human/text.ts';
 
@@ -11,21 +12,27 @@ const TELL_MS = 10_000;
 export const bundleCreate: Handler = async (
   session,
   _args,
-  { kubernetes, from, through, content, arch, out, image, mirror },
+  { kubernetes, from, through, content, arch, out, image, addons, mirror },
 ) => {
   const [{ createBundle }, { DEFAULT_KUBERNETES_VERSION }] = await Promise.all([
     import('../../operations/bundle/create.ts'),
     import('../../operations/init.ts'),
   ]);
   const { underWay, onProgress } = progressOf(session);
+  const needs =
+    addons === true
+      ? await (await import('../../operations/bundle/addons.ts')).addonNeeds(await openOptions(session))
+      : null;
   const request: BundleRequest = {
-    kubernetesVersion: typeof kubernetes === 'string' ? kubernetes : DEFAULT_KUBERNETES_VERSION,
+    kubernetesVersion:
+      typeof kubernetes === 'string' ? kubernetes : (needs?.kubernetesVersion ?? DEFAULT_KUBERNETES_VERSION),
     from: typeof from === 'string' ? from : undefined,
     through: Array.isArray(through) ? through.map(String) : undefined,
     architecture: arch === 'arm64' ? 'arm64' : 'amd64',
-    content: content === 'cluster' ? 'cluster' : 'etcd',
+    content: content === 'cluster' || needs !== null ? 'cluster' : 'etcd',
     out: String(out),
-    images: Array.isArray(image) ? image.map(String) : [],
+    images: [...(Array.isArray(image) ? image.map(String) : []), ...(needs?.images ?? [])],
+    charts: needs?.charts ?? [],
     mirrors: Array.isArray(mirror) ? mirror.map(String) : [],
     env: session.io.env,
     onProgress,

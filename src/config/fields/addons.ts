@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { said } from '../yaml/problem-text.ts';
+import { ChartEntry } from './chart.ts';
 import { dnsLabel, operatorPath } from './grammar.ts';
 
 /** The add-ons whose manifests are built into keelson. */
@@ -35,17 +36,23 @@ export const Addons = z
           ),
         }),
         FileInNamespace,
+        ChartEntry,
       ],
-      { error: said('is not a valid add-on', 'write a name, a path, or { file: ./install.yaml, namespace: argocd }') },
+      {
+        error: said(
+          'is not a valid add-on',
+          'write a name, a path, { file: PATH, namespace: NAME } or { chart: PATH, name: NAME, namespace: NAME }',
+        ),
+      },
     ),
   )
   .meta({
     description:
-      'Add-ons that are applied once the cluster is up: `metrics-server`, `node-local-dns`, `node-problem-detector`, and files of manifests, relative to this file. `{ file, namespace }` gives a namespace to the objects that state none. Objects that a GitOps tool has taken over are left alone.',
+      'Add-ons that are applied once the cluster is up: `metrics-server`, `node-local-dns`, `node-problem-detector`, files of manifests, relative to this file, and Helm charts. `{ file, namespace }` gives a namespace to the objects that state none. `{ chart, version, name, namespace, values }` has the same fields as a chart in `spec.network.cni`. Objects that a GitOps tool has taken over are left alone.',
     examples: [['metrics-server', './gitops/flux.yaml']],
   });
 
-/** Returns the name or the path of each entry of `spec.addons`. */
+/** Returns the name or the path of each entry of `spec.addons` that is no chart. */
 export function addonEntries(addons: Readonly<z.output<typeof Addons>> = []): readonly string[] {
-  return addons.map((entry) => (typeof entry === 'string' ? entry : entry.file));
+  return addons.flatMap((entry) => (typeof entry === 'string' ? entry : 'file' in entry ? entry.file : []));
 }

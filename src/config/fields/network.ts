@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ChartEntry } from './chart.ts';
 import { dnsDomain, imageReference, networkPrefix, operatorPath } from './grammar.ts';
 
 export const networkDefaults = { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' } as const;
@@ -23,11 +24,11 @@ export const Network = z
     cni: z
       .strictObject({
         kind: z
-          .enum(['flannel', 'manifest', 'none'])
+          .enum(['flannel', 'chart', 'manifest', 'none'])
           .default('flannel')
           .meta({
             description:
-              'Which pod network is installed: `flannel` from keelson, `manifest` from your own files, or `none`, with which nodes stay NotReady until you install one. Choose before the first `apply`: keelson does not replace one pod network with another.',
+              'Which pod network is installed: `flannel` from keelson, `chart` from a Helm chart such as Cilium’s, `manifest` from your own files, or `none`, with which nodes stay NotReady until you install one. Choose before the first `apply`: keelson does not replace one pod network with another.',
             examples: ['flannel'],
           }),
         manifests: z
@@ -38,6 +39,7 @@ export const Network = z
               'Files with Kubernetes manifests, relative to this file; namespaces and new kinds in them are applied first. Needed with `kind: manifest`.',
             examples: [['./cni/calico.yaml']],
           }),
+        ...ChartEntry.partial().shape,
         image: imageReference.optional().meta({
           description: 'Image of flannel, where it does not come from its own registry. Its VXLAN is UDP port 8472.',
           examples: ['registry.example.com/flannel:v0.27.4'],
@@ -55,7 +57,7 @@ export const Network = z
       .optional()
       .meta({
         description:
-          'The cluster gets no kube-proxy, because your pod network forwards connections to Services itself, as Cilium can. Needs `cni.kind` manifest or none; choose before the first `apply`.',
+          'The cluster gets no kube-proxy, because your pod network forwards connections to Services itself, as Cilium can. Not possible with flannel; choose before the first `apply`.',
         examples: [true],
       }),
   })

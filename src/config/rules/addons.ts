@@ -3,7 +3,9 @@ import type { ConfigRule } from './types.ts';
 
 /** Refuses an add-on that is listed twice, or that cannot work with the other settings. */
 export const addons: ConfigRule = ({ spec }) => {
-  const listed = (spec?.addons ?? []).map((entry) => (typeof entry === 'object' ? entry.file : entry));
+  const listed = (spec?.addons ?? []).map((entry) =>
+    typeof entry !== 'object' ? entry : 'file' in entry ? entry.file : undefined,
+  );
   const problem = (index: number, message: string, action: string) => ({
     code: 'config.addon' as const,
     path: ['spec', 'addons', index],

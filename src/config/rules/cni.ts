@@ -39,7 +39,7 @@ export const withoutKubeProxy: ConfigRule = ({ spec }) => {
         code: 'config.cni',
         path,
         message: 'needs a pod network that forwards connections to Services, and flannel does not do this',
-        action: 'set cni.kind to manifest or none, or remove this line',
+        action: 'set cni.kind to chart, manifest or none, or remove this line',
       },
     ];
   if (Object.keys(spec.kubeProxy ?? {}).length === 0) return [];

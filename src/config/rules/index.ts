@@ -2,6 +2,7 @@ import { loginArguments, loginNeeded, namespaceNames } from './access.ts';
 import { addons } from './addons.ts';
 import { oneAddressFamily } from './address-family.ts';
 import { backupPlaces, backupTargets } from './backup.ts';
+import { charts, cniChart } from './charts.ts';
 import { cniManifests, withoutKubeProxy } from './cni.ts';
 import { componentArguments } from './component-arguments.ts';
 import { auditArguments, listedFiles, ownVolumes } from './component-files.ts';
@@ -64,6 +65,8 @@ export const rules: readonly ConfigRule[] = [
   networkOverlap,
   networkSize,
   cniManifests,
+  cniChart,
+  charts,
   withoutKubeProxy,
   backupTargets,
   backupPlaces,

@@ -6,8 +6,6 @@ import { defineProbe, lines, only, type Probe } from '../probe.ts';
 import type { View } from '../types.ts';
 import type { OverlayFact } from './types.ts';
 
-/** The port on which flannel's packets arrive. */
-export const OVERLAY_PORT = 8472;
 /**
  * Each new node sends datagrams to this many neighbours on each side of it in the list of new nodes. That is enough to detect a network partition, because some
  * neighbours are then on different sides of it.
@@ -24,15 +22,15 @@ export function overlayProbe(view: View, takingPart: ReadonlySet<HostId>): Probe
     return takingPart.has(host) && state?.is === 'known' && state.value?.podSubnets.size === 0;
   };
   return defineProbe<OverlayFact | null>({
-    commands: ({ nodes, config }, on) => {
+    commands: ({ nodes, config, podNetwork: { tunnelPort } }, on) => {
       const ring = nodes.filter(isNew);
       const at = ring.findIndex(({ host }) => host === on);
-      if (at < 0 || ring.length < 2 || config.spec.network.cni.kind !== 'flannel') return [];
+      if (at < 0 || ring.length < 2 || tunnelPort === undefined) return [];
       const near = ring.filter((_, n) => n !== at && distance(n, at, ring.length) <= NEIGHBOURS);
       return [
         exchangeDatagrams(
           ring[at]?.address ?? '',
-          OVERLAY_PORT,
+          tunnelPort,
           near.map(({ address }) => address),
           patienceOf(config).answers,
         ),

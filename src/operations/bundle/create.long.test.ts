@@ -128,6 +128,27 @@ describe('a bundle from releases', () => {
     await expect(create({ images: ['haproxy'] })).rejects.toMatchObject({ code: 'bundle.image' });
   });
 
+  it('takes an image that is named by the digest of its index, and charts', async () => {
+    await publish();
+    await publishImage(published, {
+      reference: 'ghcr.io/some/agent:1',
+      architecture: 'amd64',
+      config: '{}',
+      layers: [],
+    });
+    const index = await readFile(join(published, 'manifests/some/agent/1'), 'utf8');
+    const pinned = `ghcr.io/some/agent@sha256:${sha256(index)}`;
+    await writeFile(join(folder, 'agent.tgz'), 'a chart');
+    await create({ images: [pinned], charts: [join(folder, 'agent.tgz')] });
+    expect((await manifestOf()).images).toContainEqual(
+      expect.objectContaining({ name: pinned, path: 'images/agent.tar' }),
+    );
+    const archive = await readFile(join(out, 'images/agent.tar'), 'utf8');
+    expect(archive).toContain(index);
+    expect(archive).toContain(`"digest":"sha256:${sha256(index)}"`);
+    expect(await readFile(join(out, 'charts/agent.tgz'), 'utf8')).toBe('a chart');
+  });
+
   it('for another architecture asks the kubeadm that runs here', async () => {
     await publish('amd64');
     await publish('arm64');

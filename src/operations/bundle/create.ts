@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import type { BundleManifest } from '../../desired/bundle.ts';
 import { FLANNEL_IMAGE } from '../../desired/network.ts';
 import { replaceFile } from '../../files/replace.ts';
+import { addCharts } from './addons.ts';
 import type { BundleProgress, Making } from './bundle-context.ts';
 import { unwritten } from './download.ts';
 import { startFetching } from './fetching.ts';
@@ -31,6 +32,8 @@ export interface BundleRequest {
   readonly out: string;
   /** Additional images, besides those that keelson chooses. */
   readonly images: readonly string[];
+  /** The archives of charts that the bundle takes along. */
+  readonly charts?: readonly string[];
   /** Download mirrors, each as `HOST=URL`. */
   readonly mirrors: readonly string[];
   /** The environment variables that contain the proxy settings. */
@@ -78,10 +81,11 @@ export async function createBundle(
   surroundings: Surroundings = {},
 ): Promise<BundleReport> {
   checkVersion(request.kubernetesVersion);
-  if (request.from === undefined && request.through === undefined) return makeBundle(request, signal, surroundings);
   const folder = resolve(request.out);
   // Rejects before any download if the directory contains other files or a different bundle.
   await previousBundle(folder, request);
+  await addCharts(folder, request.charts ?? []);
+  if (request.from === undefined && request.through === undefined) return makeBundle(request, signal, surroundings);
   const way: BundleReport[] = [];
   for (const { kubernetesVersion, directory } of await wayOf({ ...request, folder }, signal, surroundings)) {
     request.onProgress?.({ is: 'bundle', kubernetesVersion });

@@ -16,15 +16,17 @@ export async function writeImage(
   fileOf: (digest: string) => string,
 ): Promise<FileDigest> {
   const { reference, architecture, manifest } = image;
-  const digest = `sha256:${sha256(manifest.bytes)}`;
+  const digestOf = ({ bytes }: { bytes: Buffer }): string => `sha256:${sha256(bytes)}`;
+  // The index comes along if the image is named by its digest. It may list platforms that the archive lacks.
+  const named = manifest.index ?? manifest;
   const index = {
     schemaVersion: 2,
     mediaType: 'application/vnd.oci.image.index.v1+json',
     manifests: [
       {
-        mediaType: manifest.mediaType,
-        digest,
-        size: manifest.bytes.length,
+        mediaType: named.mediaType,
+        digest: digestOf(named),
+        size: named.bytes.length,
         annotations: {
           // containerd reads the name from the first annotation, Docker from the second.
           'io.containerd.image.name': reference,
@@ -43,7 +45,7 @@ export async function writeImage(
     tarBytes([
       text('oci-layout', JSON.stringify({ imageLayoutVersion: '1.0.0' })),
       text('index.json', JSON.stringify(index)),
-      text(blobPath(digest), manifest.bytes),
+      ...[...new Set([named, manifest])].map((one) => text(blobPath(digestOf(one)), one.bytes)),
       ...[...blobs].map((one) => ({ type: 'file', path: blobPath(one), mode: 0o644, from: fileOf(one) }) as const),
     ]),
   ).catch(unwritten(path));

@@ -60,7 +60,10 @@ async function imageOf(making: Making, reference: string, path: string): Promise
   const places = await together.all(blobs.map((blob) => fetching.blob(reference, blob)));
   const fileOf = new Map(blobs.map(({ digest }, n) => [digest, places[n] ?? '']));
   await checkArchitecture(fileOf.get(manifest.config.digest) ?? '', reference, architecture);
-  const version = parseReference(reference).tag.replace(/^v/, '').replace(/-\d+$/, '');
+  const version = parseReference(reference)
+    .tag.replace(/^v/, '')
+    .replace(/-\d+$/, '')
+    .replace(/^(sha256:.{12}).+/, '$1');
   const image = { reference, architecture, manifest };
   const digest = await writeImage(join(folder, path), image, (one) => fileOf.get(one) ?? '');
   onProgress({ is: 'done', name: reference, version, sizeBytes: digest.sizeBytes });

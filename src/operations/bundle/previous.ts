@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { BundleManifest, WAY } from '../../desired/bundle.ts';
+import { BundleManifest, CHARTS, WAY } from '../../desired/bundle.ts';
 import { digestFile } from '../../files/digest.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
@@ -20,8 +20,8 @@ export async function previousBundle(folder: string, wanted: Wanted): Promise<Bu
       action: 'Choose another directory with --out.',
     });
   });
-  // The subdirectory with the bundles for intermediate versions does not count as a foreign file, because they are made before the main bundle.
-  const names = all.filter((name) => name !== WAY);
+  // The charts and the bundles for intermediate versions are no foreign files. They are written before the main bundle.
+  const names = all.filter((name) => name !== WAY && name !== CHARTS);
   const file = names.includes(MANIFEST) ? join(folder, MANIFEST) : join(folder, WORK, MANIFEST);
   const found = await readManifest(file);
   if (found === null) {

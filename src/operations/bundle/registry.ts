@@ -25,11 +25,14 @@ export interface ImageManifest {
   readonly bytes: Buffer;
   readonly config: Descriptor;
   readonly layers: readonly Descriptor[];
+  /** The index of all platforms, if the image is named by the digest of that index. */
+  readonly index?: { readonly mediaType: string; readonly bytes: Buffer };
 }
 
 export interface Reference {
   readonly host: string;
   readonly repository: string;
+  /** A tag, or a digest: `sha256:...`. */
   readonly tag: string;
 }
 
@@ -47,7 +50,9 @@ const LARGEST_MANIFEST = 4 << 20;
 
 export function parseReference(image: string): Reference {
   const [, host, repository, tag] =
-    /^([^/]+\.[^/]+|[^/]+:\d+|localhost)\/([^:@]+):([\w][\w.-]{0,127})$/.exec(image) ?? [];
+    /^([^/]+\.[^/]+|[^/]+:\d+|localhost)\/([^:@]+)(?::|@(?=sha256:))(sha256:[0-9a-f]{64}|[\w][\w.-]{0,127})$/.exec(
+      image,
+    ) ?? [];
   if (host === undefined || repository === undefined || tag === undefined)
     throw new KeelsonError('bundle.image', `"${image}" is not an image with registry and tag`, {
       action: 'Write it like docker.io/library/haproxy:2.8.',
@@ -117,6 +122,8 @@ export function registryClient(http: Http, mirrors: Mirrors, patience: Patience)
         const bytes = await bytesOf(reply, LARGEST_MANIFEST, signal);
         if (reply.status !== 200) throw new Refused(`${reply.url.host} answers with status ${reply.status}`);
         const type = reply.headers['content-type']?.replace(/;.*$/, '').trim() ?? '';
+        if (name.startsWith('sha256:') && `sha256:${sha256(bytes)}` !== name)
+          throw new KeelsonError('bundle.checksum', `the manifest of ${image} is not the one with the digest ${name}`);
         // A simple mirror may not send the right Content-Type. In that case the `mediaType` field of the manifest is used.
         const { mediaType } = typed.safeParse(parseJson(bytes.toString('utf8'))).data ?? {};
         return { type: [...INDEX, ...MANIFEST].includes(type) ? type : (mediaType ?? type), bytes };
@@ -127,22 +134,19 @@ export function registryClient(http: Http, mirrors: Mirrors, patience: Patience)
   }
 
   async function manifest(image: string, architecture: Architecture, signal: AbortSignal): Promise<ImageManifest> {
-    let { type, bytes } = await manifestBytes(image, parseReference(image).tag, signal);
+    const { tag } = parseReference(image);
+    let { type, bytes } = await manifestBytes(image, tag, signal);
+    const pinned = tag.startsWith('sha256:') && INDEX.includes(type) ? { index: { mediaType: type, bytes } } : {};
     if (INDEX.includes(type)) {
       const { manifests } = understood(indexSchema, bytes, image);
       const ours = manifests.find((one) => one.platform?.os === 'linux' && one.platform.architecture === architecture);
       if (ours === undefined)
         throw new KeelsonError('bundle.image', `${image} is not made for Linux on ${architecture}`);
       ({ type, bytes } = await manifestBytes(image, ours.digest, signal));
-      if (`sha256:${sha256(bytes)}` !== ours.digest)
-        throw new KeelsonError(
-          'bundle.checksum',
-          `the manifest of ${image} is not the one with the digest ${ours.digest}`,
-        );
     }
     if (!MANIFEST.includes(type))
       throw new KeelsonError('bundle.image', `the registry describes ${image} as "${type}", which keelson cannot read`);
-    return { mediaType: type, bytes, ...understood(manifestSchema, bytes, image) };
+    return { mediaType: type, bytes, ...understood(manifestSchema, bytes, image), ...pinned };
   }
 
   return { manifest, blob: (image, digest, headers, signal) => get(image, `blobs/${digest}`, headers, signal) };

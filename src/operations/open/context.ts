@@ -233,7 +233,7 @@ function renewalOf(names: readonly string[], known: readonly HostId[]): Renewal 
 function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | 'software' | 'configuredCa'>): Digest {
   const { software, configuredCa } = named;
   // The text of cluster.yaml is left out, because comments and formatting must not change the digest.
-  const { configuration: _text, named: _texts, ...files } = named.files;
+  const { configuration: _text, named: _texts, charts = {}, ...files } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
     // The digest leaves out secret content. Changes to the components' files still count, because each file also has a SHA-256 field.
@@ -242,6 +242,8 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
     ...(software.source === 'packages' ? { software: software.repository } : {}),
     ...(software.source === 'packages' && software.runtime !== undefined ? { runtime: software.runtime.manifest } : {}),
     ...(configuredCa === null ? {} : { configuredCa }),
+    // Charts count by their digests, because their rendered objects may have new keys each time.
+    ...(Object.keys(charts).length === 0 ? {} : { charts: Object.values(charts).map(({ digest }) => digest) }),
   };
   return Object.keys(contents).length === 0 ? configDigest(config) : configDigest(config, contents);
 }

@@ -16,10 +16,13 @@ interface Place {
  * Node's compile cache.
  */
 export function factCacheFile(vaultFolder: string, from: Place = here()): string {
-  const xdg = from.env.XDG_CACHE_HOME;
-  const base = xdg !== undefined && isAbsolute(xdg) ? xdg : join(from.home, '.cache');
   const name = createHash('sha256').update(vaultFolder).digest('hex').slice(0, 16);
-  return join(base, 'keelson', 'facts', `${name}.json`);
+  return join(cacheFolder(from), 'facts', `${name}.json`);
+}
+
+export function cacheFolder({ env, home }: Place = here()): string {
+  const xdg = env.XDG_CACHE_HOME;
+  return join(xdg !== undefined && isAbsolute(xdg) ? xdg : join(home, '.cache'), 'keelson');
 }
 
 export function factCache(vaultFolder: string, from: Place = here()): Cache {

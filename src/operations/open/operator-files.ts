@@ -10,6 +10,7 @@ import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
+import { releasesOf } from '../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
@@ -59,9 +60,46 @@ export async function readForPlans(
   file: string,
 ): Promise<OperatorFiles> {
   const files = await readOperatorFiles(config, folder, lenient);
-  const problems = lenient ? [] : plannedRules.flatMap((rule) => rule(config, files.patches));
-  if (problems.length === 0) return files;
-  throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
+  if (lenient) return files;
+  const read = releasesOf(config).length === 0 ? null : await (await import('./charts.ts')).readCharts(config, folder);
+  const problems = [...plannedRules.flatMap((rule) => rule(config, files.patches)), ...(read?.problems ?? [])];
+  if (problems.length > 0)
+    throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
+  if (read === null) return files;
+  checkCharts(config, { ...files, charts: read.charts });
+  return { ...files, charts: read.charts };
+}
+
+/** Runs the checks for files of manifests on the objects that the charts render. */
+function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
+  const others = addonEntries(config.spec.addons).flatMap((entry) => addonManifests(config, entry, files.addons));
+  const earlier = [...files.manifests, ...others].filter(({ object }) => object.kind !== 'Namespace');
+  for (const { id, entry, isPodNetwork, chart } of releasesOf(config, files.charts)) {
+    const manifests = chart?.manifests ?? [];
+    const problems = [
+      ...twice(manifests, earlier),
+      ...(isPodNetwork ? networkProblems(manifests, config) : []),
+      ...apiProblems([...(chart?.crds ?? []), ...manifests], config.spec.kubernetesVersion),
+    ];
+    if (problems.length > 0)
+      throw new KeelsonError(
+        'kube.manifest',
+        `the objects of the release ${id} cannot be used:\n${problems.join('\n')}`,
+        {
+          where: entry.values ?? entry.chart,
+          action: `Correct the values${entry.values === undefined ? '' : ` in ${entry.values}`}, or cluster.yaml. helm show values ${entry.chart} lists them.`,
+        },
+      );
+    earlier.push(...manifests);
+  }
+}
+
+function networkProblems(manifests: readonly KubeManifest[], config: ClusterConfig, lenient = false): string[] {
+  const { podSubnet, withoutKubeProxy } = config.spec.network;
+  return [
+    ...subnetProblems(manifests, podSubnet),
+    ...(withoutKubeProxy === true && !lenient ? apiAddressProblems(manifests, controlPlaneEndpoint(config)) : []),
+  ];
 }
 
 /** Reads and validates the CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
@@ -110,15 +148,14 @@ async function readCertificates({ spec }: ClusterConfig, folder: string): Promis
 
 async function readManifests(config: ClusterConfig, folder: string, lenient: boolean): Promise<KubeManifest[]> {
   const { spec } = config;
-  const { cni, podSubnet, withoutKubeProxy } = spec.network;
+  const { cni } = spec.network;
   if (cni.kind !== 'manifest') return [];
   const manifests: KubeManifest[] = [];
   for (const [n, file] of cni.manifests.entries())
     manifests.push(...(await readManifestFile(file, folder, `spec.network.cni.manifests[${n}]`)));
   const problems = [
     ...twice(manifests),
-    ...subnetProblems(manifests, podSubnet),
-    ...(withoutKubeProxy === true && !lenient ? apiAddressProblems(manifests, controlPlaneEndpoint(config)) : []),
+    ...networkProblems(manifests, config, lenient),
     ...apiProblems(manifests, spec.kubernetesVersion),
   ];
   if (problems.length === 0) return manifests;
@@ -133,8 +170,9 @@ async function readAddons(
   const { kubernetesVersion } = config.spec;
   const addons = addonEntries(config.spec.addons);
   const files: Record<string, KubeManifest[]> = {};
-  for (const [n, entry] of addons.entries())
-    if (!isAddonName(entry)) files[entry] = await readManifestFile(entry, folder, `spec.addons[${n}]`);
+  for (const [n, listed] of (config.spec.addons ?? []).entries())
+    for (const entry of addonEntries([listed]))
+      if (!isAddonName(entry)) files[entry] = await readManifestFile(entry, folder, `spec.addons[${n}]`);
   // Namespaces are left out of the duplicate check, because several files may create the same namespace.
   const own = addons
     .flatMap((entry) => addonManifests(config, entry, files))
@@ -156,9 +194,9 @@ async function readManifestFile(file: string, folder: string, field: string): Pr
   return read;
 }
 
-/** Returns a problem for each object that is defined in two files. Duplicates within one file were already checked. */
-function twice(manifests: readonly KubeManifest[]): string[] {
-  const seen = new Map<string, string>();
+/** Returns a problem for each object that is defined twice, or also in `earlier`. */
+function twice(manifests: readonly KubeManifest[], earlier: readonly KubeManifest[] = []): string[] {
+  const seen = new Map(earlier.map(({ object, where }) => [identityOf(object), where]));
   return manifests.flatMap(({ object, where }) => {
     const key = identityOf(object);
     const first = seen.get(key);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { type Bundle, BundleManifest, isOfRuntime, programOf, WAY } from '../../desired/bundle.ts';
 import { nodesOf } from '../../desired/nodes.ts';
+import { podNetworkOf } from '../../desired/pod-network.ts';
 import type { Software } from '../../desired/types.ts';
 import { readTextFile } from '../../files/read-text.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
@@ -50,8 +51,9 @@ async function readSoftware(config: ClusterConfig, folder: string, offline: bool
     const action = `Set spec.kubernetesVersion to ${held}. Or create a bundle of ${kubernetesVersion} in another directory (keelson bundle create), and write that directory into spec.software.bundle.`;
     throw new KeelsonError('software.bundle', message, { where: file, action });
   }
-  if (needsFlannel(config) && !manifest.files.some(({ install }) => install === FLANNEL_PLUGIN)) {
-    throw new KeelsonError('software.bundle', `${file} was made for etcd alone: it lacks ${FLANNEL_PLUGIN}`, {
+  const { plugin } = podNetworkOf(config);
+  if (plugin !== undefined && nodesOf(config).length > 0 && !manifest.files.some(({ install }) => install === plugin)) {
+    throw new KeelsonError('software.bundle', `${file} was made for etcd alone: it lacks ${plugin}`, {
       where: file,
       action: 'Create a bundle for whole clusters: keelson bundle create --content cluster.',
     });
@@ -94,13 +96,6 @@ async function readWay(directory: string): Promise<readonly Bundle[]> {
       manifest: await readManifest(join(folder, name, 'bundle.json')),
     })),
   );
-}
-
-const FLANNEL_PLUGIN = '/opt/cni/bin/flannel';
-
-/** Whether the bundle must contain flannel's CNI plug-in. When the software source is a bundle, the flannel pods do not install the plug-in. */
-function needsFlannel(config: ClusterConfig): boolean {
-  return config.spec.network.cni.kind === 'flannel' && nodesOf(config).length > 0;
 }
 
 const KEY_MS = 10_000;

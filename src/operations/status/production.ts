@@ -1,5 +1,6 @@
 import { productionDemands } from '../../checks/production/index.ts';
 import type { Demand } from '../../checks/production/types.ts';
+import { networkManifests } from '../../desired/network.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import type { Ports } from '../../engine/types.ts';
 import { gatherGrants } from '../../facts/live-grants.ts';
@@ -37,7 +38,7 @@ export async function readProduction(
   const through = clusterOf(view)?.through;
   const call = through === undefined ? null : { on: through, signal };
   const [use, grants] = await Promise.all([
-    call && gatherLiveUse(ports.kube, call, view.desired.network).catch(() => null),
+    call && gatherLiveUse(ports.kube, call, networkManifests(view.desired)).catch(() => null),
     call && gatherGrants(ports.kube, call),
   ]);
   signal.throwIfAborted();

@@ -1,6 +1,7 @@
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
+import { releasesOfOthers } from '../../steps/objects/chart-plan.ts';
 import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
@@ -56,6 +57,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...heldWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...leftToOthers(view),
+      ...releasesOfOthers(view),
       ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
     ],
     awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),

@@ -1,8 +1,9 @@
+import { FLANNEL_FILE } from '../../desired/pod-network.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { flannelCniConfig } from '../../render/flannel.ts';
 import { factOf } from '../../state/fact.ts';
-import { CNI_FOLDER, FLANNEL_FILE, foreignNetwork } from '../../state/foreign-networks.ts';
+import { CNI_FOLDER, foreignNetwork } from '../../state/foreign-networks.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
@@ -28,10 +29,10 @@ export const podNetworkFile = defineStep({
   judge: (_params, view, on) => {
     const others = filesBefore(view, on);
     const finding = foreignNetwork(view.desired, on, others);
-    const { kind } = view.desired.config.spec.network.cni;
-    if (finding !== null && kind !== 'none') return { is: 'blocked', finding };
+    const { isInstalled, isFlannel } = view.desired.podNetwork;
+    if (finding !== null && isInstalled) return { is: 'blocked', finding };
     const [first] = others;
-    if (first === undefined || kind !== 'flannel' || others.has(FLANNEL_FILE)) return { is: 'satisfied' };
+    if (first === undefined || !isFlannel || others.has(FLANNEL_FILE)) return { is: 'satisfied' };
     return needed([{ summary: `create ${CNI_FOLDER}/${FLANNEL_FILE}, which takes precedence over ${first}` }]);
   },
   apply: (_params, world, view, on) =>

@@ -177,11 +177,12 @@ async function endNode(
   // The pods are removed from containerd only if containerd stays. Otherwise they are removed later, with containerd's state.
   if (containerd === null) await must(world, removePod(socket, 'all'));
   if (member?.data) await clear();
-  const flannel = ownsFlannel(view);
+  const flannel = view.desired.podNetwork.isFlannel;
   const { source } = view.desired.software;
   const network = {
     flannel,
     flannelPlugin: flannel && source !== 'bundle',
+    cilium: mayBeCilium(view),
     onlyCni: containerd !== null,
     virtualIp: carriedByPod(view),
   };
@@ -197,8 +198,9 @@ function carriedByPod({ desired: { loadBalancer } }: View): string | null {
   return balancerImages(loadBalancer).length === 0 ? null : (loadBalancer?.virtualIp ?? null);
 }
 
-function ownsFlannel({ desired }: View): boolean {
-  return desired.config.spec.network.cni.kind === 'flannel';
+/** Whether keelson has installed a pod network of the user's, which may be Cilium. */
+function mayBeCilium({ desired: { podNetwork } }: View): boolean {
+  return podNetwork.isInstalled && !podNetwork.isFlannel;
 }
 
 /**
@@ -320,9 +322,12 @@ function memberLines({ manifest, process }: NonNullable<Remains['member']>, data
 function nodeLines(view: View): string[] {
   return [
     'stop all pods',
-    `remove the firewall’s chains and tables of kube-proxy${ownsFlannel(view) ? ', flannel and its CNI plug-ins' : ''}`,
-    ...(ownsFlannel(view)
+    `remove the firewall’s chains and tables of kube-proxy${view.desired.podNetwork.isFlannel ? ', flannel and its CNI plug-ins' : ''}`,
+    ...(view.desired.podNetwork.isFlannel
       ? ['remove the interfaces cni0 and flannel.1, and the state files of flannel and its CNI plug-ins']
+      : []),
+    ...(mayBeCilium(view)
+      ? ['remove the eBPF programs, interfaces, chains and files of Cilium, if it has run here']
       : []),
   ];
 }

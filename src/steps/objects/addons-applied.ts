@@ -1,6 +1,7 @@
 import { isAddonName, LOCAL_DNS } from '../../config/fields/addons.ts';
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { type Addon, addonFile, cacheIntercepts, namedAddons, podsAskCache } from '../../desired/addons.ts';
+import type { Release } from '../../desired/charts.ts';
 import { withoutNamespace } from '../../desired/default-namespace.ts';
 import { APPLIED } from '../../desired/network.ts';
 import { serviceAddresses } from '../../desired/service-addresses.ts';
@@ -15,14 +16,16 @@ import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
+import { installChart } from './chart-install.ts';
+import { type ChartChange, chartChanges, foreignToChart, riskOf, withoutRisks } from './chart-plan.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
 /**
- * Applies `spec.addons` by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone that a GitOps tool has taken
- * over. It never deletes the objects of a user's file, because they may hold data.
+ * Installs `spec.addons` in their order, with helm or by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone
+ * that a GitOps tool has taken over. It never deletes a release, or the objects of a user's file, because they may hold data.
  */
 export const addonsApplied = defineStep({
   kind: 'addons-applied',
@@ -37,16 +40,23 @@ export const addonsApplied = defineStep({
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
-    const [refusal = foreignObjects(view, manifests)] = view.desired.addons.flatMap((addon) =>
-      needsNamespace(view, addon),
+    const releases = view.desired.releases.filter(({ isPodNetwork }) => !isPodNetwork);
+    const [refusal = foreignObjects(view, manifests) ?? foreignToChart(view, releases)] = view.desired.addons.flatMap(
+      (addon) => needsNamespace(view, addon),
     );
     if (refusal !== null) return { is: 'blocked', finding: refusal };
     const deleted = left.map((object) => deletionOf(view, object));
-    const applied = view.desired.addons.flatMap((addon) =>
-      withHooks(view, fileOf(view, addon), changesOf(view, addon)),
-    );
+    const applied = view.desired.addons.flatMap((addon): readonly ChartChange[] => {
+      const release = releaseOf(view, addon);
+      return release === undefined
+        ? withHooks(view, fileOf(view, addon), changesOf(view, addon))
+        : chartChanges(view, release);
+    });
     const disturbs = left.some(isWorkload) || disturbsPods(view, manifests);
-    const check = needed([...deleted, ...applied], disturbs ? 'disruptive' : undefined);
+    const check = needed(
+      [...deleted, ...withoutRisks(applied)],
+      riskOf(applied) ?? (disturbs ? 'disruptive' : undefined),
+    );
     return applied.length === 0 ? { ...check, title: 'remove the add-ons that cluster.yaml no longer lists' } : check;
   },
   apply: async (_params, world, view) => {
@@ -57,6 +67,18 @@ export const addonsApplied = defineStep({
     await mustRemove(world, call, [...hooks, ...(cluster.addons?.left ?? [])]);
     const earlier: KubeManifest[] = [];
     for (const addon of view.desired.addons) {
+      const release = releaseOf(view, addon);
+      if (release !== undefined) {
+        await installChart(
+          world,
+          call,
+          view,
+          release,
+          earlier.some(({ object }) => isWorkload(object)),
+        );
+        earlier.push(...(release.chart?.manifests ?? []));
+        continue;
+      }
       await removeReplacedJobs(world, call, view, missing(view, addon));
       // Readable objects are applied before an unreadable one is reported, because one of them may be the webhook that is needed to read it.
       await mustApply(world, call, missing(view, addon), earlier);
@@ -66,6 +88,10 @@ export const addonsApplied = defineStep({
     }
   },
 });
+
+function releaseOf({ desired }: View, { entry, isChart }: Addon): Release | undefined {
+  return desired.releases.find(({ id }) => isChart && id === entry);
+}
 
 function fileOf({ desired }: View, { entry }: Addon): readonly KubeManifest[] {
   return addonFile(desired.config, entry, desired.files.addons);
@@ -140,7 +166,7 @@ function changesOf(view: View, addon: Addon): readonly Change[] {
   if (changes.length === 0 || !isAddonName(entry)) return changes;
   const { image } = namedAddons[entry];
   const lacks = software.source === 'bundle' && !software.bundle.manifest.images.some(({ name }) => name === image);
-  const source = lacks ? ', which nodes must pull: the bundle lacks it (keelson bundle create --image)' : '';
+  const source = lacks ? ', which nodes must pull: the bundle lacks it (keelson bundle create --addons)' : '';
   const isIdle = entry === 'node-local-dns' && !cacheIntercepts(config) && !podsAskCache(config);
   const use = isIdle ? `; pods use it only when spec.kubelet.clusterDNS is [${LOCAL_DNS}]` : '';
   return [{ summary: `${entry} runs ${image}${source}${use}` }, ...changes];

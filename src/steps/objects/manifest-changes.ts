@@ -11,7 +11,7 @@ import { type ApplyOptions, applyManifests } from './apply-manifests.ts';
 /** How long to wait until the API server serves the kinds that manifests define. */
 const ESTABLISH_MS = 30_000;
 /** How long to wait for a webhook or an operator that was just applied. Its image has to be pulled first. */
-const START_MS = 300_000;
+export const START_MS = 300_000;
 
 /** Returns the manifests that the cluster does not have in this version. A Job that has deleted itself counts as applied if the last manifest was applied. */
 export function unapplied(

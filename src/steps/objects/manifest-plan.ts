@@ -132,7 +132,7 @@ function effectOnPods(fact: KubeChangeFact): string | null {
 }
 
 /** Describes which role a new binding grants to whom. Service accounts are named only if they get `cluster-admin`, because every add-on binds its own. */
-function grantOf(object: KubeObject): string {
+export function grantOf(object: KubeObject): string {
   const { roleRef, subjects } = object as Shape;
   if (!object.kind.endsWith('RoleBinding') || !Array.isArray(subjects)) return '';
   const names = (subjects as NonNullable<Shape['subjects']>).flatMap((subject) => {

@@ -1,16 +1,19 @@
 import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import type { Release } from '../../desired/charts.ts';
 import type { View } from '../../facts/types.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
+import { installChart } from './chart-install.ts';
+import { chartChanges, foreignToChart, riskOf, withoutRisks } from './chart-plan.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
-/** Installs the pod network by server-side apply. This step comes before the joins, because a node is Ready only with a pod network. */
+/** Installs the pod network with helm, or by server-side apply. This step comes before the joins, because a node is Ready only with a pod network. */
 export const podNetwork = defineStep({
   kind: 'pod-network',
   traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },
@@ -22,11 +25,12 @@ export const podNetwork = defineStep({
   reads: () => ['kube'],
   judge: (_params, view) => {
     const manifests = missing(view);
-    const foreign = foreignObjects(view, manifests);
+    const foreign = foreignObjects(view, manifests) ?? foreignToChart(view, releases(view));
     if (foreign !== null) return { is: 'blocked', finding: foreign };
     const changes = manifests.flatMap((manifest) => manifestChanges(view, manifest));
-    const risk = disturbsPods(view, manifests) ? 'disruptive' : undefined;
-    return needed(withHooks(view, view.desired.files.manifests, changes), risk);
+    const ofChart = releases(view).flatMap((release) => chartChanges(view, release));
+    const risk = disturbsPods(view, manifests) ? 'disruptive' : riskOf(ofChart);
+    return needed([...withHooks(view, view.desired.files.manifests, changes), ...withoutRisks(ofChart)], risk);
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
@@ -35,8 +39,13 @@ export const podNetwork = defineStep({
     await mustRemove(world, call, startedHooks(view, view.desired.files.manifests));
     await removeReplacedJobs(world, call, view, missing(view));
     await mustApply(world, call, missing(view));
+    for (const release of releases(view)) await installChart(world, call, view, release);
   },
 });
+
+function releases({ desired }: View): readonly Release[] {
+  return desired.releases.filter(({ isPodNetwork }) => isPodNetwork);
+}
 
 function missing(view: View): readonly KubeManifest[] {
   return unapplied(view.desired.network, clusterOf(view)?.applied);

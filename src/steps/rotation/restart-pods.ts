@@ -6,37 +6,22 @@ import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
+import { ROLLED_MS, rollsOut } from '../lib/rollout.ts';
 import { waitUntil } from '../lib/wait.ts';
 
-/** How long to wait for each further pod of a rollout. */
-const ROLLED_MS = 300_000;
-const POLL_MS = 1_000;
-
 interface Workload {
-  metadata: { generation?: number };
-  spec?: { updateStrategy?: { type?: string }; template?: { metadata?: object; spec?: object } };
-  status?: Readonly<Record<string, number | undefined>>;
+  spec?: { template?: { metadata?: object; spec?: object } };
 }
 
 /** Restarts the pods of a DaemonSet or a Deployment as `kubectl rollout restart` does, waits for them, and records `mark` in the workload. */
 export async function restartPods(world: World, call: KubeCall, ref: KubeRef, mark: string): Promise<void> {
-  const { clock } = world;
   const annotations = { [RESTARTED_FOR]: mark };
   const name = `${ref.kind} ${ref.namespace}/${ref.name}`;
   await mustPatch(world, call, ref, { spec: { template: { metadata: { annotations } } } });
-  world.note(`waiting for the pods of ${name}`);
-  let [end, least] = [clock.monotonicMs() + ROLLED_MS, Number.POSITIVE_INFINITY];
-  for (;;) {
-    const got = await world.kube.get(call, ref);
-    const pending = got.is === 'ok' ? pendingIn(got.object) : Number.POSITIVE_INFINITY;
-    if (pending === 0) break;
-    if (pending < least) [least, end] = [pending, clock.monotonicMs() + ROLLED_MS];
-    if (clock.monotonicMs() >= end)
-      throw new KeelsonError('kube.component-down', `the pods of ${name} do not all run again after their restart`, {
-        action: 'Run keelson status, which says why they do not run. Then run the same command again.',
-      });
-    await clock.sleep(POLL_MS, world.idle);
-  }
+  if (!(await rollsOut(world, call, ref)))
+    throw new KeelsonError('kube.component-down', `the pods of ${name} do not all run again after their restart`, {
+      action: 'Run keelson status, which says why they do not run. Then run the same command again.',
+    });
   await mustPatch(world, call, ref, { metadata: { annotations } });
 }
 
@@ -46,7 +31,7 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
  */
 export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Promise<void> {
   const [{ kube }, { namespace = '', name }] = [world, ref];
-  const wait = { withinMs: ROLLED_MS, everyMs: 2 * POLL_MS, mayStop: true, tells: true };
+  const wait = { withinMs: ROLLED_MS, everyMs: 2000, mayStop: true, tells: true };
   const silent = await waitUntil(world, wait, () => silentWebhook(world, call, ref));
   if (silent !== null) return world.note(`the pods were not restarted: ${silent}`);
   const owned = await listFacts(kube, call, { apiVersion: 'v1', kind: 'Pod' }, { namespace }, (pod) =>
@@ -75,17 +60,6 @@ async function silentWebhook({ kube }: World, call: KubeCall, ref: KubeRef): Pro
   return hook === undefined
     ? null
     : `the webhook ${hook} must admit new pods of ${ref.kind} ${namespace}/${name}, and does not answer`;
-}
-
-/** Returns the number of pods that have not restarted, or do not run yet. */
-function pendingIn(object: KubeObject): number {
-  const { metadata, spec, status = {} } = object as KubeObject & Workload;
-  // With `OnDelete` no rollout happens, so there is nothing to wait for. The user has to delete these pods.
-  if (spec?.updateStrategy?.type === 'OnDelete') return 0;
-  if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
-  const all = status.desiredNumberScheduled ?? status.replicas ?? 0;
-  const updated = status.updatedNumberScheduled ?? status.updatedReplicas ?? 0;
-  return all - updated + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
 }
 
 /** Sends a merge patch that has to succeed. An object that no longer exists is no error. */

@@ -99,6 +99,9 @@ export function simKubeApi(own: InProcess): KubeApi {
       ),
     evict: (call, pod, options = {}) =>
       verb(`evict ${pod.name}`, call, (store) => evictPod(store, pod, options, sim.clock.wallMs())),
+    // Charts are tested with the real helm, in test/control-plane.
+    installChart: async () => ({ is: 'failed', message: 'the simulation has no helm' }),
+    previewChart: async () => ({ is: 'failed', message: 'the simulation has no helm' }),
     podLog: (call, { namespace, name }) =>
       verb(`log ${name}`, call, (store) => {
         const pod = store.find({ apiVersion: 'v1', kind: 'Pod', namespace, name });

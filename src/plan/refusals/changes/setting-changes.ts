@@ -99,7 +99,13 @@ function recorded(view: View): Finding[] {
   if (told === null) return [];
   const { spec } = view.desired.config;
   const found: Finding[] = [];
-  if (told.cni !== spec.network.cni.kind) found.push(changed('network.cni.kind', told.cni, spec.network.cni.kind));
+  // A pod network that the user has installed with helm can be handed over to keelson.
+  const releases = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster?.releases : undefined;
+  const isInstalled = view.desired.releases.some(
+    ({ id, isPodNetwork }) => isPodNetwork && releases?.get(id)?.revisions.length,
+  );
+  if (told.cni !== spec.network.cni.kind && !(told.cni === 'none' && isInstalled))
+    found.push(changed('network.cni.kind', told.cni, spec.network.cni.kind));
   if (told.criSocket !== view.desired.criSocket)
     found.push(changed('runtime.criSocket', told.criSocket, view.desired.criSocket));
   return found;

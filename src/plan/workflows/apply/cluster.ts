@@ -155,8 +155,8 @@ function replaceRestoredSettings(view: View, after: readonly string[], add: Add)
 }
 
 function spreadDns({ view, add }: Site, after: readonly string[]): readonly string[] {
-  const { nodes, config } = view.desired;
-  return nodes.length > 1 && config.spec.network.cni.kind !== 'none'
+  const { nodes } = view.desired;
+  return nodes.length > 1 && view.desired.podNetwork.isInstalled
     ? [add(dnsSpread, OPERATOR, after, 'DNS lookups keep working when any one machine is lost')]
     : [];
 }

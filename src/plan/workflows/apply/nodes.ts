@@ -24,7 +24,7 @@ export function joinNodes(
   { reached, upkept }: OpenCluster,
   { joined, hardened }: JoinedControlPlanes,
 ): JoinedNodes {
-  const { nodes, config } = view.desired;
+  const { nodes } = view.desired;
   // In a new cluster, workers join in parallel with control planes, because nobody uses the cluster yet.
   const begin = made ? [...joined, ...hardened] : reached;
   const joins = new Map<HostId, string>();
@@ -42,10 +42,9 @@ export function joinNodes(
   });
   const kept = upkept ? keepNodes(view, [...settings, ...giveKeys(view, settings, add)], add) : [];
   const why = 'a node that is created again has another subnet';
-  const subnets =
-    config.spec.network.cni.kind === 'flannel'
-      ? nodes.map(({ host }, n) => add(podSubnet, host, settings.slice(n, n + 1), why))
-      : [];
+  const subnets = view.desired.podNetwork.isFlannel
+    ? nodes.map(({ host }, n) => add(podSubnet, host, settings.slice(n, n + 1), why))
+    : [];
   return { settings, kept: [...kept, ...subnets, ...signKubelets(view, 'joined', settings, add)] };
 }
 
@@ -58,7 +57,7 @@ export function seeNodes({ view, add }: Site, after: readonly string[]): { ready
   const waits = { within: config.spec.timeouts.nodeReady };
   const ready = add(nodesReady, OPERATOR, after, 'the cluster may be used from here on', waits);
   // keelson does not test a pod network that the user installs.
-  if (config.spec.network.cni.kind === 'none') return { ready, reached: [ready] };
+  if (!view.desired.podNetwork.isInstalled) return { ready, reached: [ready] };
   const why = 'a node can be Ready without reaching anything';
   return { ready, reached: nodes.map(({ host }) => add(nodeNetwork, host, [ready], why)) };
 }

@@ -1,14 +1,16 @@
 #!/bin/sh
 # Removes the rules, interfaces, network namespaces and files that the pod network has left.
-# Arguments: whether keelson applied flannel, whether flannel's pod installed its plug-in, whether no other runtime uses CNI (each yes or no), and the virtual
-# IP.
+# Arguments: whether keelson applied flannel, whether flannel's pod installed its plug-in, whether no other runtime uses CNI (each yes or no), the virtual IP,
+# and whether Cilium's traces belong to this cluster.
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 flannel=$1
 plugin=$2
 only=$3
 virtual_ip=$4
+cilium=$5
 . ../lib/remove-tree.sh
 . ../lib/remove-rules.sh
+. ../lib/remove-cilium.sh
 
 remove_tables() {
   nft list tables 2>/dev/null | while read -r _ family name; do
@@ -74,6 +76,7 @@ remove_rules all "$flannel"
 ! command -v nft >/dev/null || remove_tables
 [ "$only" = no ] || remove_namespaces
 [ "$flannel" = no ] || remove_flannel
+[ "$cilium" = no ] || remove_cilium
 remove_link kube-ipvs0 dummy
 if [ -n "$virtual_ip" ]; then
   ip -o addr show to "$virtual_ip" 2>/dev/null | while read -r _ interface _ address _; do

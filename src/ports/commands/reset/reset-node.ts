@@ -28,6 +28,8 @@ export interface PodNetwork {
   flannel: boolean;
   /** Whether flannel's own pod installed the flannel CNI plug-in. */
   flannelPlugin: boolean;
+  /** Whether the traces of Cilium, if there are any, belong to this cluster. */
+  cilium?: boolean;
   /** Whether CNI has no other user on the machine. This is true when keelson installed the only container runtime, and is now removing it. */
   onlyCni: boolean;
   /** The virtual IP that a load balancer pod has managed. It may still be assigned to an interface. */
@@ -39,11 +41,17 @@ export interface PodNetwork {
  * kubelet, flannel and the CNI plug-ins. Chains and tables are recognised by their names, and rules that jump to them are removed too. All other rules stay,
  * because the command uses `iptables-restore --noflush`. Prints `left|WHAT` for anything that it could not remove; the next reboot clears that.
  */
-export function removePodNetwork({ flannel, flannelPlugin, onlyCni, virtualIp }: PodNetwork): WriteCommand {
+export function removePodNetwork({
+  flannel,
+  flannelPlugin,
+  onlyCni,
+  virtualIp,
+  cilium = false,
+}: PodNetwork): WriteCommand {
   const text = shellFile(import.meta.url, './remove-pod-network.sh');
   return writeCommand(
     'remove-pod-network',
-    script(text, [...[flannel, flannelPlugin, onlyCni].map(yesNo), virtualIp ?? '']),
+    script(text, [...[flannel, flannelPlugin, onlyCni].map(yesNo), virtualIp ?? '', yesNo(cilium)]),
     {
       mayBeLong: true,
       timeoutMs: 120_000,

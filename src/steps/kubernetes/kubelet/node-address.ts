@@ -33,7 +33,7 @@ export const nodeAddress = defineStep({
       ...kubeletChanges(view, on),
       ...(isFlannelBehind(view, on) ? [{ summary: 'restart the node’s flannel pod' }] : []),
     ];
-    if (changes.length === 0 || view.desired.config.spec.network.cni.kind === 'flannel') return needed(changes);
+    if (changes.length === 0 || view.desired.podNetwork.isFlannel) return needed(changes);
     const effect = 'If your pod network does not follow the Node’s address, restart its pod on this node afterwards.';
     return { is: 'needed', changes, effect };
   },

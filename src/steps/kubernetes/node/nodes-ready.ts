@@ -109,7 +109,7 @@ function isOfFormerMachine(node: KubeNodeFact, machine: MachineFacts | null): bo
 }
 
 function isOthersNetwork({ desired }: View): boolean {
-  return desired.config.spec.network.cni.kind === 'none';
+  return !desired.podNetwork.isInstalled;
 }
 
 /** Whether pods have to move away from a leaving machine. If no node is Ready, the pod network does not work, so there are no running pods to move. */

@@ -1,0 +1,79 @@
+import { link, mkdir, mkdtemp, readFile, rename, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import type { TarEntry } from '../../src/files/tar.ts';
+import { run } from '../bundle/command.ts';
+import { type ImageSpec, writeImageArchive } from '../bundle/image-archive.ts';
+import { cacheDir, ownArchitecture, type ReadyBundle } from '../bundle/index.ts';
+import { cachedProgram } from '../bundle/program-cache.ts';
+import { systemEntries } from '../bundle/system-entries.ts';
+import { ensureProgram, modules, type ProgramName } from './programs.ts';
+
+export type Image = Pick<ImageSpec, 'reference' | 'entrypoint' | 'entries'>;
+
+export async function programAt(path: string, name = basename(path) as ProgramName): Promise<TarEntry> {
+  return { type: 'file', path: path.slice(1), mode: 0o755, from: await ensureProgram(name) };
+}
+
+/** Returns an image with one program, under the name and at the path that its project's manifests use. */
+export async function imageOf(reference: string, path: string): Promise<Image> {
+  return { reference, entrypoint: [path], entries: [...systemEntries, await programAt(path)] };
+}
+
+export async function metallbImages(): Promise<Image[]> {
+  const { version } = modules.metallb;
+  return [
+    await imageOf(`quay.io/metallb/controller:${version}`, '/controller'),
+    await imageOf(`quay.io/metallb/speaker:${version}`, '/speaker'),
+  ];
+}
+
+export function localPathImage(): Promise<Image> {
+  const reference = `docker.io/rancher/local-path-provisioner:${modules['local-path'].version}`;
+  return imageOf(reference, '/usr/bin/local-path-provisioner');
+}
+
+const TRAEFIK = '3.7.1';
+
+/** Returns Traefik's image. Its Go module cannot be built by itself, so the program comes from conda-forge, which needs `micromamba`. */
+export async function traefikImage(): Promise<Image> {
+  const { path } = await cachedProgram(join(cacheDir(), 'ecosystem'), 'traefik', TRAEFIK, async (workDir, output) => {
+    const prefix = join(workDir, 'environment');
+    await run([
+      'micromamba',
+      'create',
+      '--yes',
+      '--quiet',
+      '--prefix',
+      prefix,
+      '--channel',
+      'conda-forge',
+      `traefik=${TRAEFIK}`,
+    ]);
+    await rename(join(prefix, 'bin/traefik'), output);
+    return TRAEFIK;
+  });
+  const program: TarEntry = { type: 'file', path: 'traefik', mode: 0o755, from: path };
+  return {
+    reference: `docker.io/library/traefik:v${TRAEFIK}`,
+    entrypoint: ['/traefik'],
+    entries: [...systemEntries, program],
+  };
+}
+
+/** Makes a copy of a bundle that also has these images, and returns its directory. The copy is in the cache, so that its files can be hard links. */
+export async function bundleWith({ dir, manifest }: ReadyBundle, images: readonly Image[]): Promise<string> {
+  const copy = await mkdtemp(join(cacheDir(), 'ecosystem', 'bundle-'));
+  for (const { path } of [...manifest.files, ...manifest.images]) {
+    await mkdir(dirname(join(copy, path)), { recursive: true });
+    await link(join(dir, path), join(copy, path));
+  }
+  const added = [];
+  for (const [n, image] of images.entries()) {
+    const [name, path] = [image.reference, `images/added-${n}.tar`];
+    const digest = await writeImageArchive(join(copy, path), { ...image, architecture: ownArchitecture() });
+    added.push({ name, version: name.slice(name.lastIndexOf(':') + 1), path, ...digest });
+  }
+  const written = JSON.parse(await readFile(join(dir, 'bundle.json'), 'utf8')) as typeof manifest;
+  await writeFile(join(copy, 'bundle.json'), JSON.stringify({ ...written, images: [...written.images, ...added] }));
+  return copy;
+}

@@ -1,0 +1,64 @@
+import { join } from 'node:path';
+import { buildGoProgram, type GoBuild, moduleDirectory, type PinnedModule } from '../bundle/go-program.ts';
+import { cacheDir, ownArchitecture } from '../bundle/index.ts';
+import { cachedProgram } from '../bundle/program-cache.ts';
+
+// Tests run these programs beside Kubernetes. Each is built from its Go module when a test first needs it.
+
+export const modules = {
+  helm: {
+    path: 'helm.sh/helm/v4',
+    version: 'v4.3.3',
+    versionVariables: ['helm.sh/helm/v4/internal/version.version'],
+  },
+  cilium: {
+    path: 'github.com/cilium/cilium',
+    version: 'v1.20.5',
+    versionVariables: ['github.com/cilium/cilium/pkg/version.ciliumVersion'],
+  },
+  metallb: { path: 'go.universe.tf/metallb', version: 'v0.16.2', versionVariables: [] },
+  'local-path': { path: 'github.com/rancher/local-path-provisioner', version: 'v0.0.37', versionVariables: [] },
+  'gateway-api': { path: 'sigs.k8s.io/gateway-api', version: 'v1.6.3', versionVariables: [] },
+} as const satisfies Record<string, PinnedModule>;
+
+type ModuleName = keyof typeof modules;
+
+const programs = {
+  helm: ['helm', '/cmd/helm'],
+  'cilium-agent': ['cilium', '/daemon'],
+  'cilium-dbg': ['cilium', '/cilium-dbg'],
+  'cilium-cni': ['cilium', '/plugins/cilium-cni'],
+  'cilium-health-responder': ['cilium', '/cilium-health/responder'],
+  'cilium-mount': ['cilium', '/tools/mount'],
+  'cilium-sysctlfix': ['cilium', '/tools/sysctlfix'],
+  'cilium-operator-generic': ['cilium', '/operator', 'ipam_provider_operator'],
+  controller: ['metallb', '/controller'],
+  speaker: ['metallb', '/speaker'],
+  'local-path-provisioner': ['local-path', ''],
+} as const satisfies Record<string, Row>;
+
+type Row = readonly [module: ModuleName, directory: string, tags?: string];
+export type ProgramName = keyof typeof programs;
+
+/** Builds a program or finds it in the cache, and returns its path. */
+export async function ensureProgram(name: ProgramName): Promise<string> {
+  const [moduleName, directory, tags]: Row = programs[name];
+  const module = modules[moduleName];
+  const build: GoBuild = {
+    module,
+    package: `${module.path}${directory}`,
+    architecture: ownArchitecture(),
+    ...(tags === undefined ? {} : { tags }),
+  };
+  const { path } = await cachedProgram(join(cacheDir(), 'ecosystem'), name, build, async (workDir, output) => {
+    process.stdout.write(`${name} ${module.version}: building\n`);
+    await buildGoProgram(build, workDir, output);
+    return module.version;
+  });
+  return path;
+}
+
+/** Returns the path of a file or a directory in a module's source, such as its chart. */
+export async function sourceOf(name: ModuleName, path: string): Promise<string> {
+  return join(await moduleDirectory(modules[name].path, modules[name].version), path);
+}

@@ -1,0 +1,91 @@
+import type { ChartEntry } from '../config/fields/chart.ts';
+import { type KubeManifest, readKubeManifests } from '../config/fields/kube-manifests.ts';
+import type { ClusterConfig } from '../config/schema.ts';
+import type { Path } from '../config/yaml/path.ts';
+import { digestOf } from '../model/canonical-json.ts';
+import { isMap } from '../model/fields.ts';
+import type { Secret } from '../model/secret.ts';
+import { inNamespace } from './default-namespace.ts';
+
+/** A chart with its values, as `helm template` renders it without a cluster. */
+export interface Chart {
+  /** The chart's name and version: `cilium 1.20.5`. */
+  title: string;
+  /** The directory or the archive on the user's computer, and the digest of its content. */
+  path: string;
+  sha256: string;
+  values: Secret;
+  /** The digest of each value, by its key: `ipam.mode`. */
+  settings: ReadonlyMap<string, string>;
+  /** Identifies the chart and its values. The rendered objects cannot, because many charts generate keys. */
+  digest: string;
+  /** The objects that helm installs and keeps. */
+  manifests: readonly KubeManifest[];
+  /** The objects in the chart's `crds` directories, which helm would never upgrade. */
+  crds: readonly KubeManifest[];
+  hooks: readonly KubeManifest[];
+}
+
+/** A Helm release that cluster.yaml lists. */
+export interface Release {
+  /** `namespace/name`. */
+  id: string;
+  entry: ChartEntry;
+  /** The entry's place in cluster.yaml. */
+  field: Path;
+  isPodNetwork: boolean;
+  /** Absent for commands that change no settings. They need no helm, and leave the release as it is. */
+  chart?: Chart;
+}
+
+export function releaseId({ namespace, name }: ChartEntry): string {
+  return `${namespace}/${name}`;
+}
+
+/** Returns the release of the pod network, and then those of the add-ons. `charts` has their charts by release id. */
+export function releasesOf({ spec }: ClusterConfig, charts: Readonly<Record<string, Chart>> = {}): readonly Release[] {
+  const releaseOf = (entry: ChartEntry, field: Path, isPodNetwork = false): Release => {
+    const chart = charts[releaseId(entry)];
+    return { id: releaseId(entry), entry, field, isPodNetwork, ...(chart === undefined ? {} : { chart }) };
+  };
+  const { kind, chart = '', name = '', namespace = '', version, values } = spec.network.cni;
+  return [
+    ...(kind === 'chart'
+      ? [releaseOf({ chart, name, namespace, version, values }, ['spec', 'network', 'cni'], true)]
+      : []),
+    ...(spec.addons ?? []).flatMap((entry, n) =>
+      typeof entry === 'object' && 'chart' in entry ? [releaseOf(entry, ['spec', 'addons', n])] : [],
+    ),
+  ];
+}
+
+/** Returns the objects that helm installs for these releases. */
+export function chartManifests(releases: readonly Release[]): readonly KubeManifest[] {
+  return releases.flatMap(({ chart }) => chart?.manifests ?? []);
+}
+
+/**
+ * Reads the objects that helm has rendered, each with the path of its template. A document that keelson cannot read, such as a hook with `generateName`, is
+ * left out: keelson only checks and shows these objects, and helm decides whether they are valid.
+ */
+export function renderedManifests(text: string, namespace: string): readonly KubeManifest[] {
+  let where = 'the chart';
+  const all = text.split(/^---[ \t]*\r?$/m).flatMap((document) => {
+    where = /^# Source: (.+)$/m.exec(document)?.[1] ?? where;
+    try {
+      return readKubeManifests(document, where).map(({ object }) => ({ object, where }));
+    } catch {
+      return [];
+    }
+  });
+  return inNamespace(all, namespace);
+}
+
+/** Returns the digest of each value by its key. A list counts as one value. */
+export function settingsOf(values: unknown, above = ''): readonly (readonly [string, string])[] {
+  return Object.entries(isMap(values) ? values : {}).flatMap(([key, value]) =>
+    isMap(value) && Object.keys(value).length > 0
+      ? settingsOf(value, `${above}${key}.`)
+      : [[above + key, digestOf(value)] as const],
+  );
+}

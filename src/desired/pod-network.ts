@@ -1,0 +1,40 @@
+import type { ClusterConfig } from '../config/schema.ts';
+
+/** The properties of a pod network that keelson's steps and checks depend on. */
+export interface PodNetwork {
+  /** Whether keelson installs the network. It tests, and removes from a machine, only such a network. */
+  isInstalled: boolean;
+  /** Whether it is keelson's own flannel, whose pods, interfaces and faults keelson knows. It enforces no NetworkPolicy, and needs kube-proxy. */
+  isFlannel: boolean;
+  /** The name of its CNI file, if keelson knows it. */
+  cniFile?: string;
+  /** The CNI plug-in that a bundle must bring, because the network's pods do not install it. Other networks may overwrite the bundle's plug-ins. */
+  plugin?: string;
+  /** The kernel modules without which it does not start. */
+  modules: readonly string[];
+  /** The UDP port of its tunnels between nodes, if keelson knows it. */
+  tunnelPort?: number;
+}
+
+/** The file in which flannel describes the pod network to the container runtime. */
+export const FLANNEL_FILE = '10-flannel.conflist';
+
+const OF_THE_USER: PodNetwork = { isInstalled: true, isFlannel: false, modules: [] };
+
+const podNetworks: Readonly<Record<ClusterConfig['spec']['network']['cni']['kind'], PodNetwork>> = {
+  flannel: {
+    isInstalled: true,
+    isFlannel: true,
+    cniFile: FLANNEL_FILE,
+    plugin: '/opt/cni/bin/flannel',
+    modules: ['br_netfilter'],
+    tunnelPort: 8472,
+  },
+  chart: OF_THE_USER,
+  manifest: OF_THE_USER,
+  none: { ...OF_THE_USER, isInstalled: false },
+};
+
+export function podNetworkOf({ spec }: ClusterConfig): PodNetwork {
+  return podNetworks[spec.network.cni.kind];
+}

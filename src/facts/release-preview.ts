@@ -1,0 +1,128 @@
+import { gunzipSync } from 'node:zlib';
+import type { KubeManifest } from '../config/fields/kube-manifests.ts';
+import { type Chart, type Release, renderedManifests, settingsOf } from '../desired/charts.ts';
+import { stamped } from '../desired/network.ts';
+import { asKeelsonError } from '../model/errors.ts';
+import type { KubeObject } from '../model/kube-object.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
+import { askFor } from './kube-applied.ts';
+import { refOf } from './kube-refs.ts';
+import { chartRequest, isSettled, type ReleaseFact } from './kube-releases.ts';
+import type { KubeFacts } from './types.ts';
+
+/** The annotation of a CRD from a chart's `crds` directory. Its value is the id of the release for which keelson upgrades the CRD. */
+export const OF_RELEASE = 'keelson.dev/release';
+
+/** The revision that runs. */
+interface Deployed {
+  title: string;
+  settings: ReadonlyMap<string, string>;
+  manifests: readonly KubeManifest[];
+}
+
+/** Everything that a plan shows about the change of a release. */
+export interface ReleasePreview {
+  deployed?: Deployed;
+  /** The objects of helm's dry run, which sees the cluster. Absent without a successful dry run. */
+  manifests?: readonly KubeManifest[];
+  /** The reason why the dry run has failed. */
+  failure?: string;
+  crds: readonly ChartCrd[];
+}
+
+export interface ChartCrd {
+  sent: KubeManifest;
+  live: KubeObject | null;
+}
+
+/**
+ * Adds a preview to each release that differs from cluster.yaml. A run reads the cluster many times, so it passes the facts that it read `before`, and their
+ * previews are kept. Rejects only when the signal is aborted.
+ */
+export async function withPreviews(
+  facts: KubeFacts,
+  before: KubeFacts | null,
+  wanted: readonly Release[],
+  kube: KubeApi,
+  signal: AbortSignal,
+): Promise<KubeFacts> {
+  const { cluster } = facts;
+  if (cluster?.releases === undefined) return facts;
+  const call = { on: cluster.through, signal };
+  const releases = new Map(cluster.releases);
+  for (const release of wanted) {
+    const [{ id, chart }, fact] = [release, releases.get(release.id)];
+    if (chart === undefined || fact === undefined || isSettled(chart, fact.revisions)) continue;
+    // A cluster that this run has just made needs no preview, because its plan was made without one.
+    if (before !== null && fact.revisions.length === 0 && before.cluster?.releases?.get(id)?.preview === undefined)
+      continue;
+    const preview =
+      before?.cluster?.releases?.get(id)?.preview ??
+      (await previewOf(release, chart, fact, kube, call).catch((error: unknown) => {
+        signal.throwIfAborted();
+        return { failure: asKeelsonError(error).message, crds: [] };
+      }));
+    releases.set(id, { ...fact, preview });
+  }
+  return { ...facts, cluster: { ...cluster, releases } };
+}
+
+async function previewOf(
+  release: Release,
+  chart: Chart,
+  { revisions }: ReleaseFact,
+  kube: KubeApi,
+  call: KubeCall,
+): Promise<ReleasePreview> {
+  const { namespace } = release.entry;
+  const running = revisions.findLast(({ status }) => status === 'deployed');
+  const [record, crds, dryRun] = await Promise.all([
+    running && kube.get(call, refOf(running.record)),
+    readCrds(release, kube, call),
+    // helm refuses a dry run after an interrupted revision.
+    revisions.at(-1)?.status.startsWith('pending-')
+      ? undefined
+      : kube.previewChart(call, chartRequest(release, chart, revisions)),
+  ]);
+  return {
+    crds,
+    ...(record?.is === 'ok' ? { deployed: deployedIn(record.object, namespace) } : {}),
+    ...(dryRun?.is === 'ok' ? { manifests: renderedManifests(dryRun.manifest, namespace) } : {}),
+    ...(dryRun?.is === 'failed' ? { failure: dryRun.message } : {}),
+  };
+}
+
+/** Reads the live object of each CRD in the chart's `crds` directories. */
+export async function readCrds({ id, chart }: Release, kube: KubeApi, call: KubeCall): Promise<readonly ChartCrd[]> {
+  const wanted = (chart?.crds ?? []).map(({ object, where }) => {
+    const annotations = { ...object.metadata.annotations, [OF_RELEASE]: id };
+    return stamped({ object: { ...object, metadata: { ...object.metadata, annotations } }, where });
+  });
+  const answers = await askFor(wanted, kube, call);
+  return wanted.flatMap((sent, n) => {
+    const got = answers[n]?.got;
+    // A CRD that cannot be read is left alone, because it may be somebody else's.
+    return got === undefined || got.is === 'refused' ? [] : [{ sent, live: got.is === 'ok' ? got.object : null }];
+  });
+}
+
+interface HelmRecord {
+  chart?: { metadata?: { name?: string; version?: string } };
+  config?: unknown;
+  manifest?: string;
+}
+
+/** Decodes helm's record of a revision: compressed JSON in base64, which the Secret holds in base64 once more. */
+function deployedIn({ data }: KubeObject, namespace: string): Deployed {
+  const encoded = Buffer.from((data as { release?: string } | undefined)?.release ?? '', 'base64').toString();
+  const {
+    chart,
+    config,
+    manifest = '',
+  } = JSON.parse(gunzipSync(Buffer.from(encoded, 'base64')).toString()) as HelmRecord;
+  return {
+    title: `${chart?.metadata?.name} ${chart?.metadata?.version}`,
+    settings: new Map(settingsOf(config)),
+    manifests: renderedManifests(manifest, namespace),
+  };
+}

@@ -1,0 +1,72 @@
+import { spawn } from 'node:child_process';
+import { KeelsonError } from '../model/errors.ts';
+import { reveal } from '../model/reveal.ts';
+import type { Secret } from '../model/secret.ts';
+import { plainText, withoutPrivateKeys } from '../model/text.ts';
+
+/** The result of a helm command. `stdout` may hold the values of Secrets. `message` is for people. */
+export type HelmResult = { is: 'ok'; stdout: string } | { is: 'failed'; message: string };
+
+interface HelmOptions {
+  /** The content of a values file, which helm reads from standard input. */
+  values?: Secret;
+  env?: Readonly<Record<string, string>>;
+  signal?: AbortSignal;
+  withinMs?: number;
+}
+
+/** Matches the variables that would lead helm to another cluster, or to other records of releases. Registry logins and proxies stay in effect. */
+const OF_ANOTHER_CLUSTER = /^(?:HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)|KUBERNETES_SERVICE_)/;
+
+/** Runs the user's helm, without the user's kubeconfig. Rejects with `kube.chart` if there is no helm, and with the reason of an aborted signal. */
+export function runHelm(
+  args: readonly string[],
+  { values, env, signal, withinMs }: HelmOptions = {},
+): Promise<HelmResult> {
+  const own = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_ANOTHER_CLUSTER.test(name)));
+  // helm gets a process group of its own, so that the first Ctrl-C lets it finish.
+  const child = spawn('helm', values === undefined ? args : [...args, '--values=-'], {
+    env: { ...own, KUBECONFIG: '/dev/null', ...env },
+    detached: true,
+    signal,
+    timeout: withinMs,
+    killSignal: 'SIGKILL',
+  });
+  const said = { stdout: '', stderr: '' };
+  for (const name of ['stdout', 'stderr'] as const)
+    child[name].setEncoding('utf8').on('data', (text: string) => {
+      said[name] += text;
+    });
+  child.stdin.on('error', () => undefined).end(values === undefined ? '' : reveal(values));
+  return new Promise((resolve, reject) => {
+    child.on('error', (error) =>
+      reject(signal?.aborted ? signal.reason : noHelm('helm is not on the PATH of this computer', error)),
+    );
+    child.on('close', (code) => {
+      if (code === 0) resolve({ is: 'ok', stdout: said.stdout });
+      else resolve({ is: 'failed', message: child.killed ? 'helm has not finished in time' : messageIn(said.stderr) });
+    });
+  });
+}
+
+function messageIn(stderr: string): string {
+  const error = stderr.slice(Math.max(0, stderr.search(/^Error: /m)));
+  const text = error.replace(/^Error: (?:\w+ FAILED: )?/, '').replace(/\s*Use --debug flag.*$/s, '');
+  return plainText(withoutPrivateKeys(text.trim())) || 'helm has ended without a message';
+}
+
+/** Returns helm's major version. Rejects with `kube.chart` before 3.13, which brought labels for releases and dry runs on the server. */
+export async function helmMajor(): Promise<number> {
+  const result = await runHelm(['version', '--template={{.Version}}']);
+  const version = result.is === 'ok' ? result.stdout.trim() : 'unknown';
+  const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
+  if (major > 3 || (major === 3 && minor >= 13)) return major;
+  throw noHelm(`the version of helm is ${version}`);
+}
+
+function noHelm(problem: string, cause?: unknown): KeelsonError {
+  return new KeelsonError('kube.chart', `cluster.yaml lists a chart, and ${problem}`, {
+    action: 'Install helm 3.13 or later: https://helm.sh/docs/intro/install/',
+    cause,
+  });
+}

@@ -1,0 +1,123 @@
+import { parse } from 'yaml';
+import type { KubeManifest } from '../../config/fields/kube-manifests.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import type { FieldProblem } from '../../config/yaml/issues.ts';
+import { type Chart, type Release, releasesOf, renderedManifests, settingsOf } from '../../desired/charts.ts';
+import { digestTree } from '../../files/digest.ts';
+import { type HelmResult, helmMajor, runHelm } from '../../kube/helm.ts';
+import { digestOf } from '../../model/canonical-json.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { cannotRead } from '../../model/file-error.ts';
+import { said } from '../../model/text.ts';
+import { locateChart } from './chart-store.ts';
+import { type ChartValues, readValues, valuesError } from './chart-values.ts';
+
+/** Matches the path of a file in the `crds` directory of a chart or a subchart. */
+const IN_CRDS = /^[^/]+(?:\/charts\/[^/]+)*\/crds\//;
+
+export interface ReadCharts {
+  charts: Readonly<Record<string, Chart>>;
+  /** The problems of the entries in cluster.yaml. */
+  problems: readonly FieldProblem[];
+}
+
+/** Fetches and renders the charts of cluster.yaml with helm, without a cluster. Rejects if helm is missing, or refuses the values. */
+export async function readCharts(config: ClusterConfig, folder: string): Promise<ReadCharts> {
+  await helmMajor();
+  const read = await Promise.all(
+    releasesOf(config).map(async (release) => [release.id, await readChart(release, config, folder)] as const),
+  );
+  return {
+    charts: Object.fromEntries(read.flatMap(([id, one]) => ('digest' in one ? [[id, one]] : []))),
+    problems: read.flatMap(([, one]) => ('digest' in one ? [] : [one])),
+  };
+}
+
+async function readChart(release: Release, config: ClusterConfig, folder: string): Promise<Chart | FieldProblem> {
+  const { entry } = release;
+  const problem = (field: string, message: string, action: string): FieldProblem => {
+    return {
+      code: release.isPodNetwork ? 'config.cni' : 'config.addon',
+      path: [...release.field, field],
+      message,
+      action,
+    };
+  };
+  const values = await readValues(entry.values, folder);
+  if ('unread' in values) return problem('values', values.unread, 'correct the path, which is relative to this file');
+  const path = await locateChart(entry, config, folder);
+  if (typeof path !== 'string')
+    return problem(
+      'chart',
+      `helm cannot fetch it: ${said(path.message)}`,
+      'check the address and the version, and run helm registry login if the registry needs it',
+    );
+  const sha256 = await digestTree(path).catch((error: unknown) => ({ error }));
+  if (typeof sha256 !== 'string')
+    return problem(
+      'chart',
+      cannotRead(entry.chart, sha256.error),
+      'correct the path, or fetch the chart with helm pull; a name such as repository/chart is not possible',
+    );
+  const [shown, rendered] = await Promise.all([
+    runHelm(['show', 'chart', path]),
+    render(release, path, values, config.spec.kubernetesVersion),
+  ]);
+  if (shown.is === 'failed')
+    return problem('chart', `is no chart: ${said(shown.message)}`, 'name a chart’s directory or its .tgz file');
+  const { name, version } = parse(shown.stdout, { schema: 'failsafe' }) as { name: string; version: string };
+  if (entry.version !== undefined && entry.version.replace(/^v/, '') !== version.replace(/^v/, ''))
+    return problem('version', `is not the version of ${entry.chart}, which is ${version}`, 'correct or remove it');
+  const title = `${name} ${version}`;
+  if (rendered.is === 'failed')
+    throw new KeelsonError(
+      'kube.chart',
+      `helm cannot render ${title} for ${release.id}:\n${valuesError(rendered.message, name, values)}`,
+      {
+        where: entry.values ?? entry.chart,
+        action: `Correct ${entry.values ?? 'the chart, or give it values'}. helm show values ${entry.chart} lists the defaults.`,
+      },
+    );
+  const all = Object.groupBy(renderedManifests(rendered.stdout, entry.namespace), partOf);
+  const documents = values.documents.map(({ value }) => value);
+  return {
+    title,
+    path,
+    sha256,
+    values: values.text,
+    settings: new Map(documents.flatMap((value) => settingsOf(value))),
+    // A label's value has at most 63 characters.
+    digest: digestOf([sha256, documents]).slice(-32),
+    manifests: all.manifests ?? [],
+    crds: all.crds ?? [],
+    hooks: all.hooks ?? [],
+  };
+}
+
+function partOf({ object, where }: KubeManifest): 'manifests' | 'crds' | 'hooks' {
+  if (IN_CRDS.test(where)) return 'crds';
+  return object.metadata.annotations?.['helm.sh/hook'] === undefined ? 'manifests' : 'hooks';
+}
+
+/**
+ * Runs `helm template`. Many charts fail when the cluster lacks an API such as monitoring.coreos.com/v1, and name it in their message. The cluster may have
+ * it, so the chart is rendered again with that API.
+ */
+async function render({ entry }: Release, path: string, values: ChartValues, version: string): Promise<HelmResult> {
+  const args = [
+    'template',
+    entry.name,
+    path,
+    `--namespace=${entry.namespace}`,
+    `--kube-version=${version}`,
+    '--include-crds',
+  ];
+  for (;;) {
+    const result = await runHelm(args, { values: values.text });
+    const apis =
+      result.is === 'ok' ? [] : (result.message.match(/\b(?:[a-z0-9-]+\.)+[a-z]+\/v\d[a-z0-9]*(?:\/[A-Z]\w+)?/g) ?? []);
+    const more = apis.map((api) => `--api-versions=${api}`).filter((flag) => !args.includes(flag));
+    if (more.length === 0) return result;
+    args.push(...more);
+  }
+}

@@ -1,0 +1,51 @@
+import type { KubeObject } from '../../model/kube-object.ts';
+import type { KubeCall, KubeRef } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+
+/** How long to wait for each further pod of a rollout. */
+export const ROLLED_MS = 300_000;
+const POLL_MS = 1_000;
+
+interface Workload {
+  metadata: { generation?: number };
+  spec?: { updateStrategy?: { type?: string } };
+  status?: Readonly<Record<string, number | undefined>>;
+}
+
+/** Waits until all pods of a workload are up to date and run. Returns false when the rollout no longer makes progress. */
+export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Promise<boolean> {
+  const { clock, patience = 1 } = world;
+  world.note(`waiting for the pods of ${ref.kind} ${ref.namespace}/${ref.name}`);
+  let [end, least] = [clock.monotonicMs() + ROLLED_MS * patience, Number.POSITIVE_INFINITY];
+  for (;;) {
+    const got = await world.kube.get(call, ref);
+    const pending = got.is === 'ok' ? pendingIn(got.object) : Number.POSITIVE_INFINITY;
+    if (pending <= 0) return true;
+    if (pending < least) [least, end] = [pending, clock.monotonicMs() + ROLLED_MS * patience];
+    if (clock.monotonicMs() >= end) return false;
+    await clock.sleep(POLL_MS, world.idle);
+  }
+}
+
+/** Returns the number of pods that have not restarted, or do not run yet. */
+function pendingIn(object: KubeObject): number {
+  const { kind, metadata, spec, status = {} } = object as KubeObject & Workload;
+  // With `OnDelete` no rollout happens, so there is nothing to wait for. The user has to delete these pods.
+  if (spec?.updateStrategy?.type === 'OnDelete') return 0;
+  if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
+  if (kind === 'StatefulSet') return pendingInSet(object as KubeObject & StatefulSet);
+  const all = status.desiredNumberScheduled ?? status.replicas ?? 0;
+  const updated = status.updatedNumberScheduled ?? status.updatedReplicas ?? 0;
+  return all - updated + (status.numberUnavailable ?? status.unavailableReplicas ?? 0);
+}
+
+interface StatefulSet {
+  spec?: { replicas?: number; updateStrategy?: { rollingUpdate?: { partition?: number } } };
+  status?: { updatedReplicas?: number; readyReplicas?: number };
+}
+
+/** A StatefulSet creates its pods one by one, and does not update those below its partition. */
+function pendingInSet({ spec: { replicas = 1, updateStrategy } = {}, status = {} }: StatefulSet): number {
+  const toUpdate = replicas - (updateStrategy?.rollingUpdate?.partition ?? 0) - (status.updatedReplicas ?? 0);
+  return Math.max(0, toUpdate) + Math.max(0, replicas - (status.readyReplicas ?? 0));
+}

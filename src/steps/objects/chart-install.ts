@@ -1,0 +1,81 @@
+import type { Chart, Release } from '../../desired/charts.ts';
+import { refOf } from '../../facts/kube-refs.ts';
+import { chartRequest, isSettled, readRevisions, readWorkloads, unfinished } from '../../facts/kube-releases.ts';
+import { readCrds } from '../../facts/release-preview.ts';
+import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { said } from '../../model/text.ts';
+import type { KubeCall } from '../../ports/kube-api.ts';
+import type { World } from '../../ports/world.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { rollsOut } from '../lib/rollout.ts';
+import { waitUntil } from '../lib/wait.ts';
+import { isCrdNeeded, NOT_SERVED_YET } from './chart-plan.ts';
+import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
+
+/**
+ * Lets helm install or upgrade a release, if it differs from cluster.yaml, and waits for its pods. `followsPods` says that an earlier add-on has pods, which
+ * may still have to start a webhook or define a kind.
+ */
+export async function installChart(
+  world: World,
+  call: KubeCall,
+  view: View,
+  release: Release,
+  followsPods = false,
+): Promise<void> {
+  const { id, chart, entry } = release;
+  const { revisions = [] } = clusterOf(view)?.releases?.get(id) ?? {};
+  if (chart === undefined || isSettled(chart, revisions)) return;
+  const crds = (await readCrds(release, world.kube, call)).filter((crd) => isCrdNeeded(crd, id));
+  await mustApply(
+    world,
+    call,
+    crds.map(({ sent }) => sent),
+  );
+  world.note(`helm installs ${chart.title} as ${id}`);
+  let failure = null as string | null;
+  await waitUntil(world, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
+    failure = await runHelm(world, call, release, chart);
+    const mayPass = failure !== null && (followsPods || crds.length > 0) && NOT_SERVED_YET.test(failure);
+    return mayPass ? `waiting for earlier add-ons: ${said(failure ?? '')}` : null;
+  });
+  if (failure !== null)
+    throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${failure}`, {
+      action: `Correct ${entry.values ?? 'the chart'} or the cause in the cluster, and run keelson apply again. helm history ${entry.name} -n ${entry.namespace} lists the revisions for a rollback.`,
+    });
+  // A new pod network becomes ready only when the other nodes have joined.
+  if (!release.isPodNetwork || revisions.some(({ status }) => status === 'deployed'))
+    await awaitPods(world, call, view, release);
+}
+
+/** Returns helm's message if it fails; otherwise null. */
+async function runHelm(world: World, call: KubeCall, release: Release, chart: Chart): Promise<string | null> {
+  const revisions = await readRevisions(release, world.kube, call);
+  const removed = unfinished(revisions);
+  await mustRemove(
+    world,
+    call,
+    removed.map(({ record }) => record),
+  );
+  const left = revisions.filter((revision) => !removed.includes(revision));
+  const result = await world.kube.installChart(call, chartRequest(release, chart, left, world.patience));
+  return result.is === 'ok' ? null : result.message;
+}
+
+/** Waits for the release's pods. helm's own wait is not used, because with it every DaemonSet would fail the release while one node is down. */
+async function awaitPods(world: World, call: KubeCall, view: View, release: Release): Promise<void> {
+  const isNodeDown = [...(clusterOf(view)?.nodes.values() ?? [])].some(({ ready }) => !ready);
+  const kinds = [...(isNodeDown ? [] : ['DaemonSet']), 'Deployment', 'StatefulSet'];
+  for (const workload of await readWorkloads(release, kinds, world.kube, call)) {
+    if (await rollsOut(world, call, refOf(workload))) continue;
+    const { name, namespace } = release.entry;
+    throw new KeelsonError(
+      'kube.chart',
+      `helm has installed ${release.id}, but the pods of ${titleOf(workload)} do not become ready`,
+      {
+        action: `Run keelson status, or kubectl -n ${namespace} describe pods. Correct the values, or run helm rollback ${name} -n ${namespace}. The next keelson apply goes on without waiting for these pods.`,
+      },
+    );
+  }
+}

@@ -1,0 +1,190 @@
+import { identityOf, type KubeManifest } from '../../config/fields/kube-manifests.ts';
+import type { Chart, Release } from '../../desired/charts.ts';
+import { imagesIn } from '../../desired/images.ts';
+import { APPLIED } from '../../desired/network.ts';
+import { isSettled, otherManager, type Revision, unfinished } from '../../facts/kube-releases.ts';
+import { type ChartCrd, OF_RELEASE } from '../../facts/release-preview.ts';
+import type { View } from '../../facts/types.ts';
+import { canonicalJson } from '../../model/canonical-json.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { list, said } from '../../model/text.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import type { Change, Risk } from '../lib/types.ts';
+import { isWorkload, titleOf } from './manifest-changes.ts';
+import { grantOf } from './manifest-plan.ts';
+import { objectDiff } from './object-diff.ts';
+
+/** A line of a plan, with the risk that it brings. */
+export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
+
+/** Matches helm's message for a kind or a webhook that an earlier add-on may still bring. */
+export const NOT_SERVED_YET = /no matches for kind|failed calling webhook/;
+
+/** The kinds whose deletion also deletes data. */
+const HOLD_DATA = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
+
+/** Returns the plan's lines for a release. The list is empty if helm has nothing to do. */
+export function chartChanges(view: View, { id, chart }: Release): readonly ChartChange[] {
+  const { revisions = [], preview } = clusterOf(view)?.releases?.get(id) ?? {};
+  if (chart === undefined || isSettled(chart, revisions)) return [];
+  const { deployed, failure, manifests = chart.manifests } = preview ?? {};
+  const isNew = !revisions.some(({ status }) => status === 'deployed');
+  const from = deployed === undefined || deployed.title === chart.title ? '' : `from ${deployed.title} to `;
+  const summaries = [
+    `helm ${isNew ? 'installs' : 'upgrades'} the release ${id}: ${from}${chart.title}`,
+    ...lastRevision(revisions),
+    ...(deployed === undefined ? [] : changedValues(deployed.settings, chart)),
+    ...(failure === undefined || NOT_SERVED_YET.test(failure)
+      ? []
+      : [`warning for ${id}: its dry run fails: ${said(failure)}`]),
+    ...hooksOf(chart, isNew ? 'install' : 'upgrade'),
+    ...unbundled(view, chart),
+  ];
+  return [
+    ...summaries.map((summary) => ({ summary })),
+    // The objects of a release that cannot be read are unknown, so any of its pods may restart.
+    ...(isNew || deployed !== undefined ? [] : [{ summary: 'its pods may restart', risk: 'disruptive' as const }]),
+    ...(preview?.crds ?? chart.crds.map((sent) => ({ sent, live: null }))).flatMap((crd) => crdChanges(crd, id)),
+    ...objectChanges(deployed?.manifests ?? [], manifests),
+  ];
+}
+
+/** Returns the highest risk of the changes; undefined if they are safe. */
+export function riskOf(changes: readonly ChartChange[]): Risk | undefined {
+  return (['destructive', 'disruptive'] as const).find((risk) => changes.some((change) => change.risk === risk));
+}
+
+export function withoutRisks(changes: readonly ChartChange[]): readonly Change[] {
+  return changes.map(({ risk: _risk, ...change }) => change);
+}
+
+function lastRevision(revisions: readonly Revision[]): readonly string[] {
+  const last = revisions.at(-1);
+  if (last === undefined || last.status === 'uninstalled') return [];
+  if (last.digest === undefined)
+    return [`revision ${last.number} was made without keelson, and cluster.yaml replaces it`];
+  if (last.status === 'deployed') return [];
+  const removed = unfinished(revisions).includes(last) ? ': its record is deleted, and its objects stay' : '';
+  return [`revision ${last.number} ${last.status === 'failed' ? 'has failed' : 'was interrupted'}${removed}`];
+}
+
+/** Names the keys alone, because values may be passwords. */
+function changedValues(before: ReadonlyMap<string, string>, { settings }: Chart): readonly string[] {
+  const set = [...settings].filter(([key, digest]) => before.get(key) !== digest).map(([key]) => key);
+  const unset = [...before.keys()].filter((key) => !settings.has(key));
+  return [
+    ...(set.length === 0 ? [] : [`new values for ${list(set, 20)}`]),
+    ...(unset.length === 0 ? [] : [`the chart’s defaults for ${list(unset, 20)}`]),
+  ];
+}
+
+function hooksOf({ hooks }: Chart, event: string): readonly string[] {
+  const run = hooks
+    .map(({ object }) => object)
+    .filter(
+      ({ kind, metadata }) =>
+        ['Job', 'Pod'].includes(kind) && metadata.annotations?.['helm.sh/hook']?.includes(`-${event}`),
+    );
+  return run.map((object) => `run the hook ${titleOf(object)}`);
+}
+
+function unbundled({ desired: { software } }: View, { manifests }: Chart): readonly string[] {
+  if (software.source !== 'bundle') return [];
+  const lacking = imagesIn(manifests).filter(
+    (image) => !software.bundle.manifest.images.some(({ name }) => name === image),
+  );
+  return lacking.length === 0
+    ? []
+    : [`nodes must pull ${list(lacking)}, which the bundle lacks (keelson bundle create --addons)`];
+}
+
+/** Whether keelson applies a CRD of a chart. It never overwrites one from elsewhere, because several charts bring the same CRDs in different versions. */
+export function isCrdNeeded({ sent, live }: ChartCrd, id: string): boolean {
+  const annotations = live?.metadata.annotations ?? {};
+  return (
+    live === null ||
+    (annotations[OF_RELEASE] === id && annotations[APPLIED] !== sent.object.metadata.annotations?.[APPLIED])
+  );
+}
+
+function crdChanges(crd: ChartCrd, id: string): readonly Change[] {
+  const { sent, live } = crd;
+  if (isCrdNeeded(crd, id)) return [{ summary: `${live === null ? 'create' : 'change'} ${titleOf(sent.object)}` }];
+  if (live?.metadata.annotations?.[OF_RELEASE] === id) return [];
+  return [{ summary: `leave ${titleOf(sent.object)} as it is, because it lacks the annotation ${OF_RELEASE}=${id}` }];
+}
+
+function objectChanges(before: readonly KubeManifest[], after: readonly KubeManifest[]): readonly ChartChange[] {
+  const old = new Map(before.map(({ object }) => [identityOf(object), object]));
+  const kept = new Set(after.map(({ object }) => identityOf(object)));
+  return [
+    ...[...old].flatMap(([identity, object]) => (kept.has(identity) ? [] : [deletionOf(object)])),
+    ...after.flatMap(({ object }) => {
+      const earlier = old.get(identityOf(object));
+      if (earlier !== undefined) return changeOf(earlier, object);
+      const grant = grantOf(object);
+      return [{ summary: `create ${titleOf(object)}${grant}`, ...(grant === '' ? {} : { rights: true as const }) }];
+    }),
+  ];
+}
+
+function deletionOf(object: KubeObject): ChartChange {
+  const title = titleOf(object);
+  if (object.metadata.annotations?.['helm.sh/resource-policy'] === 'keep')
+    return { summary: `keep ${title}, which no longer belongs to the release` };
+  return HOLD_DATA.includes(object.kind)
+    ? { summary: `delete ${title}, with all data in it`, risk: 'destructive' }
+    : { summary: `delete ${title}`, risk: 'disruptive' };
+}
+
+function changeOf(before: KubeObject, after: KubeObject): readonly ChartChange[] {
+  if (canonicalJson(before) === canonicalJson(after)) return [];
+  const summary = `change ${titleOf(after)}`;
+  // The diff of a CRD can have thousands of lines.
+  const diff = after.kind === 'CustomResourceDefinition' ? [] : objectDiff(before, after, after);
+  const shown = {
+    ...(diff.length === 0 ? {} : { diff }),
+    ...(after.apiVersion.startsWith('rbac.') ? { rights: true as const } : {}),
+  };
+  if (!isWorkload(after) || canonicalJson(before.spec) === canonicalJson(after.spec)) return [{ summary, ...shown }];
+  return [{ summary: `${summary}: its pods may restart`, ...shown, risk: 'disruptive' }];
+}
+
+/** Returns the refusal if helm would meet an object that belongs to somebody else; otherwise null. */
+export function foreignToChart(view: View, releases: readonly Release[]): Finding | null {
+  for (const { id } of releases) {
+    const failure = clusterOf(view)?.releases?.get(id)?.preview?.failure ?? '';
+    const [, object] = /([^:]+) exists and cannot be imported/.exec(failure) ?? [];
+    const [namespace, name] = id.split('/');
+    if (object === undefined) continue;
+    return finding(
+      'kube.foreign',
+      'error',
+      `${object.trim().replace(' in namespace ""', '')} exists, and does not belong to the release ${id}`,
+      {
+        action: `Remove the chart from cluster.yaml, or delete the object. To hand it over to helm, give it the label app.kubernetes.io/managed-by=Helm, and the annotations meta.helm.sh/release-name=${name} and meta.helm.sh/release-namespace=${namespace}.`,
+      },
+    );
+  }
+  return null;
+}
+
+/** Returns a warning for each release that keelson leaves to somebody else. */
+export function releasesOfOthers(view: View): readonly Finding[] {
+  return view.desired.releases.flatMap(({ id, entry: { name, namespace } }) => {
+    const manager = otherManager(clusterOf(view)?.releases?.get(id)?.revisions ?? []);
+    if (manager === null) return [];
+    if (manager !== 'helm')
+      return [finding('kube.skipped', 'warning', `keelson skips the release ${id}, because ${manager} manages it`)];
+    const action = `Wait for that helm. If it has ended, run helm rollback ${name} -n ${namespace}, or helm uninstall if the release has never worked.`;
+    return [
+      finding(
+        'kube.skipped',
+        'warning',
+        `keelson skips the release ${id}, because somebody else’s helm has not finished`,
+        { action },
+      ),
+    ];
+  });
+}

@@ -1,0 +1,169 @@
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { run } from '../../lab/bundle/command.ts';
+import { DEFAULT_VERSION } from '../../src/model/kubernetes/minors.ts';
+import { addCharts, addonNeeds } from '../../src/operations/bundle/addons.ts';
+import { openContext } from '../../src/operations/open/context.ts';
+import { validateCluster } from '../../src/operations/validate.ts';
+import { useHelm } from '../e2e/charts.ts';
+
+// The real helm fetches and renders charts. These cases need no cluster.
+
+await useHelm();
+let folder: string;
+const write = (path: string, text: string | Buffer): void => {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+};
+const DIGEST = `sha256:${'ab'.repeat(32)}`;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'keelson-chart-files-'));
+  vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
+  write('web/Chart.yaml', 'apiVersion: v2\nname: web\nversion: 1.2.0\n');
+  const image = { type: 'object', additionalProperties: false, properties: { tag: { type: 'string' } } };
+  write('web/values.schema.json', JSON.stringify({ properties: { replicas: { type: 'integer' }, image } }));
+  write(
+    'web/templates/web.yaml',
+    `apiVersion: v1
+kind: Pod
+metadata: { name: web, annotations: { key: {{ randAlpha 9 }} } }
+spec:
+  initContainers: [{ name: a, image: busybox }]
+  containers: [{ name: b, image: "registry.example.com:5000/web:1.2@${DIGEST}" }]
+---
+apiVersion: batch/v1
+kind: Job
+metadata: { name: first, annotations: { helm.sh/hook: pre-install } }
+spec: { template: { spec: { containers: [{ name: a, image: "tools/migrate:3" }] } } }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: test, annotations: { helm.sh/hook: test } }
+spec: { containers: [{ name: a, image: only-for-tests }] }
+`,
+  );
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+});
+
+/** Writes cluster.yaml, whose line 8 is the first of `lines`. */
+function clusterYaml(lines: string, software = 'source: preinstalled'): { file: string } {
+  write(
+    'cluster.yaml',
+    `apiVersion: keelson.dev/v1alpha1\nkind: Cluster\nmetadata: { name: lab }\nspec:\n  kubernetesVersion: ${DEFAULT_VERSION}\n  etcd: { topology: stacked }
+  hosts: [{ name: cp-0, address: 10.0.0.11, roles: [control-plane] }]\n  ${lines}\n  software: { ${software} }\n`,
+  );
+  return { file: join(folder, 'cluster.yaml') };
+}
+const addon = (fields: string) => clusterYaml(`addons: [{ name: web, namespace: web, ${fields} }]`);
+const problem = (options: { file: string }) =>
+  validateCluster(options).then(
+    () => 'valid',
+    (error) => `${error.code}: ${JSON.stringify(error.toJSON())}`,
+  );
+
+it.each([
+  ['chart: ./missing.tgz', /cluster\.yaml:8:\d+.*missing\.tgz does not exist/],
+  ['chart: ./cluster.yaml', /cluster\.yaml:8:\d+.*is no chart/],
+  ['chart: ./web, values: ./missing.yaml', /cluster\.yaml:8:\d+.*missing\.yaml does not exist/],
+  ['chart: ./web, version: 1.3.0', /cluster\.yaml:8:\d+.*is not the version of \.\/web, which is 1\.2\.0/],
+  ['chart: ./web, version: 1.2.x', /cluster\.yaml:8:\d+.*is no exact version/],
+  ['chart: "oci://127.0.0.1:1/web"', /cluster\.yaml:8:\d+.*has no version/],
+  ['chart: "oci://127.0.0.1:1/web", version: 1.2.0', /cluster\.yaml:8:\d+.*helm cannot fetch it/],
+  ['chart: ./web, repo: x', /cluster\.yaml:8:\d+.*repo/],
+  ['chart: ./web }, { chart: ./web, name: web, namespace: web', /the release web\/web is listed twice/],
+])('refuses the entry %s with its line', async (fields, message) => {
+  expect(await problem(addon(fields))).toMatch(message);
+});
+
+it.each([
+  ['# sizes\nreplicas: two\nimage:\n  tga: "1"\n', /^kube\.chart.*values\.yaml:2: replicas: /],
+  ['# sizes\nreplicas: 2\nimage:\n  tga: "1"\n', /^kube\.chart.*values\.yaml:4: image\.tga: /],
+  ['replicas: 2\nimage: [\n', /^kube\.chart.*values\.yaml:\d: /],
+  ['- replicas\n', /values\.yaml:1: has no values/],
+  [Buffer.from('\ufeffreplicas: 2\n', 'utf16le'), /^config\.encoding.*values\.yaml:1: is not UTF-8/],
+  ['\ufeffreplicas: 2\r\n', /^valid$/],
+  ['# nothing yet\n', /^valid$/],
+])('reads the values %j', async (text, message) => {
+  write('values.yaml', text);
+  expect(await problem(addon('chart: ./web, values: ./values.yaml'))).toMatch(message);
+});
+
+it('renders a chart that demands an API which the cluster may have', async () => {
+  write(
+    'web/templates/demand.yaml',
+    '{{ if not (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") }}{{ fail "install monitoring.coreos.com/v1 first" }}{{ end }}',
+  );
+  expect(await problem(addon('chart: ./web'))).toBe('valid');
+});
+
+it('refuses a pod network whose chart has another subnet, in the shape of Calico’s operator', async () => {
+  write(
+    'web/templates/installation.yaml',
+    'apiVersion: operator.tigera.io/v1\nkind: Installation\nmetadata: { name: default }\nspec: { calicoNetwork: { ipPools: [{ cidr: 192.168.0.0/16 }] } }\n',
+  );
+  const options = clusterYaml(
+    'network: { cni: { kind: chart, chart: ./web, name: calico, namespace: tigera-operator } }',
+  );
+  expect(await problem(options)).toMatch(
+    /web\/templates\/installation\.yaml: Installation default: .* is 192\.168\.0\.0\/16/,
+  );
+});
+
+it('gives saved plans a digest that changes with the values, and not with generated keys or comments', async () => {
+  const digest = async (values: string) => {
+    write('values.yaml', values);
+    await using context = await openContext(addon('chart: ./web, values: ./values.yaml'));
+    return context.subject.configDigest;
+  };
+  const first = await digest('replicas: 2\n');
+  expect(await digest('# two\nreplicas: 2\n')).toBe(first);
+  expect(await digest('replicas: 3\n')).not.toBe(first);
+});
+
+it('needs helm only for a chart, and not for commands that change no settings', async () => {
+  vi.stubEnv('PATH', '/usr/bin/none');
+  expect(await problem(clusterYaml('addons: [metrics-server]'))).toBe('valid');
+  expect(await problem(addon('chart: ./web'))).toMatch(/^kube\.chart.*helm is not on the PATH/);
+  vi.unstubAllEnvs();
+  vi.stubEnv('PATH', '/usr/bin:/bin');
+  for (const options of [{ lenient: true }, { software: 'if-readable' }] as const) {
+    await using context = await openContext({ ...addon('chart: ./missing.tgz'), ...options });
+    expect(context.subject.files?.charts).toBeUndefined();
+  }
+});
+
+it('takes a chart from its server once, and a bundle takes it along with its images', async () => {
+  await run(['helm', 'package', 'web'], { cwd: folder });
+  let requests = 0;
+  const server = createServer((_, response) => {
+    requests += 1;
+    response.end(readFileSync(join(folder, 'web-1.2.0.tgz')));
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/web-1.2.0.tgz`;
+  const options = clusterYaml(
+    `addons: [{ chart: "${url}", name: web, namespace: web }]`,
+    'source: bundle, bundle: ./bundle',
+  );
+
+  const { images, charts } = await addonNeeds(options);
+  expect(images).toEqual([
+    'docker.io/library/busybox:latest',
+    `registry.example.com:5000/web@${DIGEST}`,
+    'docker.io/tools/migrate:3',
+  ]);
+  expect(await problem(options)).toBe('valid');
+  await addCharts(join(folder, 'bundle'), charts);
+  rmSync(join(folder, 'cache'), { recursive: true });
+  expect([await problem(options), requests]).toEqual(['valid', 1]);
+});

@@ -1,0 +1,275 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { run } from '../../lab/bundle/command.ts';
+import type { KubeObject } from '../../src/model/kube-object.ts';
+import { readCharts } from '../../src/operations/open/charts.ts';
+import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
+import { releasesOfOthers } from '../../src/steps/objects/chart-plan.ts';
+import { useHelm } from '../e2e/charts.ts';
+import { ok, useControlPlane } from './control-plane.ts';
+import { objectStep } from './object-steps.ts';
+import { patchAs } from './requests.ts';
+
+// The real helm installs small charts. Each case has a release and a namespace of its own.
+
+await useHelm();
+const plane = await useControlPlane();
+const { api, call } = plane;
+const folder = mkdtempSync(join(tmpdir(), 'keelson-charts-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+await plane.pool('nodes', 2);
+
+const SETTINGS =
+  'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: settings }\ndata: { colour: "{{ .Values.colour | default "red" }}" }\n';
+const KEY = `apiVersion: v1
+kind: Secret
+metadata: { name: key }
+data: { key: {{ dig "data" "key" (randAlpha 16 | b64enc) (lookup "v1" "Secret" .Release.Namespace "key") }} }
+stringData: { password: "{{ .Values.password }}" }
+`;
+const workload = (kind: string) => `apiVersion: apps/v1
+kind: ${kind}
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web }, annotations: { test/ready: "{{ .Values.ready | default "True" }}" } }
+    spec: { containers: [{ name: web, image: "web:{{ .Values.tag | default 1 }}" }] }
+`;
+/** No container runs here, so helm waits for this hook until the test ends it. */
+const hook = (event: string) => `{{ if .Values.hook }}
+apiVersion: v1
+kind: Pod
+metadata: { name: hook, annotations: { helm.sh/hook: ${event} } }
+spec: { restartPolicy: Never, containers: [{ name: main, image: tool }] }
+{{ end }}
+`;
+const crd = (plural: string, description: string) =>
+  stringify({
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.example.com` },
+    spec: {
+      group: 'example.com',
+      scope: 'Namespaced',
+      names: { plural, kind: `Of${plural}` },
+      versions: [
+        { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', description } } },
+      ],
+    },
+  });
+
+/** Writes a chart and its values, and returns the step for a cluster.yaml that lists it. */
+async function listing(
+  name: string,
+  files: Record<string, string>,
+  values: object = {},
+  version = '1.0.0',
+  servers = plane,
+) {
+  const chart = join(folder, name);
+  rmSync(chart, { recursive: true, force: true });
+  for (const [path, text] of Object.entries({
+    'Chart.yaml': stringify({ apiVersion: 'v2', name, version }),
+    ...files,
+  })) {
+    const file = join(chart, /\/|^Chart/.test(path) ? path : `templates/${path}.yaml`);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
+  writeFileSync(`${chart}.yaml`, stringify(values));
+  const spec = { addons: [{ chart, name, namespace: name, values: `${chart}.yaml` }] };
+  const { config } = (await objectStep(plane, addonsApplied, spec).view()).desired;
+  return objectStep(servers, addonsApplied, spec, [], (await readCharts(config, folder)).charts);
+}
+
+const helm = (namespace: string, ...args: string[]) =>
+  run(['helm', ...args, '-n', namespace, '--kubeconfig', plane.kubeconfig]);
+const history = async (name: string): Promise<string[]> =>
+  JSON.parse(await helm(name, 'history', name, '-o', 'json')).map(({ status }: { status: string }) => status);
+const ref = (namespace: string, kind: string, name: string, apiVersion = 'v1') => ({
+  apiVersion,
+  kind,
+  namespace,
+  name,
+});
+const dataOf = async (namespace: string, kind = 'ConfigMap', name = 'settings') =>
+  ok(await api.get(call, ref(namespace, kind, name))).object.data as Record<string, string>;
+
+describe.concurrent('a chart', () => {
+  it('becomes a release, and keeps its generated key; plans name changed values, but no password', async () => {
+    const files = { settings: SETTINGS, key: KEY, web: workload('Deployment') };
+    const first = await listing('shop', files, { password: 'first-secret', colour: 'blue' });
+    expect(await first.plan()).toEqual([
+      'helm installs the release shop/shop: shop 1.0.0',
+      'create Secret shop/key',
+      'create ConfigMap shop/settings',
+      'create Deployment shop/web',
+    ]);
+    await first.apply();
+    expect((await first.view()).facts.kube).toMatchObject({
+      value: { cluster: { workloads: [{ name: 'web', ready: 1, addon: true }] } },
+    });
+    const { key } = await dataOf('shop', 'Secret', 'key');
+    expect(await (await listing('shop', files, { colour: 'blue', password: 'first-secret' })).plan()).toEqual([]);
+
+    // Somebody has edited a field that the chart sets.
+    await patchAs(plane, 'kubectl-edit', ok(await api.get(call, ref('shop', 'ConfigMap', 'settings'))).object, {
+      data: { colour: 'green' },
+    });
+    const second = await listing('shop', files, { password: 'second-secret', tag: 2 }, '1.1.0');
+    const check = await second.check();
+    expect(check).toMatchObject({ risk: 'disruptive' });
+    expect(JSON.stringify(check)).not.toMatch(new RegExp(`-secret|${key}`));
+    expect(await second.plan()).toEqual([
+      'helm upgrades the release shop/shop: from shop 1.0.0 to shop 1.1.0',
+      'new values for password and tag',
+      'the chart’s defaults for colour',
+      'change Secret shop/key',
+      'change ConfigMap shop/settings',
+      'change Deployment shop/web: its pods may restart',
+    ]);
+    await second.apply();
+    expect([(await dataOf('shop', 'Secret', 'key')).key, await dataOf('shop')]).toEqual([key, { colour: 'red' }]);
+    expect(await history('shop')).toEqual(['superseded', 'deployed']);
+  });
+
+  it('gets the values of cluster.yaml back after helm upgrade or helm rollback by hand', async () => {
+    const step = await listing('edited', { settings: SETTINGS });
+    await step.apply();
+    for (const args of [
+      ['upgrade', 'edited', join(folder, 'edited'), '--set', 'colour=pink'],
+      ['rollback', 'edited', '2'],
+    ]) {
+      await helm('edited', ...args);
+      expect(await step.plan()).toEqual(
+        expect.arrayContaining([
+          expect.stringContaining('was made without keelson'),
+          'the chart’s defaults for colour',
+        ]),
+      );
+      await step.apply();
+      expect(await dataOf('edited')).toEqual({ colour: 'red' });
+    }
+  });
+
+  it('is destructive when it drops a claim', async () => {
+    const claim =
+      'apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }\n';
+    await (await listing('dropped', { settings: SETTINGS, claim })).apply();
+    expect(await (await listing('dropped', { settings: SETTINGS })).check()).toMatchObject({
+      risk: 'destructive',
+      changes: expect.arrayContaining([{ summary: 'delete PersistentVolumeClaim dropped/data, with all data in it' }]),
+    });
+  });
+
+  it.for(['install', 'upgrade'])(
+    'is continued after keelson was stopped inside an %s, with its hooks',
+    async (event) => {
+      const [name, files] = [`stopped-${event}`, { settings: SETTINGS, hook: hook(`post-${event}`) }];
+      if (event === 'upgrade') await (await listing(name, files)).apply();
+      const hookPod = async (): Promise<KubeObject | undefined> =>
+        (await plane.list({ apiVersion: 'v1', kind: 'Pod' }, { namespace: name }))[0];
+      const killed = new AbortController();
+      const doomed = {
+        ...plane,
+        api: {
+          ...api,
+          installChart: (_: unknown, request: never) => api.installChart({ ...call, signal: killed.signal }, request),
+        },
+      };
+      const running = (await listing(name, files, { hook: true, colour: 'blue' }, '1.0.0', doomed as never))
+        .apply()
+        .catch(String);
+      await plane.until('the hook runs', async () => (await hookPod()) !== undefined);
+      const { uid } = (await hookPod())?.metadata ?? {};
+      killed.abort(new Error('killed'));
+      expect(await running).toContain('killed');
+      expect((await history(name)).at(-1)).toBe(`pending-${event}`);
+
+      const step = await listing(name, files, { hook: true, colour: 'green' });
+      expect(await step.plan()).toEqual(
+        expect.arrayContaining([expect.stringContaining('was interrupted'), `run the hook Pod ${name}/hook`]),
+      );
+      const again = step.apply();
+      await plane.until('the hook runs again', async () => {
+        const pod = await hookPod();
+        const isNew = pod !== undefined && pod.metadata.uid !== uid && JSON.stringify(pod.status).includes('Running');
+        if (isNew) await plane.patch(pod, { status: { phase: 'Succeeded' } }, 'status');
+        return isNew;
+      });
+      await again;
+      expect([await dataOf(name), (await history(name)).at(-1)]).toEqual([{ colour: 'green' }, 'deployed']);
+    },
+  );
+
+  it('says why helm fails, and is installed once its values are corrected', async () => {
+    const service =
+      'apiVersion: v1\nkind: Service\nmetadata: { name: web }\nspec: { ports: [{ port: {{ .Values.port }} }] }\n';
+    const files = { settings: SETTINGS, service };
+    await expect((await listing('wrong', files, { port: 70_000 })).apply()).rejects.toMatchObject({
+      code: 'kube.chart',
+      message: expect.stringMatching(
+        /^helm cannot install wrong 1.0.0 as wrong\/wrong: .*must be between 1 and 65535/s,
+      ),
+    });
+    await (await listing('wrong', files, { port: 80 })).apply();
+    expect(await history('wrong')).toEqual(['deployed']);
+  });
+
+  it('upgrades the CRDs that it has brought, and leaves those of others', async () => {
+    const files = (text: string) => ({
+      'crds/all.yaml': `${crd('owns', text)}---\n${crd('shares', text)}`,
+      one: 'apiVersion: example.com/v1\nkind: Ofowns\nmetadata: { name: one }\n',
+    });
+    await (await listing('other-crds', { 'crds/all.yaml': crd('shares', 'theirs') })).apply();
+    await (await listing('crds', files('first'))).apply();
+    const step = await listing('crds', files('second'));
+    expect(await step.plan()).toEqual([
+      'helm upgrades the release crds/crds: crds 1.0.0',
+      'change CustomResourceDefinition owns.example.com',
+      'leave CustomResourceDefinition shares.example.com as it is, because it lacks the annotation keelson.dev/release=crds/crds',
+    ]);
+    await step.apply();
+    const all = await plane.list({ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' });
+    expect(all.map(({ spec }) => /"description":"(\w+)"/.exec(JSON.stringify(spec))?.[1])).toEqual([
+      'second',
+      'theirs',
+    ]);
+  });
+
+  it('is refused before helm runs if somebody else has one of its objects', async () => {
+    await plane.create(
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'taken' } },
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'taken' } },
+    );
+    expect(await (await listing('taken', { settings: SETTINGS })).plan()).toEqual([
+      'kube.foreign: ConfigMap "settings" in namespace "taken" exists, and does not belong to the release taken/taken',
+    ]);
+  });
+
+  it.for([
+    ['flux', 'helm-controller', 'deployed', 'helm-controller manages it'],
+    ['busy', 'Helm', 'pending-upgrade', 'somebody else’s helm has not finished'],
+  ] as const)('is left alone while another program has its release: %s', async ([name, manager, status, reason]) => {
+    await (await listing(name, { settings: SETTINGS })).apply();
+    await helm(name, 'upgrade', name, join(folder, name));
+    const record = ok(await api.get(call, ref(name, 'Secret', `sh.helm.release.v1.${name}.v2`))).object;
+    await patchAs(plane, manager, record, { metadata: { labels: { status, modifiedAt: '1' } } });
+    const step = await listing(name, { settings: SETTINGS }, { colour: 'blue' });
+    expect(await step.plan()).toEqual([]);
+    expect(releasesOfOthers(await step.view())).toMatchObject([
+      { code: 'kube.skipped', message: expect.stringContaining(reason) },
+    ]);
+  });
+});
+
+it('a chart with a DaemonSet is installed while a node is down', async () => {
+  const [node] = await plane.list({ apiVersion: 'v1', kind: 'Node' });
+  await plane.patch(node as KubeObject, { status: { conditions: [{ type: 'Ready', status: 'False' }] } }, 'status');
+  await (await listing('agents', { web: workload('DaemonSet') }, { ready: 'False' })).apply();
+  expect(await history('agents')).toEqual(['deployed']);
+});
