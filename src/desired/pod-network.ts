@@ -38,3 +38,12 @@ const podNetworks: Readonly<Record<ClusterConfig['spec']['network']['cni']['kind
 export function podNetworkOf({ spec }: ClusterConfig): PodNetwork {
   return podNetworks[spec.network.cni.kind];
 }
+
+/** Returns the name under which the vault records the pod network. It includes a chart's release, because another release would be a second network. */
+export function podNetworkName({
+  spec: {
+    network: { cni },
+  },
+}: ClusterConfig): string {
+  return cni.kind === 'chart' ? `chart with the release ${cni.namespace}/${cni.name}` : cni.kind;
+}

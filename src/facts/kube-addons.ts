@@ -10,7 +10,7 @@ import { askFor, digestsOf, foundIn } from './kube-applied.ts';
 import { changesIn, type KubeChangeFact } from './kube-changes.ts';
 import { gitOpsManager, otherApplier } from './kube-owners.ts';
 import { keyOf } from './kube-refs.ts';
-import { workloadFact } from './kube-workloads.ts';
+import { hasAllPods, workloadFact } from './kube-workloads.ts';
 import type { KubeWorkloadFact } from './types.ts';
 
 export interface KubeAddonsFact {
@@ -54,8 +54,7 @@ export async function readAddons(desired: Desired, kube: KubeApi, call: KubeCall
   const own = applied.filter(({ sent }) => !takenOver.has(keyOf(sent)));
   const isClient = (object: KubeObject): boolean => {
     const name = object.metadata.labels?.[ADDON] ?? '';
-    const runs = workloadFact(object).some(({ wanted, ready }) => ready >= wanted);
-    return runs && isAddonName(name) && name !== 'node-local-dns';
+    return hasAllPods(object) && isAddonName(name) && name !== 'node-local-dns';
   };
   return {
     fact: { applied: digestsOf(applied), takenOver, unread, left, kept },

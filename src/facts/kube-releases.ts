@@ -110,6 +110,13 @@ export function unfinished(revisions: readonly Revision[]): readonly Revision[] 
   return neverRan ? revisions : revisions.slice(-1).filter((one) => one.digest !== undefined && isPending(one));
 }
 
+/** Returns the revision that helm upgrades; undefined if helm installs the release. A release that has only ever failed may well run. */
+export function upgradedRevision(revisions: readonly Revision[]): Revision | undefined {
+  const last = revisions.findLast((revision) => !unfinished(revisions).includes(revision));
+  if (last?.status === 'uninstalled') return undefined;
+  return revisions.findLast(({ status }) => status === 'deployed') ?? last;
+}
+
 /** How long helm waits for each hook of a chart. This is helm's own default. */
 const HOOK_MS = 300_000;
 
@@ -122,5 +129,14 @@ export function chartRequest(
 ): ChartRequest {
   const { path, sha256, values, digest } = chart;
   const labels = { [DIGEST]: digest, [REVISION]: String((revisions.at(-1)?.number ?? 0) + 1) };
-  return { name: entry.name, namespace: entry.namespace, path, sha256, values, labels, timeoutMs: HOOK_MS * patience };
+  return {
+    name: entry.name,
+    namespace: entry.namespace,
+    path,
+    sha256,
+    values,
+    labels,
+    isNew: upgradedRevision(revisions) === undefined,
+    timeoutMs: HOOK_MS * patience,
+  };
 }

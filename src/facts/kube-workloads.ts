@@ -26,3 +26,7 @@ export function workloadFact(object: KubeObject): readonly KubeWorkloadFact[] {
   if (kind === 'Deployment') return [{ ...place, wanted: spec.replicas ?? 1, ready: status.readyReplicas ?? 0 }];
   return [];
 }
+
+export function hasAllPods(object: KubeObject): boolean {
+  return workloadFact(object).some(({ wanted, ready }) => ready >= wanted);
+}

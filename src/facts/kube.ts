@@ -16,7 +16,7 @@ import { podsOn } from './kube-pods.ts';
 import { readReleases } from './kube-releases.ts';
 import { readRights } from './kube-rights.ts';
 import { CLUSTER_INFO, joinAuthorities, KUBEADM_CONFIG, LAST_ROTATION, readTrust } from './kube-trust.ts';
-import { workloadFact } from './kube-workloads.ts';
+import { hasAllPods, workloadFact } from './kube-workloads.ts';
 import type {
   KubeClusterFact,
   KubeFacts,
@@ -141,7 +141,10 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
         isPodNetwork === ofNetwork ? (releases.get(id)?.workloads ?? []) : [],
       );
     const own = [...there, ...network.map(({ found }) => found), ...ofCharts(true)];
-    const clients = [...own, ...(addons?.clients ?? [])];
+    // A rotation does not restart a chart's Deployment that lacks pods, because it could never finish. On one node, Cilium's operator always lacks one.
+    const isWeak = (one: KubeObject): boolean =>
+      one.kind === 'Deployment' && ofCharts(true).includes(one) && !hasAllPods(one);
+    const clients = [...own.filter((one) => !isWeak(one)), ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
     const joining = joinAuthorities(info);
     const marks = [info, kubeadmConfig].flatMap((map) => map?.metadata.annotations?.[LAST_ROTATION] ?? []);

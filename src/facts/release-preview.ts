@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib';
-import type { KubeManifest } from '../config/fields/kube-manifests.ts';
+import { identityOf, type KubeManifest } from '../config/fields/kube-manifests.ts';
 import { type Chart, type Release, renderedManifests, settingsOf } from '../desired/charts.ts';
 import { stamped } from '../desired/network.ts';
 import { asKeelsonError } from '../model/errors.ts';
@@ -7,7 +7,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { askFor } from './kube-applied.ts';
 import { refOf } from './kube-refs.ts';
-import { chartRequest, isSettled, type ReleaseFact } from './kube-releases.ts';
+import { chartRequest, isSettled, type ReleaseFact, upgradedRevision } from './kube-releases.ts';
 import type { KubeFacts } from './types.ts';
 
 /** The annotation of a CRD from a chart's `crds` directory. Its value is the id of the release for which keelson upgrades the CRD. */
@@ -23,8 +23,10 @@ interface Deployed {
 /** Everything that a plan shows about the change of a release. */
 export interface ReleasePreview {
   deployed?: Deployed;
-  /** The objects of helm's dry run, which sees the cluster. Absent without a successful dry run. */
-  manifests?: readonly KubeManifest[];
+  /** The objects of helm's dry run, which sees the cluster. Without a successful dry run, they are those of `helm template`. */
+  manifests: readonly KubeManifest[];
+  /** The live objects that the new revision lacks. helm deletes them, unless their live annotation says `keep`. */
+  dropped: readonly KubeObject[];
   /** The reason why the dry run has failed. */
   failure?: string;
   crds: readonly ChartCrd[];
@@ -60,7 +62,7 @@ export async function withPreviews(
       before?.cluster?.releases?.get(id)?.preview ??
       (await previewOf(release, chart, fact, kube, call).catch((error: unknown) => {
         signal.throwIfAborted();
-        return { failure: asKeelsonError(error).message, crds: [] };
+        return { failure: asKeelsonError(error).message, crds: [], manifests: chart.manifests, dropped: [] };
       }));
     releases.set(id, { ...fact, preview });
   }
@@ -75,7 +77,7 @@ async function previewOf(
   call: KubeCall,
 ): Promise<ReleasePreview> {
   const { namespace } = release.entry;
-  const running = revisions.findLast(({ status }) => status === 'deployed');
+  const running = upgradedRevision(revisions);
   const [record, crds, dryRun] = await Promise.all([
     running && kube.get(call, refOf(running.record)),
     readCrds(release, kube, call),
@@ -84,10 +86,19 @@ async function previewOf(
       ? undefined
       : kube.previewChart(call, chartRequest(release, chart, revisions)),
   ]);
+  const deployed = record?.is === 'ok' ? deployedIn(record.object, namespace) : undefined;
+  const manifests = dryRun?.is === 'ok' ? renderedManifests(dryRun.manifest, namespace) : chart.manifests;
+  const staying = new Set(manifests.map(({ object }) => identityOf(object)));
+  const dropped = await askFor(
+    deployed?.manifests.filter(({ object }) => !staying.has(identityOf(object))) ?? [],
+    kube,
+    call,
+  );
   return {
     crds,
-    ...(record?.is === 'ok' ? { deployed: deployedIn(record.object, namespace) } : {}),
-    ...(dryRun?.is === 'ok' ? { manifests: renderedManifests(dryRun.manifest, namespace) } : {}),
+    manifests,
+    dropped: dropped.flatMap(({ sent, got }) => (got.is === 'ok' ? [got.object] : got.is === 'refused' ? [sent] : [])),
+    ...(deployed === undefined ? {} : { deployed }),
     ...(dryRun?.is === 'failed' ? { failure: dryRun.message } : {}),
   };
 }

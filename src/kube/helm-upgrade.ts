@@ -4,7 +4,7 @@ import { makePrivateFolder } from '../files/private-folder.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { isMap, parseJson } from '../model/fields.ts';
 import type { ChartInstalled, ChartRequest, KubeCall } from '../ports/kube-api.ts';
-import { helmMajor, runHelm } from './helm.ts';
+import { helmVersion, runHelm } from './helm.ts';
 import type { LinksOptions } from './links.ts';
 import { startLoopbackProxy } from './loopback-proxy.ts';
 
@@ -21,25 +21,28 @@ export async function helmUpgrade(
   const { name, namespace, path, values, labels, timeoutMs } = request;
   if ((await digestTree(path).catch(() => null)) !== request.sha256)
     throw new KeelsonError('plan.stale', `the chart ${path} has changed since the plan was made`);
+  const version = await helmVersion();
   const args = [
     ...['upgrade', name, path, '--install', `--namespace=${namespace}`, '--create-namespace', '--output=json'],
     // Without --reset-values, helm would keep the old values when there are none any more.
     ...['--reset-values', '--skip-crds', `--timeout=${Math.ceil(timeoutMs / 1000)}s`],
     ...Object.entries(labels).map(([label, value]) => `--labels=${label}=${value}`),
     // With server-side apply, Helm 4 refuses an upgrade once a person or a controller has changed one of the chart's fields.
-    ...((await helmMajor()) >= 4 ? ['--server-side=false'] : []),
-    ...(dryRun ? ['--dry-run=server'] : []),
+    ...(version >= 400 ? ['--server-side=false'] : []),
   ];
   const cache = await makePrivateFolder();
   const proxy = await startLoopbackProxy(options, call);
   try {
     const env = { HELM_KUBEAPISERVER: proxy.url, KUBECACHEDIR: cache };
-    const result = await runHelm(args, {
-      values,
-      env,
-      signal: call.signal,
-      ...(dryRun ? { withinMs: DRY_RUN_MS } : {}),
-    });
+    const how = { values, env, signal: call.signal };
+    // An installation updates existing custom resources only with --take-ownership. That flag also skips the check of their owners, so a dry run checks first.
+    const adopts = request.isNew && version >= 318;
+    const tried =
+      dryRun || adopts ? await runHelm([...args, '--dry-run=server'], { ...how, withinMs: DRY_RUN_MS }) : null;
+    const result =
+      tried !== null && (dryRun || tried.is === 'failed')
+        ? tried
+        : await runHelm([...args, ...(adopts ? ['--take-ownership'] : [])], how);
     if (result.is === 'failed') {
       proxy.throwIfUnreachable();
       return { is: 'failed', message: result.message.replaceAll(proxy.url, '') };

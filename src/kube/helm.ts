@@ -52,15 +52,19 @@ export function runHelm(
 function messageIn(stderr: string): string {
   const error = stderr.slice(Math.max(0, stderr.search(/^Error: /m)));
   const text = error.replace(/^Error: (?:\w+ FAILED: )?/, '').replace(/\s*Use --debug flag.*$/s, '');
-  return plainText(withoutPrivateKeys(text.trim())) || 'helm has ended without a message';
+  // The API server quotes a patch that it refuses, and a schema quotes the value that fails. Both may hold passwords.
+  const masked = text
+    .replaceAll(/Invalid value: "\{.*\}"/g, 'Invalid value')
+    .replaceAll(/(- at '[^']*': )'.*?'(?= does not match| is not valid)/g, '$1the value');
+  return plainText(withoutPrivateKeys(masked.trim())) || 'helm has ended without a message';
 }
 
-/** Returns helm's major version. Rejects with `kube.chart` before 3.13, which brought labels for releases and dry runs on the server. */
-export async function helmMajor(): Promise<number> {
+/** Returns helm's version as a number: 318 for 3.18. Rejects with `kube.chart` before 3.13, which brought labels for releases and dry runs on the server. */
+export async function helmVersion(): Promise<number> {
   const result = await runHelm(['version', '--template={{.Version}}']);
   const version = result.is === 'ok' ? result.stdout.trim() : 'unknown';
   const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
-  if (major > 3 || (major === 3 && minor >= 13)) return major;
+  if (major * 100 + minor >= 313) return major * 100 + minor;
   throw noHelm(`the version of helm is ${version}`);
 }
 

@@ -3,7 +3,7 @@ import type { Finding } from '../model/finding.ts';
 import { settingWarnings } from '../plan/setting-warnings.ts';
 import { readEtcdCluster } from './etcd-cluster/read.ts';
 import { type OpenOptions, readConfig, readConfiguredCa } from './open/context.ts';
-import { readForPlans } from './open/operator-files.ts';
+import { chartWarnings, readForPlans } from './open/operator-files.ts';
 import { resolvePath } from './open/paths.ts';
 
 export interface ValidationReport {
@@ -27,11 +27,11 @@ export async function validateCluster({ file, text }: Pick<OpenOptions, 'file' |
   const etcd = await readEtcdCluster(source);
   if (etcd !== null) return { file, cluster: etcd.metadata.name, hosts: 0, members: etcd.spec.replicas };
   const read = await readConfig(source);
-  const { patches } = await readForPlans(read, file);
+  const files = await readForPlans(read, file);
   await readConfiguredCa(read);
   await checkCaKey(read);
   const { metadata, spec } = read.config;
-  const warnings = settingWarnings(read.config, patches);
+  const warnings = [...settingWarnings(read.config, files.patches), ...chartWarnings(read.config, files)];
   return { file, cluster: metadata.name, hosts: spec.hosts.length, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 

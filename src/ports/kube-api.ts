@@ -202,6 +202,8 @@ export interface ChartRequest {
   values: Secret;
   /** The labels of the revision's record. */
   labels: Readonly<Record<string, string>>;
+  /** Whether helm installs the release. Some of its objects may exist, from an interrupted installation. */
+  isNew: boolean;
   /** How long helm waits for each hook. */
   timeoutMs: number;
 }

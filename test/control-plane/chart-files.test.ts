@@ -27,7 +27,10 @@ beforeEach(() => {
   vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
   write('web/Chart.yaml', 'apiVersion: v2\nname: web\nversion: 1.2.0\n');
   const image = { type: 'object', additionalProperties: false, properties: { tag: { type: 'string' } } };
-  write('web/values.schema.json', JSON.stringify({ properties: { replicas: { type: 'integer' }, image } }));
+  write(
+    'web/values.schema.json',
+    JSON.stringify({ properties: { replicas: { type: 'integer' }, password: { pattern: '^[a-z]+$' }, image } }),
+  );
   write(
     'web/templates/web.yaml',
     `apiVersion: v1
@@ -88,6 +91,7 @@ it.each([
   ['# sizes\nreplicas: two\nimage:\n  tga: "1"\n', /^kube\.chart.*values\.yaml:2: replicas: /],
   ['# sizes\nreplicas: 2\nimage:\n  tga: "1"\n', /^kube\.chart.*values\.yaml:4: image\.tga: /],
   ['replicas: 2\nimage: [\n', /^kube\.chart.*values\.yaml:\d: /],
+  ['password: Hunter2\n', /^(?!.*Hunter2).*values\.yaml:1: password: /],
   ['- replicas\n', /values\.yaml:1: has no values/],
   [Buffer.from('\ufeffreplicas: 2\n', 'utf16le'), /^config\.encoding.*values\.yaml:1: is not UTF-8/],
   ['\ufeffreplicas: 2\r\n', /^valid$/],
@@ -105,7 +109,7 @@ it('renders a chart that demands an API which the cluster may have', async () =>
   expect(await problem(addon('chart: ./web'))).toBe('valid');
 });
 
-it('refuses a pod network whose chart has another subnet, in the shape of Calico’s operator', async () => {
+it('warns about a pod network whose chart has another subnet, in the shape of Calico’s operator', async () => {
   write(
     'web/templates/installation.yaml',
     'apiVersion: operator.tigera.io/v1\nkind: Installation\nmetadata: { name: default }\nspec: { calicoNetwork: { ipPools: [{ cidr: 192.168.0.0/16 }] } }\n',
@@ -113,7 +117,7 @@ it('refuses a pod network whose chart has another subnet, in the shape of Calico
   const options = clusterYaml(
     'network: { cni: { kind: chart, chart: ./web, name: calico, namespace: tigera-operator } }',
   );
-  expect(await problem(options)).toMatch(
+  expect((await validateCluster(options)).warnings?.[0]?.message).toMatch(
     /web\/templates\/installation\.yaml: Installation default: .* is 192\.168\.0\.0\/16/,
   );
 });

@@ -8,6 +8,7 @@ import type { KubeObject } from '../../src/model/kube-object.ts';
 import { readCharts } from '../../src/operations/open/charts.ts';
 import { addonsApplied } from '../../src/steps/objects/addons-applied.ts';
 import { releasesOfOthers } from '../../src/steps/objects/chart-plan.ts';
+import { podNetwork } from '../../src/steps/objects/pod-network.ts';
 import { useHelm } from '../e2e/charts.ts';
 import { ok, useControlPlane } from './control-plane.ts';
 import { objectStep } from './object-steps.ts';
@@ -156,14 +157,39 @@ describe.concurrent('a chart', () => {
     }
   });
 
-  it('is destructive when it drops a claim', async () => {
+  it('is destructive when it drops a claim, also of a failed release made by hand, unless the claim is to be kept', async () => {
     const claim =
       'apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }\n';
-    await (await listing('dropped', { settings: SETTINGS, claim })).apply();
-    expect(await (await listing('dropped', { settings: SETTINGS })).check()).toMatchObject({
+    await listing('dropped', { settings: SETTINGS, claim });
+    // No volume exists for the claim, so helm's wait fails.
+    await expect(
+      helm('dropped', 'install', 'dropped', join(folder, 'dropped'), '--create-namespace', '--wait', '--timeout=3s'),
+    ).rejects.toThrow();
+    expect(await history('dropped')).toEqual(['failed']);
+    const step = await listing('dropped', { settings: SETTINGS });
+    expect(await step.check()).toMatchObject({
       risk: 'destructive',
       changes: expect.arrayContaining([{ summary: 'delete PersistentVolumeClaim dropped/data, with all data in it' }]),
     });
+    const data = ref('dropped', 'PersistentVolumeClaim', 'data');
+    ok(await api.mergePatch(call, data, { metadata: { annotations: { 'helm.sh/resource-policy': 'keep' } } }));
+    expect(await step.plan()).toContain(
+      'keep PersistentVolumeClaim dropped/data, which no longer belongs to the release',
+    );
+    await step.apply();
+    expect(ok(await api.get(call, data)).object.metadata.deletionTimestamp).toBeUndefined();
+  });
+
+  it('does not show the data of a Secret that the API server refuses', async () => {
+    const files = {
+      key: 'apiVersion: v1\nkind: Secret\nmetadata: { name: key }\ndata: { a: {{ .Values.a }}, b: aHVudGVyMg== }\n',
+    };
+    await (await listing('leak', files, { a: 'YQ==' })).apply();
+    const error = await (await listing('leak', files, { a: 'hunter-3' }))
+      .apply()
+      .catch((thrown) => JSON.stringify(thrown));
+    expect(error).toContain('illegal base64');
+    expect(error).not.toMatch(/aHVudGVyMg|hunter/);
   });
 
   it.for(['install', 'upgrade'])(
@@ -209,7 +235,9 @@ describe.concurrent('a chart', () => {
   it('says why helm fails, and is installed once its values are corrected', async () => {
     const service =
       'apiVersion: v1\nkind: Service\nmetadata: { name: web }\nspec: { ports: [{ port: {{ .Values.port }} }] }\n';
-    const files = { settings: SETTINGS, service };
+    const custom =
+      'apiVersion: example.com/v1\nkind: Ofports\nmetadata: { name: one, labels: { port: "{{ .Values.port }}" } }\n';
+    const files = { 'crds/ports.yaml': crd('ports', 'ports'), custom, service };
     await expect((await listing('wrong', files, { port: 70_000 })).apply()).rejects.toMatchObject({
       code: 'kube.chart',
       message: expect.stringMatching(
@@ -218,6 +246,8 @@ describe.concurrent('a chart', () => {
     });
     await (await listing('wrong', files, { port: 80 })).apply();
     expect(await history('wrong')).toEqual(['deployed']);
+    const { labels } = ok(await api.get(call, ref('wrong', 'Ofports', 'one', 'example.com/v1'))).object.metadata;
+    expect(labels).toMatchObject({ port: '80' });
   });
 
   it('upgrades the CRDs that it has brought, and leaves those of others', async () => {
@@ -231,14 +261,15 @@ describe.concurrent('a chart', () => {
     expect(await step.plan()).toEqual([
       'helm upgrades the release crds/crds: crds 1.0.0',
       'change CustomResourceDefinition owns.example.com',
-      'leave CustomResourceDefinition shares.example.com as it is, because it lacks the annotation keelson.dev/release=crds/crds',
+      'leave CustomResourceDefinition shares.example.com as it is; to upgrade it too, first annotate it with keelson.dev/release=crds/crds',
     ]);
     await step.apply();
     const all = await plane.list({ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' });
-    expect(all.map(({ spec }) => /"description":"(\w+)"/.exec(JSON.stringify(spec))?.[1])).toEqual([
-      'second',
-      'theirs',
-    ]);
+    expect(
+      all
+        .filter(({ metadata }) => /^(?:owns|shares)/.test(metadata.name))
+        .map(({ spec }) => /"description":"(\w+)"/.exec(JSON.stringify(spec))?.[1]),
+    ).toEqual(['second', 'theirs']);
   });
 
   it('is refused before helm runs if somebody else has one of its objects', async () => {
@@ -272,4 +303,28 @@ it('a chart with a DaemonSet is installed while a node is down', async () => {
   await plane.patch(node as KubeObject, { status: { conditions: [{ type: 'Ready', status: 'False' }] } }, 'status');
   await (await listing('agents', { web: workload('DaemonSet') }, { ready: 'False' })).apply();
   expect(await history('agents')).toEqual(['deployed']);
+});
+
+it('a pod network’s chart keeps the subnet that it runs with, and is not replaced by another chart', async () => {
+  const pool = (cidr: string) => ({
+    config: `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: cilium-config }\ndata: { cluster-pool-ipv4-cidr: ${cidr} }\n`,
+  });
+  const network = async (name: string, chart: string) => {
+    const spec = { network: { cni: { kind: 'chart', chart: join(folder, chart), name, namespace: name } } };
+    const { config } = (await objectStep(plane, podNetwork, spec).view()).desired;
+    return objectStep(plane, podNetwork, spec, [], (await readCharts(config, folder)).charts);
+  };
+  await listing('fitting', pool('10.244.0.0/16'));
+  await (await network('fitting', 'fitting')).apply();
+  await listing('fitting', pool('10.0.0.0/8'));
+  expect(await (await network('fitting', 'fitting')).plan()).toEqual([
+    expect.stringMatching(/^kube\.manifest: .* is 10\.0\.0\.0\/8/),
+  ]);
+
+  await helm('older', 'install', 'older', join(folder, 'fitting'), '--create-namespace');
+  await (await network('older', 'fitting')).apply();
+  await listing('another', pool('10.244.0.0/16'));
+  expect(await (await network('older', 'another')).plan()).toEqual([
+    expect.stringMatching(/^config\.cni: .* has the chart fitting 1\.0\.0/),
+  ]);
 });

@@ -89,7 +89,7 @@ const VAULT_OR_MACHINES =
 /** Matches the error codes with which a plan is refused because of the machines' state, such as lost etcd data. Other codes concern only the plan. */
 const STATE = /^safety\.(?:data-gone|all-data-gone|foreign-|machine-id|twin|vault-old|cluster-id)/;
 /** Matches the codes with which a plan is refused because of local files, such as a missing bundle or a wrong patch. `status` does not need these files. */
-const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.manifest$)/;
+const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.(?:manifest|chart)$)/;
 const OF_CONFIGURATION = /^(?:change\.|etcd\.kubeadm-refuses$)/;
 
 export const refusals: StatusCheck = ({ view, plan, cluster }) => {

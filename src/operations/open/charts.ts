@@ -4,7 +4,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { FieldProblem } from '../../config/yaml/issues.ts';
 import { type Chart, type Release, releasesOf, renderedManifests, settingsOf } from '../../desired/charts.ts';
 import { digestTree } from '../../files/digest.ts';
-import { type HelmResult, helmMajor, runHelm } from '../../kube/helm.ts';
+import { type HelmResult, helmVersion, runHelm } from '../../kube/helm.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
@@ -23,7 +23,7 @@ export interface ReadCharts {
 
 /** Fetches and renders the charts of cluster.yaml with helm, without a cluster. Rejects if helm is missing, or refuses the values. */
 export async function readCharts(config: ClusterConfig, folder: string): Promise<ReadCharts> {
-  await helmMajor();
+  await helmVersion();
   const read = await Promise.all(
     releasesOf(config).map(async (release) => [release.id, await readChart(release, config, folder)] as const),
   );

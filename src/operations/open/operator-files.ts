@@ -16,7 +16,7 @@ import { nodesOf } from '../../desired/nodes.ts';
 import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
-import type { Finding } from '../../model/finding.ts';
+import { type Finding, finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { readComponentFiles } from './component-files.ts';
 import { readPatches } from './patch-files.ts';
@@ -70,17 +70,13 @@ export async function readForPlans(
   return { ...files, charts: read.charts };
 }
 
-/** Runs the checks for files of manifests on the objects that the charts render. */
+/** Refuses a chart that has an object of another entry, or a Cilium that cannot reach the API server. */
 function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
   const others = addonEntries(config.spec.addons).flatMap((entry) => addonManifests(config, entry, files.addons));
   const earlier = [...files.manifests, ...others].filter(({ object }) => object.kind !== 'Namespace');
   for (const { id, entry, isPodNetwork, chart } of releasesOf(config, files.charts)) {
     const manifests = chart?.manifests ?? [];
-    const problems = [
-      ...twice(manifests, earlier),
-      ...(isPodNetwork ? networkProblems(manifests, config) : []),
-      ...apiProblems([...(chart?.crds ?? []), ...manifests], config.spec.kubernetesVersion),
-    ];
+    const problems = [...twice(manifests, earlier), ...(isPodNetwork ? withoutProxyProblems(manifests, config) : [])];
     if (problems.length > 0)
       throw new KeelsonError(
         'kube.manifest',
@@ -94,12 +90,24 @@ function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
   }
 }
 
-function networkProblems(manifests: readonly KubeManifest[], config: ClusterConfig, lenient = false): string[] {
-  const { podSubnet, withoutKubeProxy } = config.spec.network;
-  return [
-    ...subnetProblems(manifests, podSubnet),
-    ...(withoutKubeProxy === true && !lenient ? apiAddressProblems(manifests, controlPlaneEndpoint(config)) : []),
-  ];
+function withoutProxyProblems(manifests: readonly KubeManifest[], config: ClusterConfig): string[] {
+  return config.spec.network.withoutKubeProxy === true
+    ? apiAddressProblems(manifests, controlPlaneEndpoint(config))
+    : [];
+}
+
+/** Returns the problems of charts that only the cluster can confirm. A chart may choose its APIs by the cluster, and a running network keeps its subnet. */
+export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
+  return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>
+    [
+      ...(isPodNetwork ? subnetProblems(manifests, config.spec.network.podSubnet) : []),
+      ...apiProblems(manifests, config.spec.kubernetesVersion),
+    ].map((problem) =>
+      finding('kube.manifest', 'warning', `${id}: ${problem}`, {
+        action: 'Correct the chart’s values, unless the release already runs with them.',
+      }),
+    ),
+  );
 }
 
 /** Reads and validates the CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
@@ -155,7 +163,8 @@ async function readManifests(config: ClusterConfig, folder: string, lenient: boo
     manifests.push(...(await readManifestFile(file, folder, `spec.network.cni.manifests[${n}]`)));
   const problems = [
     ...twice(manifests),
-    ...networkProblems(manifests, config, lenient),
+    ...subnetProblems(manifests, spec.network.podSubnet),
+    ...(lenient ? [] : withoutProxyProblems(manifests, config)),
     ...apiProblems(manifests, spec.kubernetesVersion),
   ];
   if (problems.length === 0) return manifests;

@@ -17,7 +17,8 @@ import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { installChart } from './chart-install.ts';
-import { type ChartChange, chartChanges, foreignToChart, riskOf, withoutRisks } from './chart-plan.ts';
+import { type ChartChange, chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
+import { chartRefusal } from './chart-refusals.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifest-changes.ts';
@@ -41,7 +42,7 @@ export const addonsApplied = defineStep({
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
     const releases = view.desired.releases.filter(({ isPodNetwork }) => !isPodNetwork);
-    const [refusal = foreignObjects(view, manifests) ?? foreignToChart(view, releases)] = view.desired.addons.flatMap(
+    const [refusal = foreignObjects(view, manifests) ?? chartRefusal(view, releases)] = view.desired.addons.flatMap(
       (addon) => needsNamespace(view, addon),
     );
     if (refusal !== null) return { is: 'blocked', finding: refusal };

@@ -1,6 +1,7 @@
 import type { Chart, Release } from '../../desired/charts.ts';
 import { refOf } from '../../facts/kube-refs.ts';
 import { chartRequest, isSettled, readRevisions, readWorkloads, unfinished } from '../../facts/kube-releases.ts';
+import { hasAllPods } from '../../facts/kube-workloads.ts';
 import { readCrds } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -66,16 +67,20 @@ async function runHelm(world: World, call: KubeCall, release: Release, chart: Ch
 /** Waits for the release's pods. helm's own wait is not used, because with it every DaemonSet would fail the release while one node is down. */
 async function awaitPods(world: World, call: KubeCall, view: View, release: Release): Promise<void> {
   const isNodeDown = [...(clusterOf(view)?.nodes.values() ?? [])].some(({ ready }) => !ready);
+  const { name, namespace } = release.entry;
+  const before = clusterOf(view)?.releases?.get(release.id)?.workloads ?? [];
   const kinds = [...(isNodeDown ? [] : ['DaemonSet']), 'Deployment', 'StatefulSet'];
   for (const workload of await readWorkloads(release, kinds, world.kube, call)) {
-    if (await rollsOut(world, call, refOf(workload))) continue;
-    const { name, namespace } = release.entry;
-    throw new KeelsonError(
-      'kube.chart',
-      `helm has installed ${release.id}, but the pods of ${titleOf(workload)} do not become ready`,
-      {
-        action: `Run keelson status, or kubectl -n ${namespace} describe pods. Correct the values, or run helm rollback ${name} -n ${namespace}. The next keelson apply goes on without waiting for these pods.`,
-      },
-    );
+    const earlier = before.find(({ metadata }) => metadata.uid === workload.metadata.uid);
+    if (earlier !== undefined && !hasAllPods(earlier))
+      world.note(`not waiting for ${titleOf(workload)}, which lacked pods before`);
+    else if (!(await rollsOut(world, call, refOf(workload))))
+      throw new KeelsonError(
+        'kube.chart',
+        `helm has installed ${release.id}, but the pods of ${titleOf(workload)} do not become ready`,
+        {
+          action: `Run keelson status, or kubectl -n ${namespace} describe pods. Correct the values, or run helm rollback ${name} -n ${namespace}. The next keelson apply goes on without waiting for these pods.`,
+        },
+      );
   }
 }

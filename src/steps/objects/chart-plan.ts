@@ -2,7 +2,7 @@ import { identityOf, type KubeManifest } from '../../config/fields/kube-manifest
 import type { Chart, Release } from '../../desired/charts.ts';
 import { imagesIn } from '../../desired/images.ts';
 import { APPLIED } from '../../desired/network.ts';
-import { isSettled, otherManager, type Revision, unfinished } from '../../facts/kube-releases.ts';
+import { isSettled, otherManager, type Revision, unfinished, upgradedRevision } from '../../facts/kube-releases.ts';
 import { type ChartCrd, OF_RELEASE } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
@@ -19,7 +19,7 @@ import { objectDiff } from './object-diff.ts';
 export type ChartChange = Change & { risk?: Exclude<Risk, 'safe'> };
 
 /** Matches helm's message for a kind or a webhook that an earlier add-on may still bring. */
-export const NOT_SERVED_YET = /no matches for kind|failed calling webhook/;
+export const NOT_SERVED_YET = /^(?!.*current release manifest).*(?:no matches for kind|failed calling webhook)/s;
 
 /** The kinds whose deletion also deletes data. */
 const HOLD_DATA = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'CustomResourceDefinition'];
@@ -28,14 +28,14 @@ const HOLD_DATA = ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace', 'Cu
 export function chartChanges(view: View, { id, chart }: Release): readonly ChartChange[] {
   const { revisions = [], preview } = clusterOf(view)?.releases?.get(id) ?? {};
   if (chart === undefined || isSettled(chart, revisions)) return [];
-  const { deployed, failure, manifests = chart.manifests } = preview ?? {};
-  const isNew = !revisions.some(({ status }) => status === 'deployed');
+  const { deployed, failure, manifests = chart.manifests, dropped = [] } = preview ?? {};
+  const isNew = upgradedRevision(revisions) === undefined;
   const from = deployed === undefined || deployed.title === chart.title ? '' : `from ${deployed.title} to `;
   const summaries = [
     `helm ${isNew ? 'installs' : 'upgrades'} the release ${id}: ${from}${chart.title}`,
     ...lastRevision(revisions),
     ...(deployed === undefined ? [] : changedValues(deployed.settings, chart)),
-    ...(failure === undefined || NOT_SERVED_YET.test(failure)
+    ...(failure === undefined || (isNew && NOT_SERVED_YET.test(failure))
       ? []
       : [`warning for ${id}: its dry run fails: ${said(failure)}`]),
     ...hooksOf(chart, isNew ? 'install' : 'upgrade'),
@@ -46,6 +46,7 @@ export function chartChanges(view: View, { id, chart }: Release): readonly Chart
     // The objects of a release that cannot be read are unknown, so any of its pods may restart.
     ...(isNew || deployed !== undefined ? [] : [{ summary: 'its pods may restart', risk: 'disruptive' as const }]),
     ...(preview?.crds ?? chart.crds.map((sent) => ({ sent, live: null }))).flatMap((crd) => crdChanges(crd, id)),
+    ...dropped.map(deletionOf),
     ...objectChanges(deployed?.manifests ?? [], manifests),
   ];
 }
@@ -112,21 +113,21 @@ function crdChanges(crd: ChartCrd, id: string): readonly Change[] {
   const { sent, live } = crd;
   if (isCrdNeeded(crd, id)) return [{ summary: `${live === null ? 'create' : 'change'} ${titleOf(sent.object)}` }];
   if (live?.metadata.annotations?.[OF_RELEASE] === id) return [];
-  return [{ summary: `leave ${titleOf(sent.object)} as it is, because it lacks the annotation ${OF_RELEASE}=${id}` }];
+  return [
+    {
+      summary: `leave ${titleOf(sent.object)} as it is; to upgrade it too, first annotate it with ${OF_RELEASE}=${id}`,
+    },
+  ];
 }
 
 function objectChanges(before: readonly KubeManifest[], after: readonly KubeManifest[]): readonly ChartChange[] {
   const old = new Map(before.map(({ object }) => [identityOf(object), object]));
-  const kept = new Set(after.map(({ object }) => identityOf(object)));
-  return [
-    ...[...old].flatMap(([identity, object]) => (kept.has(identity) ? [] : [deletionOf(object)])),
-    ...after.flatMap(({ object }) => {
-      const earlier = old.get(identityOf(object));
-      if (earlier !== undefined) return changeOf(earlier, object);
-      const grant = grantOf(object);
-      return [{ summary: `create ${titleOf(object)}${grant}`, ...(grant === '' ? {} : { rights: true as const }) }];
-    }),
-  ];
+  return after.flatMap(({ object }) => {
+    const earlier = old.get(identityOf(object));
+    if (earlier !== undefined) return changeOf(earlier, object);
+    const grant = grantOf(object);
+    return [{ summary: `create ${titleOf(object)}${grant}`, ...(grant === '' ? {} : { rights: true as const }) }];
+  });
 }
 
 function deletionOf(object: KubeObject): ChartChange {
@@ -149,25 +150,6 @@ function changeOf(before: KubeObject, after: KubeObject): readonly ChartChange[]
   };
   if (!isWorkload(after) || canonicalJson(before.spec) === canonicalJson(after.spec)) return [{ summary, ...shown }];
   return [{ summary: `${summary}: its pods may restart`, ...shown, risk: 'disruptive' }];
-}
-
-/** Returns the refusal if helm would meet an object that belongs to somebody else; otherwise null. */
-export function foreignToChart(view: View, releases: readonly Release[]): Finding | null {
-  for (const { id } of releases) {
-    const failure = clusterOf(view)?.releases?.get(id)?.preview?.failure ?? '';
-    const [, object] = /([^:]+) exists and cannot be imported/.exec(failure) ?? [];
-    const [namespace, name] = id.split('/');
-    if (object === undefined) continue;
-    return finding(
-      'kube.foreign',
-      'error',
-      `${object.trim().replace(' in namespace ""', '')} exists, and does not belong to the release ${id}`,
-      {
-        action: `Remove the chart from cluster.yaml, or delete the object. To hand it over to helm, give it the label app.kubernetes.io/managed-by=Helm, and the annotations meta.helm.sh/release-name=${name} and meta.helm.sh/release-namespace=${namespace}.`,
-      },
-    );
-  }
-  return null;
 }
 
 /** Returns a warning for each release that keelson leaves to somebody else. */

@@ -7,7 +7,8 @@ import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { installChart } from './chart-install.ts';
-import { chartChanges, foreignToChart, riskOf, withoutRisks } from './chart-plan.ts';
+import { chartChanges, riskOf, withoutRisks } from './chart-plan.ts';
+import { chartRefusal } from './chart-refusals.ts';
 import { foreignObjects } from './foreign-objects.ts';
 import { startedHooks, withHooks } from './hooks.ts';
 import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
@@ -25,7 +26,7 @@ export const podNetwork = defineStep({
   reads: () => ['kube'],
   judge: (_params, view) => {
     const manifests = missing(view);
-    const foreign = foreignObjects(view, manifests) ?? foreignToChart(view, releases(view));
+    const foreign = foreignObjects(view, manifests) ?? chartRefusal(view, releases(view));
     if (foreign !== null) return { is: 'blocked', finding: foreign };
     const changes = manifests.flatMap((manifest) => manifestChanges(view, manifest));
     const ofChart = releases(view).flatMap((release) => chartChanges(view, release));

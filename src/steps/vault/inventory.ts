@@ -1,6 +1,7 @@
 import { configDigest } from '../../config/digest.ts';
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import { kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
+import { podNetworkName } from '../../desired/pod-network.ts';
 import type { DesiredMachine, Leaving } from '../../desired/types.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
@@ -216,7 +217,7 @@ export function settingsOf({ desired }: Pick<View, 'desired'>): InventorySetting
     kubelet: nodeKubeletSettings(desired.config),
     kubeProxy: spec.kubeProxy,
     certSANs: kubeadmClusterOf(desired.config).apiServer.certSANs,
-    cni: spec.network.cni.kind,
+    cni: podNetworkName(desired.config),
     criSocket: desired.criSocket,
   };
 }

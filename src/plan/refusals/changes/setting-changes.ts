@@ -1,6 +1,7 @@
 import { componentManifests } from '../../../desired/components.ts';
 import { API_SERVER_PORT, KUBEADM_IMAGES, kubeadmClusterOf } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
+import { podNetworkName } from '../../../desired/pod-network.ts';
 import { serviceAddresses } from '../../../desired/service-addresses.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
@@ -97,15 +98,14 @@ function balancerKind({ desired, facts }: View): Finding[] {
 function recorded(view: View): Finding[] {
   const told = toldBefore(view);
   if (told === null) return [];
-  const { spec } = view.desired.config;
+  const cni = podNetworkName(view.desired.config);
   const found: Finding[] = [];
   // A pod network that the user has installed with helm can be handed over to keelson.
   const releases = view.facts.kube.is === 'known' ? view.facts.kube.value.cluster?.releases : undefined;
   const isInstalled = view.desired.releases.some(
     ({ id, isPodNetwork }) => isPodNetwork && releases?.get(id)?.revisions.length,
   );
-  if (told.cni !== spec.network.cni.kind && !(told.cni === 'none' && isInstalled))
-    found.push(changed('network.cni.kind', told.cni, spec.network.cni.kind));
+  if (told.cni !== cni && !(told.cni === 'none' && isInstalled)) found.push(changed('network.cni.kind', told.cni, cni));
   if (told.criSocket !== view.desired.criSocket)
     found.push(changed('runtime.criSocket', told.criSocket, view.desired.criSocket));
   return found;

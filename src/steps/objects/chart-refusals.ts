@@ -1,0 +1,65 @@
+import { subnetProblems } from '../../config/fields/cni-subnets.ts';
+import type { Chart, Release } from '../../desired/charts.ts';
+import { isSettled } from '../../facts/kube-releases.ts';
+import type { ReleasePreview } from '../../facts/release-preview.ts';
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+
+/** Returns the first reason why helm must not run for one of these releases; otherwise null. */
+export function chartRefusal(view: View, releases: readonly Release[]): Finding | null {
+  for (const release of releases) {
+    const { revisions = [], preview } = clusterOf(view)?.releases?.get(release.id) ?? {};
+    if (release.chart === undefined || isSettled(release.chart, revisions)) continue;
+    const refusal =
+      (release.isPodNetwork ? ofPodNetwork(view, release, release.chart, preview?.deployed) : null) ??
+      ofDryRun(release, preview?.failure ?? '');
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+function ofPodNetwork(
+  { desired }: View,
+  { id, entry }: Release,
+  chart: Chart,
+  deployed: ReleasePreview['deployed'],
+): Finding | null {
+  const nameOf = ({ title }: { title: string }) => title.split(' ')[0];
+  if (deployed !== undefined && nameOf(deployed) !== nameOf(chart))
+    return finding(
+      'config.cni',
+      'error',
+      `the release ${id} has the chart ${deployed.title}, and cluster.yaml names ${chart.title}`,
+      {
+        action: 'Name the release’s own chart: keelson does not replace one pod network with another.',
+      },
+    );
+  const { podSubnet } = desired.config.spec.network;
+  // A network that already runs with another subnet must keep it, because its pods have those addresses. And without an API server the release is unknown.
+  const isUnseen = desired.cluster.phase === 'handed-over' && deployed === undefined;
+  if (isUnseen || desired.cluster.seed !== null || subnetProblems(deployed?.manifests ?? [], podSubnet).length > 0)
+    return null;
+  const [problem] = subnetProblems(chart.manifests, podSubnet);
+  const action = `Set the subnet in ${entry.values ?? 'a file of values'}. For Cilium, write ipam: { mode: kubernetes }.`;
+  return problem === undefined
+    ? null
+    : finding('kube.manifest', 'error', `the release ${id} has another subnet: ${problem}`, { action });
+}
+
+function ofDryRun({ id, entry: { name, namespace } }: Release, failure: string): Finding | null {
+  if (failure.includes('current release manifest'))
+    return finding(
+      'kube.chart',
+      'error',
+      `helm cannot upgrade the release ${id}, because it has objects of an API that the cluster no longer serves`,
+      {
+        action: `Correct the release’s record with the plug-in mapkubeapis: helm mapkubeapis ${name} -n ${namespace}`,
+      },
+    );
+  const object = /([^:]+) exists and cannot be imported/.exec(failure)?.[1]?.trim().replace(' in namespace ""', '');
+  if (object === undefined) return null;
+  return finding('kube.foreign', 'error', `${object} exists, and does not belong to the release ${id}`, {
+    action: `Remove the chart from cluster.yaml, or delete the object. To hand it over to helm, give it the label app.kubernetes.io/managed-by=Helm, and the annotations meta.helm.sh/release-name=${name} and meta.helm.sh/release-namespace=${namespace}.`,
+  });
+}
