@@ -114,8 +114,13 @@ export const commands: readonly CommandSpec[] = [
     name: 'init',
     summary: 'Write a first cluster.yaml',
     details:
-      'From flags, or from questions at a terminal. An existing file is never overwritten without --force. -o json prints the path that was written.',
+      'From flags, from questions at a terminal, or from the file of another tool. An existing file is never overwritten without --force. --from lists each setting that it does not carry over, and copies no secret; the other flags add to that file or override it. The result describes a new cluster: keelson does not take over a running one. -o json prints the path that was written, and with --from that list.',
     options: [
+      {
+        flags: '--from <FILE>',
+        description: 'convert a Kubespray inventory with its group_vars, or a KubeOne, k0sctl or kubeadm file',
+        values: 'files',
+      },
       {
         flags: '--kind <KIND>',
         description: 'a Cluster of machines, or an EtcdCluster on Kubernetes, for which no further questions are asked',
@@ -184,6 +189,10 @@ export const commands: readonly CommandSpec[] = [
       {
         says: 'Three control planes behind a virtual IP, and a worker',
         line: 'keelson init --name lab --control-plane cp-0=10.77.0.20 --control-plane cp-1=10.77.0.21 --control-plane cp-2=10.77.0.22 --worker worker-0=10.77.0.30 --virtual-ip 10.77.0.100',
+      },
+      {
+        says: 'From an inventory of Kubespray',
+        line: 'keelson init --from inventory/prod/inventory.ini --virtual-ip 10.77.0.100',
       },
       { says: 'An etcd on Kubernetes, in etcd.yaml', line: 'keelson init --kind EtcdCluster --namespace storage' },
       { says: 'To standard output', line: 'keelson init -f - --name lab --host etcd-0=10.77.0.10' },
@@ -303,7 +312,7 @@ export const commands: readonly CommandSpec[] = [
       {
         flags: '--remove <NAME>',
         description:
-          'confirm the removal of a machine that cluster.yaml no longer lists; repeatable. --yes is enough to remove one machine; to remove several, name each',
+          'confirm the removal of a machine that cluster.yaml no longer lists; repeatable. --yes is enough to remove one machine; name each if several leave, or if spec.hosts names a file',
         parse: collect,
       },
       {

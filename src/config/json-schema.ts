@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { EtcdClusterFile } from './etcd-cluster/schema.ts';
+import { HostsReference } from './hosts-file.ts';
 import { ClusterFile } from './schema.ts';
 import type { Path } from './yaml/path.ts';
 
@@ -29,6 +30,7 @@ function jsonSchemaOf(file: z.ZodType): () => JsonSchema {
 }
 
 export const clusterJsonSchema = jsonSchemaOf(ClusterFile);
+export const hostsReferenceJsonSchema = jsonSchemaOf(HostsReference);
 export const etcdClusterJsonSchema = jsonSchemaOf(EtcdClusterFile);
 
 /**
@@ -49,6 +51,16 @@ function complete({
   // zod adds the limits of JavaScript's integers, which are not limits of cluster.yaml.
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
+  if (zodSchema === ClusterFile.shape.spec.shape.hosts) orFromFile(jsonSchema);
+}
+
+/** Lets `spec.hosts` name a file. zod's schema does not know this form, because the parser replaces it first. `items` stays, and applies only to a list. */
+function orFromFile(hosts: z.core.JSONSchema.BaseSchema): void {
+  const { $schema: _dialect, ...reference } = hostsReferenceJsonSchema() as z.core.JSONSchema.BaseSchema;
+  Object.assign(hosts, { type: ['array', 'object'] });
+  hosts.anyOf = [{ type: 'array', items: { type: 'object', properties: {} } }, reference];
+  hosts.description +=
+    ' `{ file: ./hosts.json }` reads them from a YAML or JSON file, as a list or as a map by name; `output` beside `file` names the output of Terraform that has them.';
 }
 
 /** Returns the part of the schema for a path; undefined when the path does not exist. */

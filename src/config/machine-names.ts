@@ -1,5 +1,3 @@
-import { readDocument } from './yaml/document.ts';
-
 const DNS_NAME =
   /^(?=.{1,253}$)(?!.*(?:^|\.)[\d.]+$)[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)*\.?$/i;
 
@@ -9,9 +7,8 @@ export interface NamedMachine {
   readonly address: string;
 }
 
-/** Returns the machines in the order of the file, and the cluster's name, even if other parts of the file are invalid. */
-export function machinesIn(text: string): { cluster: string; machines: readonly NamedMachine[] } {
-  const { value } = readDocument(text.replaceAll(/\r(?!\n)/g, '\n'));
+/** Returns the machines and the cluster's name from the values of a file, which may be invalid. */
+export function machinesOf(value: unknown): { cluster: string; machines: readonly NamedMachine[] } {
   const { metadata } = isObject(value) ? value : {};
   const machines = hostsIn(value).map(({ name, address }) => ({
     name: String(name),

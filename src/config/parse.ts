@@ -5,18 +5,19 @@ import { nearest } from '../model/nearest.ts';
 import { type ConfigDraft, draftOf } from './draft.ts';
 import { type EtcdClusterDraft, etcdClusterRules } from './etcd-cluster/rules.ts';
 import { type EtcdClusterConfig, EtcdClusterFile } from './etcd-cluster/schema.ts';
-import { clusterJsonSchema, etcdClusterJsonSchema, type JsonSchema } from './json-schema.ts';
-import { withAddresses } from './machine-names.ts';
+import { HOSTS, type HostsFile, HostsReference, referenceIn, withHosts } from './hosts-file.ts';
+import { clusterJsonSchema, etcdClusterJsonSchema, hostsReferenceJsonSchema, type JsonSchema } from './json-schema.ts';
+import { machinesOf, type NamedMachine, withAddresses } from './machine-names.ts';
 import { rules } from './rules/index.ts';
 import { supportedVersion } from './rules/supported-version.ts';
 import { ClusterConfig } from './schema.ts';
-import { readDocument } from './yaml/document.ts';
+import { type ConfigDocument, readDocument } from './yaml/document.ts';
 import { aboutKeys, type FieldProblem, fieldProblems } from './yaml/issues.ts';
 import { formatPath, type Path, quote } from './yaml/path.ts';
 import { type ConfigSource, keyOffsetOf, offsetOf, type Place, type Position } from './yaml/place.ts';
 import type { ConfigProblem } from './yaml/problem.ts';
 import { unsay } from './yaml/problem-text.ts';
-import { checkText } from './yaml/text.ts';
+import { checkText, withLines } from './yaml/text.ts';
 
 export type Parsed<C> =
   | { ok: true; config: C; source: ConfigSource }
@@ -28,15 +29,15 @@ interface Kind<C, D extends object> {
   schema: z.ZodType<C>;
   jsonSchema: () => JsonSchema;
   rules: readonly ((draft: D) => readonly FieldProblem[])[];
-  /** Detects a file whose `kind` is probably a misspelling of another kind. Its fields are then not checked, because all would be wrong. */
-  misspeltKind?: (value: unknown) => FieldProblem | null;
+  /** Finds problems after which no other field is checked, because the results would mislead: a misspelt `kind`, for example. */
+  early?: (value: unknown) => readonly FieldProblem[];
 }
 
 const cluster: Kind<ClusterConfig, ConfigDraft> = {
   schema: ClusterConfig,
   jsonSchema: clusterJsonSchema,
   rules,
-  misspeltKind: nearlyEtcdCluster,
+  early: (value) => [...nearlyEtcdCluster(value), ...referenceProblems(value)],
 };
 const etcdCluster: Kind<EtcdClusterConfig, EtcdClusterDraft> = {
   schema: EtcdClusterFile,
@@ -44,12 +45,12 @@ const etcdCluster: Kind<EtcdClusterConfig, EtcdClusterDraft> = {
   rules: etcdClusterRules,
 };
 
-function nearlyEtcdCluster(value: unknown): FieldProblem | null {
+function nearlyEtcdCluster(value: unknown): FieldProblem[] {
   const kind = isMap(value) ? value.kind : undefined;
-  if (typeof kind !== 'string' || kind === 'EtcdCluster') return null;
-  if (!/etcd/i.test(kind) && nearest(kind, ['Cluster', 'EtcdCluster']) !== 'EtcdCluster') return null;
+  if (typeof kind !== 'string' || kind === 'EtcdCluster') return [];
+  if (!/etcd/i.test(kind) && nearest(kind, ['Cluster', 'EtcdCluster']) !== 'EtcdCluster') return [];
   const message = `${quote(kind)} is not possible here`;
-  return { code: 'config.invalid-value', path: ['kind'], message, action: 'did you mean EtcdCluster?' };
+  return [{ code: 'config.invalid-value', path: ['kind'], message, action: 'did you mean EtcdCluster?' }];
 }
 
 const MAX_PROBLEMS = 100;
@@ -61,31 +62,48 @@ interface Found extends FieldProblem {
 /**
  * Parses the text of cluster.yaml into a configuration, or into a list of all its problems, in the order of the file. `file` is the file's name for messages.
  * No other file is read. `addresses` contains the addresses of machines that are listed by DNS name. With `anyVersion`, every version of Kubernetes is accepted.
+ * `hosts` is the file that `spec.hosts` names; see {@link hostsFileIn}.
  */
 export function parseConfig(
   text: string,
   file: string,
   addresses: ReadonlyMap<string, string> = new Map(),
   anyVersion = false,
+  hosts?: HostsFile,
 ): ParsedConfig {
-  return parse(anyVersion ? cluster : { ...cluster, rules: [supportedVersion, ...rules] }, text, file, addresses);
+  const kind = anyVersion ? cluster : { ...cluster, rules: [supportedVersion, ...rules] };
+  return parse(kind, read(text, file, hosts), addresses);
+}
+
+/** Returns the path of the file that `spec.hosts` names, and the line that names it; null if the hosts are inline, or the reference is invalid. */
+export function hostsFileIn(text: string): { path: string; line: number } | null {
+  // Most files have no such key, and are not parsed one more time.
+  if (!/\bfile["']?\s*:/.test(text)) return null;
+  const { document, position } = read(text, '');
+  const path = HostsReference.safeParse(referenceIn(document.value)).data?.file;
+  return path === undefined ? null : { path, line: position(offsetOf(document.place, [...HOSTS, 'file'])).line };
+}
+
+/** Returns the machines in the order of the file, and the cluster's name, even if other parts of the file are invalid. */
+export function machinesIn(text: string, hosts?: HostsFile): { cluster: string; machines: readonly NamedMachine[] } {
+  return machinesOf(read(text, '', hosts).document.value);
 }
 
 /** Parses the text of a file of the kind EtcdCluster into a configuration, or into a list of all its problems. */
 export function parseEtcdCluster(text: string, file: string): Parsed<EtcdClusterConfig> {
-  return parse(etcdCluster, text, file);
+  return parse(etcdCluster, read(text, file));
 }
 
 /** Gives each problem its position in a text that was parsed before, and returns them in the order of the file. */
 export function placedProblems(
   problems: readonly FieldProblem[],
-  given: string,
+  text: string,
   file: string,
+  hosts?: HostsFile,
 ): readonly ConfigProblem[] {
-  const text = withLines(given);
-  const { place } = readDocument(text);
-  const found = problems.map((problem) => ({ ...problem, offset: placeOf(place, problem) }));
-  return failed(found, file, positionsIn(text)).problems;
+  const { document, position } = read(text, file, hosts);
+  const found = problems.map((problem) => ({ ...problem, offset: placeOf(document.place, problem) }));
+  return failed(found, position).problems;
 }
 
 /** Whether the file's kind is EtcdCluster. A file that cannot be read, or has no kind, is treated as a Cluster. */
@@ -95,41 +113,66 @@ export function isEtcdCluster(text: string): boolean {
   return typeof value === 'object' && value !== null && 'kind' in value && value.kind === 'EtcdCluster';
 }
 
-/**
- * Replaces each lone carriage return with a newline; no offset changes. Some old editors end lines in this way. YAML allows it, but the parser does not support
- * it.
- */
-function withLines(text: string): string {
-  return text.replaceAll(/\r(?!\n)/g, '\n');
+interface Read {
+  file: string;
+  document: ConfigDocument;
+  position: (offset: number) => Position & { file: string };
+}
+
+/** Reads a file's values, with the machines of `hosts` among them. The offsets into `hosts` follow those into the file itself. */
+function read(given: string, file: string, hosts?: HostsFile): Read {
+  const text = withLines(given);
+  const problems = checkText(text).map((found) => ({ ...found, path: [] }));
+  const document = problems.length > 0 ? { value: undefined, place: { value: 0 }, problems } : readDocument(text);
+  const own = positionsIn(text, file);
+  if (hosts === undefined) return { file, document, position: own };
+  const [base, theirs] = [text.length + 1, positionsIn(withLines(hosts.text), hosts.file)];
+  const position = (offset: number) => (offset < base ? own(offset) : theirs(offset - base));
+  return { file, document: withHosts(document, hosts.text, base), position };
+}
+
+/** Returns the problems of a `spec.hosts` that names a file, but was not replaced by that file's machines. */
+function referenceProblems(value: unknown): FieldProblem[] {
+  const hosts = isMap(value) && isMap(value.spec) ? value.spec.hosts : undefined;
+  if (typeof hosts === 'string' && /\.(?:json|ya?ml)$/.test(hosts)) {
+    const [message, action] = [`${quote(hosts)} is text, not a list`, `write hosts: { file: ${quote(hosts)} }`];
+    return [{ code: 'config.wrong-type', path: HOSTS, message, action }];
+  }
+  const reference = referenceIn(value);
+  return (reference === null ? [] : (HostsReference.safeParse(reference).error?.issues ?? []))
+    .flatMap((issue) => fieldProblems(issue, reference, hostsReferenceJsonSchema()))
+    .map(({ meant: _meant, ...problem }) => ({ ...problem, path: [...HOSTS, ...problem.path] }));
 }
 
 function parse<C, D extends object>(
   kind: Kind<C, D>,
-  given: string,
-  file: string,
+  { file, document, position }: Read,
   addresses: ReadonlyMap<string, string> = new Map(),
 ): Parsed<C> {
-  const text = withLines(given);
-  const position = positionsIn(text);
-  const unreadable = checkText(text).map((found) => ({ ...found, path: [] }));
-  if (unreadable.length > 0) return failed(unreadable.map(fromSaid), file, position);
-  const document = readDocument(text);
   const found = document.problems.map(fromSaid);
-  if (document.value === undefined) return failed(found, file, position);
-  const misspelt = kind.misspeltKind?.(document.value) ?? null;
-  if (misspelt !== null) return failed([{ ...misspelt, offset: placeOf(document.place, misspelt) }], file, position);
+  if (document.value === undefined) return failed(found, position);
+  const early = kind.early?.(document.value) ?? [];
+  if (early.length > 0)
+    return failed(
+      early.map((one) => ({ ...one, offset: placeOf(document.place, one) })),
+      position,
+    );
   const parsed = kind.schema.safeParse(withAddresses(document.value, addresses));
   const first = new FirstOfEachPath(found);
   for (const issue of parsed.error?.issues ?? []) {
     for (const problem of fieldProblems(issue, document.value, kind.jsonSchema()))
       first.add(problem, placeOf(document.place, problem));
     // The cross-field rules are skipped when there are more than MAX_PROBLEMS problems, because too few valid fields remain.
-    if (first.found.length > MAX_PROBLEMS) return failed(first.found, file, position);
+    if (first.found.length > MAX_PROBLEMS) return failed(first.found, position);
   }
   const draft = draftOf<D>(document.value, first.wrongValues());
   for (const problem of kind.rules.flatMap((rule) => rule(draft))) first.add(problem, placeOf(document.place, problem));
-  if (!parsed.success || first.found.length > 0) return failed(first.found, file, position);
-  return { ok: true, config: parsed.data, source: { file, at: (path) => position(offsetOf(document.place, path)) } };
+  if (!parsed.success || first.found.length > 0) return failed(first.found, position);
+  const at = (path: Path): Position => {
+    const { line, column } = position(offsetOf(document.place, path));
+    return { line, column };
+  };
+  return { ok: true, config: parsed.data, source: { file, at } };
 }
 
 /** Keeps only the first problem of each value, because a second one is often a consequence of the first. */
@@ -170,15 +213,11 @@ function placeOf(root: Place, problem: FieldProblem): number {
   return aboutKeys.has(problem.code) ? keyOffsetOf(root, problem.path) : offsetOf(root, problem.path);
 }
 
-function failed(
-  found: readonly Found[],
-  file: string,
-  position: (offset: number) => Position,
-): Parsed<never> & { ok: false } {
+function failed(found: readonly Found[], position: Read['position']): Parsed<never> & { ok: false } {
   const problems = found
     .toSorted((a, b) => a.offset - b.offset)
     .map(({ code, path, offset, message, action }): ConfigProblem => {
-      return { code, file, ...position(offset), path: formatPath(path), message, action };
+      return { code, ...position(offset), path: formatPath(path), message, action };
     });
   return {
     ok: false,
@@ -193,12 +232,12 @@ function more(problems: readonly ConfigProblem[]): ConfigProblem {
   return { code: 'config.invalid', file, line, column, path: 'document', message, action };
 }
 
-function positionsIn(text: string): (offset: number) => Position {
+function positionsIn(text: string, file: string): Read['position'] {
   const lines = new LineCounter();
   lines.addNewLine(0);
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines.addNewLine(at + 1);
   return (offset) => {
     const { line, col } = lines.linePos(offset);
-    return { line, column: col };
+    return { file, line, column: col };
   };
 }

@@ -107,7 +107,7 @@ export function endpointFor({
   return `${urlHost(virtualIp)}:${hasOwnBalancers(hosts) ? defaults.ports.apiServer : HAPROXY_PORT}`;
 }
 
-function controlPlaneOf(answers: ClusterAnswers): Given {
+export function controlPlaneOf(answers: Pick<ClusterAnswers, 'endpoint' | 'virtualIp' | 'hosts'>): Given {
   const { virtualIp, hosts } = answers;
   const own = hasOwnBalancers(hosts) ? { hosts: 'load-balancer' } : {};
   const loadBalancer =

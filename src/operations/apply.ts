@@ -172,8 +172,8 @@ async function isWanted(
   await refuseLocked(locked, isDead, signal);
   const blocking = await reading(unfit(signal));
   if (blocking.length > 0) throw refused(blocking);
-  const unnamed = unnamedRemovals(plan, report, remove);
-  if (name === undefined) refuseUnnamed(plan, unnamed, remove);
+  const unnamed = unnamedRemovals(plan, report, remove, target.hostsFile);
+  if (name === undefined) refuseUnnamed(plan, unnamed, remove, target.hostsFile);
   show?.(report);
   if (name === undefined || unnamed.length === 0) return confirm(plan);
   for (const host of unnamed) if (!(await name(host))) return false;

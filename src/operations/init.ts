@@ -72,7 +72,7 @@ export function answerProblems(answers: ClusterAnswers): readonly ConfigProblem[
 }
 
 /** Returns the comment line that points an editor's YAML language server to the JSON schema. The schema is a local file, so this works offline. */
-function schemaLine(name: 'cluster' | 'etcd-cluster'): string {
+export function schemaLine(name: 'cluster' | 'etcd-cluster'): string {
   const schema = createRequire(import.meta.url).resolve(`keelson/schema/${name}.schema.json`);
   return `# yaml-language-server: $schema=${schema}\n`;
 }

@@ -35,6 +35,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
   return {
     name: subject.config.metadata.name,
     kind: 'cluster',
+    ...('original' in context ? { hostsFile: context.original.hosts.file } : {}),
     machines: ports.machines,
     operator,
     servesOthers: nodesOf(subject.config).length === 0,

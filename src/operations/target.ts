@@ -27,6 +27,8 @@ export interface Target extends AsyncDisposable {
   /** The machines that store the lock: all machines of the cluster, or the Kubernetes API. */
   readonly machines: ReadonlyMap<HostId, Machine>;
   readonly operator: (command: string) => Promise<Operator>;
+  /** The file from which the machines were read; absent if cluster.yaml lists them itself. */
+  readonly hostsFile?: string;
   /** Whether etcd serves clients that keelson does not manage. This is true if cluster.yaml has no control plane. */
   readonly servesOthers?: boolean;
   /** Returns the rotation of the encryption key that is in progress, if any; null when the cluster has no such key. */

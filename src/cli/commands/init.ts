@@ -2,6 +2,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { ClusterAnswers, EtcdClusterAnswers } from '../../operations/init.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Handler } from '../define.ts';
+import { imported, importLines } from '../init/from.ts';
 import { checkBundle, checkVirtualIp, entrance, type Given, hostsOf, source, topologyOf, word } from '../init/given.ts';
 import { inFlags } from '../init/in-flags.ts';
 import { askRest } from '../init/questions.ts';
@@ -23,13 +24,20 @@ export const init: Handler = async (session, _args, options) => {
       },
     );
   if (file !== '-' && !force) await checkAbsent(file);
-  const text = ofEtcd ? etcdClusterFile({ ...(await etcdAnswers(options)), full }, file) : await machinesFile();
+  const from = word(options.from);
+  const made = from === undefined ? undefined : await imported(from, options);
+  const text =
+    made?.text ?? (ofEtcd ? etcdClusterFile({ ...(await etcdAnswers(options)), full }, file) : await machinesFile());
+  const report = made === undefined ? [] : importLines(made, session);
   if (file === '-') {
+    for (const line of report) session.tell(line);
     session.io.stdout.write(text);
     return 0;
   }
   await writeClusterFile(file, text, force);
-  await session.print(document('Init', { file }), () => [
+  const origin = made && { from, format: made.format, notCarriedOver: made.notCarriedOver, notes: made.notes };
+  await session.print(document('Init', { file, ...origin }), () => [
+    ...report,
     `${file} was written.`,
     ofEtcd
       ? `next: look at it, then keelson plan -f ${file}`

@@ -37,7 +37,8 @@ async function read(file: string): Promise<{ name: string | null; hosts: readonl
   try {
     const root = parse(await readFile(file, 'utf8'), { maxAliasCount: 0 });
     const name: unknown = root?.metadata?.name;
-    const hosts: unknown = root?.spec?.hosts;
+    const listed: unknown = root?.spec?.hosts;
+    const hosts = root?.spec?.hosts?.file === undefined ? listed : await hostsOfFile(file).catch(() => []);
     return {
       name: typeof name === 'string' ? name : null,
       hosts: Array.isArray(hosts) ? hosts.flatMap(candidate) : [],
@@ -45,6 +46,11 @@ async function read(file: string): Promise<{ name: string | null; hosts: readonl
   } catch {
     return { name: null, hosts: [] };
   }
+}
+
+async function hostsOfFile(file: string): Promise<unknown> {
+  const { readConfig } = await import('../../operations/open/context.ts');
+  return (await readConfig({ file }, true)).config.spec.hosts;
 }
 
 function candidate(host: unknown): Candidate[] {

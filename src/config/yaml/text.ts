@@ -48,3 +48,11 @@ function encodingProblem(character: string): string {
 function utf8Length(text: string): number {
   return new TextEncoder().encode(text).length;
 }
+
+/**
+ * Replaces each lone carriage return with a newline; no offset changes. Some old editors end lines in this way. YAML allows it, but the parser does not support
+ * it.
+ */
+export function withLines(text: string): string {
+  return text.replaceAll(/\r(?!\n)/g, '\n');
+}

@@ -1,7 +1,8 @@
-import { dirname, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { configDigest } from '../../config/digest.ts';
 import { goDurationSeconds } from '../../config/fields/duration.ts';
-import { isEtcdCluster } from '../../config/parse.ts';
+import { type HostsFile, withHostsInline } from '../../config/hosts-file.ts';
+import { hostsFileIn, isEtcdCluster } from '../../config/parse.ts';
 import { patienceOf } from '../../config/patience.ts';
 import { type ClusterConfig, completeSsh } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
@@ -11,6 +12,7 @@ import { type Machines, openMachines } from '../../host/machines.ts';
 import type { SshTarget } from '../../host/ssh-target.ts';
 import { signingCertificate } from '../../model/authority.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { cannotRead } from '../../model/file-error.ts';
 import { type Digest, type HostId, hostId } from '../../model/ids.ts';
 import type { Secret } from '../../model/secret.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
@@ -21,9 +23,9 @@ import { deadOwner, systemClock, thisOperator } from './local.ts';
 import { parseWithNames } from './look-up.ts';
 import { namedFiles } from './named-files.ts';
 import { filesOf, readNamedFile } from './operator-files.ts';
-import { resolvePath } from './paths.ts';
+import { resolvePath, withHome } from './paths.ts';
 import type { ReachedHost } from './ports.ts';
-import { readText } from './read-text.ts';
+import { readForeignText, readText } from './read-text.ts';
 import { softwareOf } from './software.ts';
 
 export interface OpenOptions {
@@ -65,8 +67,10 @@ export interface OpenOptions {
 
 export interface Located {
   config: ClusterConfig;
-  /** The configuration file's original text. */
+  /** The configuration's text, which backups hold. If `spec.hosts` names a file, this text has the machines instead. */
   text: string;
+  /** Both files as they were read; absent unless `spec.hosts` names a file. */
+  original?: { text: string; hosts: HostsFile };
   /** The directory to which paths in the configuration are relative. */
   folder: string;
   vaultFolder: string;
@@ -88,7 +92,7 @@ export interface Context extends Located, AsyncDisposable {
 export async function readConfig(
   options: Pick<OpenOptions, 'file' | 'text' | 'vault'>,
   anyVersion = false,
-): Promise<{ config: ClusterConfig; folder: string; text: string }> {
+): Promise<Pick<Located, 'config' | 'folder' | 'text' | 'original'>> {
   const { file } = options;
   const folder = file === '-' ? process.cwd() : dirname(resolve(file));
   const text = options.text ?? (await readText(file));
@@ -98,18 +102,39 @@ export async function readConfig(
       action:
         'Give a file of kind Cluster with -f. These commands accept an EtcdCluster: validate, plan, apply, status, render, backup, restore, rotate etcd-ca, runs, lock, unlock, reset.',
     });
+  const name = file === '-' ? 'standard input' : file;
+  const listed = await readHostsFile(text, name);
   const parsed = await parseWithNames(
     text,
-    file === '-' ? 'standard input' : file,
+    name,
     async (cluster) => {
       const { readMachines } = await import('../../vault/inventory.ts');
       const hosts = await readMachines(vaultFolderOf(options, folder, cluster)).catch(() => []);
       return new Map(hosts.map(({ name, address }) => [name, address]));
     },
     anyVersion,
+    listed,
   );
   if (!parsed.ok) throw configInvalid(file, parsed.problems);
-  return { config: parsed.config, folder, text };
+  if (listed === undefined) return { config: parsed.config, folder, text };
+  return { config: parsed.config, folder, text: withHostsInline(text, listed.text), original: { text, hosts: listed } };
+}
+
+/** Reads the file that `spec.hosts` names, if any. `name` is the configuration's path; for standard input, its directory is the working directory. */
+async function readHostsFile(text: string, name: string): Promise<HostsFile | undefined> {
+  const named = hostsFileIn(text);
+  if (named === null) return undefined;
+  const path = withHome(named.path);
+  const file = isAbsolute(path) ? path : join(dirname(name), path);
+  try {
+    return { file, text: await readForeignText(file) };
+  } catch (error) {
+    throw new KeelsonError('config.unreadable', `${name}:${named.line}: spec.hosts.file: ${cannotRead(file, error)}`, {
+      where: file,
+      action: 'Write that file again, or correct the path. The cluster.yaml in a backup lists the machines itself.',
+      cause: error,
+    });
+  }
 }
 
 export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: string, cluster: string): string {
@@ -118,10 +143,10 @@ export function vaultFolderOf({ vault }: Pick<OpenOptions, 'vault'>, folder: str
 
 /** Reads the configuration and returns where the cluster's own files are, without opening them. */
 export async function locate(options: OpenOptions): Promise<Located> {
-  const { config, folder, text } = await readConfig(options, options.anyVersion ?? true);
-  const vaultFolder = vaultFolderOf(options, folder, config.metadata.name);
+  const read = await readConfig(options, options.anyVersion ?? true);
+  const vaultFolder = vaultFolderOf(options, read.folder, read.config.metadata.name);
   const identityFile = identityFileOf(options);
-  return { config, text, folder, vaultFolder, identityFile, knownHostsFile: join(vaultFolder, 'known_hosts') };
+  return { ...read, vaultFolder, identityFile, knownHostsFile: join(vaultFolder, 'known_hosts') };
 }
 
 /** Returns the SSH settings of each machine in the configuration and in `former`. Relative paths of identity files are resolved from the configuration's directory. */

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises';
-import { isMachineName, machinesIn, type NamedMachine } from '../../config/machine-names.ts';
-import { type ParsedConfig, parseConfig } from '../../config/parse.ts';
+import type { HostsFile } from '../../config/hosts-file.ts';
+import { isMachineName, type NamedMachine } from '../../config/machine-names.ts';
+import { machinesIn, type ParsedConfig, parseConfig } from '../../config/parse.ts';
 import type { ConfigProblem } from '../../config/yaml/problem.ts';
 
 /** Returns the addresses that a cluster's machines had at the last apply, by machine name. */
@@ -20,11 +21,12 @@ export async function parseWithNames(
   file: string,
   last: LastAddresses,
   anyVersion = false,
+  hosts?: HostsFile,
 ): Promise<ParsedConfig> {
-  const parsed = parseConfig(text, file, new Map(), anyVersion);
+  const parsed = parseConfig(text, file, new Map(), anyVersion, hosts);
   if (parsed.ok || !parsed.problems.some(({ code, path }) => code === 'config.address' && OF_HOST.test(path)))
     return parsed;
-  const { cluster, machines } = machinesIn(text);
+  const { cluster, machines } = machinesIn(text, hosts);
   const found = await Promise.all(
     machines.map(async (machine): Promise<Found> => {
       const addresses = isMachineName(machine.address) ? await addressesOf(machine.address) : [];
@@ -38,7 +40,7 @@ export async function parseWithNames(
     const one = addresses.length === 0 ? before.get(name) : addresses[0];
     if (one !== undefined && addresses.length < 2) known.set(address, one);
   }
-  const again = known.size === 0 ? parsed : parseConfig(text, file, known, anyVersion);
+  const again = known.size === 0 ? parsed : parseConfig(text, file, known, anyVersion, hosts);
   return again.ok ? again : { ok: false, problems: again.problems.map((problem) => explained(problem, found, known)) };
 }
 

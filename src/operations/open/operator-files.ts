@@ -5,6 +5,7 @@ import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
+import type { HostsFile } from '../../config/hosts-file.ts';
 import { placedProblems } from '../../config/parse.ts';
 import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
@@ -25,6 +26,7 @@ interface ReadConfig {
   config: ClusterConfig;
   folder: string;
   text: string;
+  original?: { text: string; hosts: HostsFile };
   /** See `OpenOptions.lenient`. */
   lenient?: boolean | undefined;
 }
@@ -55,13 +57,14 @@ export async function filesOf(
 
 /** Reads the files that cluster.yaml refers to, and then runs the additional validation that planning requires. */
 export async function readForPlans(
-  { config, folder, text, lenient = false }: ReadConfig,
+  { config, folder, text, original, lenient = false }: ReadConfig,
   file: string,
 ): Promise<OperatorFiles> {
   const files = await readOperatorFiles(config, folder, lenient);
   const problems = lenient ? [] : plannedRules.flatMap((rule) => rule(config, files.patches));
   if (problems.length === 0) return files;
-  throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
+  const name = file === '-' ? 'standard input' : file;
+  throw configInvalid(file, placedProblems(problems, original?.text ?? text, name, original?.hosts));
 }
 
 /** Reads and validates the CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */

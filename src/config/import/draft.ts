@@ -1,0 +1,103 @@
+import type { Role } from '../schema.ts';
+import type { Path } from '../yaml/path.ts';
+import { isEmpty, isSecret, placeOf, type Setting } from './setting.ts';
+
+/** In a path, this stands for a new item at the end of a list. */
+export const NEXT = -1;
+
+/** A value that is proposed for cluster.yaml. It stays only if keelson's own validation accepts it. */
+export interface Proposal {
+  /** The path from the root of cluster.yaml. */
+  path: Path;
+  value: unknown;
+  /** The setting that the value comes from, or the flag; absent for keelson's own choice. */
+  from?: Setting | string | undefined;
+  /** The value to use if keelson refuses this one. */
+  otherwise?: unknown;
+}
+
+/** A setting that is not in cluster.yaml as it was, and why. */
+interface Left {
+  setting: Setting;
+  reason: string;
+}
+
+const SECRET = 'may be a secret, which keelson neither copies nor shows';
+const NO_FIELD = 'has no counterpart that init knows; keelson explain spec lists all fields';
+
+/** Collects what a reader makes of another tool's files, and accounts for each of their settings. */
+export class Draft {
+  readonly proposals: Proposal[] = [];
+  readonly left: Left[] = [];
+  /** What the user has to know besides the settings that are left. */
+  readonly notes = new Set<string>();
+  readonly hosts: { role: Role; from: Setting | string }[] = [];
+  /** The SSH user of the command line, which all machines get. */
+  user: string | undefined;
+  readonly #byPath = new Map<string, Proposal>();
+  readonly #used = new Set<string>();
+
+  /** Proposes a value. The first proposal for a field wins, so the command's flags come first. */
+  propose(proposal: Proposal): void {
+    const { path, from } = proposal;
+    const first = path.includes(NEXT) ? undefined : this.proposalAt(path);
+    if (typeof from === 'object') {
+      const reason = objection(from, proposal, first);
+      this.use(from);
+      if (reason !== null) {
+        this.leave(from, reason);
+        return;
+      }
+    }
+    if (first !== undefined) return;
+    this.proposals.push(proposal);
+    this.#byPath.set(path.join('\n'), proposal);
+  }
+
+  proposalAt(path: Path): Proposal | undefined {
+    return this.#byPath.get(path.join('\n'));
+  }
+
+  /** Adds a machine, and returns the path of its entry. */
+  host(role: Role, from: Setting | string): Path {
+    const path = ['spec', 'hosts', this.hosts.push({ role, from }) - 1];
+    this.propose({ path: [...path, 'roles'], value: [role] });
+    if (this.user !== undefined) this.propose({ path: [...path, 'ssh', 'user'], value: this.user, from: '--user' });
+    return path;
+  }
+
+  /** Records that settings have had their effect, or are only the frame of the format. */
+  use(...settings: readonly (Setting | undefined)[]): void {
+    for (const setting of settings) if (setting !== undefined) this.#used.add(placeOf(setting));
+  }
+
+  leave(setting: Setting, reason: string): void {
+    this.use(setting);
+    this.left.push({ setting, reason });
+  }
+
+  /** Leaves every part of a setting that no rule has dealt with. A section of which nothing was used is named once. */
+  leaveRest(setting: Setting, reason = NO_FIELD): void {
+    if (this.#used.has(placeOf(setting))) return;
+    if (setting.path.length === 0 || this.#isTouched(setting)) {
+      for (const part of setting.parts) this.leaveRest(part, reason);
+    } else this.leave(setting, isEmpty(setting) ? 'is empty' : isSecret(setting) ? SECRET : reason);
+  }
+
+  #isTouched(setting: Setting): boolean {
+    return this.#used.has(placeOf(setting)) || setting.parts.some((part) => this.#isTouched(part));
+  }
+}
+
+/** Returns why a setting's proposal is not even validated; null if it is. `first` is an earlier proposal for the same field. */
+function objection(from: Setting, { path, value }: Proposal, first: Proposal | undefined): string | null {
+  const text = JSON.stringify(value);
+  if (holdsSecret(from, path)) return SECRET;
+  if (/\{\{|\{%|\$\{/.test(text)) return 'is a template or a variable that keelson cannot evaluate';
+  if (first === undefined || JSON.stringify(first.value) === text) return null;
+  return `is overridden by ${typeof first.from === 'object' ? placeOf(first.from) : (first.from ?? 'another setting')}`;
+}
+
+function holdsSecret(setting: Setting, names: Path): boolean {
+  return isSecret(setting, names) || setting.parts.some((part) => holdsSecret(part, names));
+}

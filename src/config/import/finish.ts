@@ -1,0 +1,201 @@
+import { Document, isScalar, isSeq, visit } from 'yaml';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Fields } from '../../model/fields.ts';
+import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
+import { yaml11 } from '../../model/yaml-words.ts';
+import { parseEndpoint } from '../fields/address.ts';
+import { networkDefaults } from '../fields/network.ts';
+import { parseConfig, placedProblems } from '../parse.ts';
+import { plannedRules } from '../rules/planned.ts';
+import { API_VERSION, type ClusterConfig, ClusterFile, defaults } from '../schema.ts';
+import { flow } from '../yaml/flow.ts';
+import { formatPath } from '../yaml/path.ts';
+import type { ConfigProblem } from '../yaml/problem.ts';
+import { type Draft, NEXT, type Proposal } from './draft.ts';
+import { placeOf } from './setting.ts';
+
+// keelson's own validation decides what cluster.yaml keeps of a draft. So the readers need not know the rules, and the result is always valid.
+
+/** Adds what cluster.yaml needs and the other tool's file does not say. */
+export function complete(draft: Draft, name: string): void {
+  const at = (field: string) => draft.proposalAt(field.split('.'))?.value;
+  const add = (field: string, value: unknown) => draft.propose({ path: field.split('.'), value });
+  const count = (role: string, hosts = draft.hosts) => hosts.filter((host) => host.role === role).length;
+  add('metadata.name', name);
+  if (at('spec.kubernetesVersion') === undefined)
+    draft.notes.add(`No version of Kubernetes was found, so it is ${DEFAULT_VERSION}.`);
+  add('spec.kubernetesVersion', DEFAULT_VERSION);
+  add('spec.etcd.topology', count('etcd') > 0 ? 'external' : 'stacked');
+  const members = count('etcd') || count('control-plane');
+  if (members % 2 === 0) {
+    add('spec.etcd.allowEvenMembers', 'the imported cluster has as many');
+    draft.notes.add(
+      `etcd has ${members} members, which tolerate no more failures than ${members - 1}. Add one, and remove spec.etcd.allowEvenMembers.`,
+    );
+  }
+  // kube-proxy's mode is written explicitly, as in every new cluster.yaml.
+  if (at('spec.network.withoutKubeProxy') === undefined) add('spec.kubeProxy.mode', 'iptables');
+  for (const [n, { role }] of draft.hosts.entries()) {
+    const value = `${role === 'control-plane' ? 'cp' : role}-${count(role, draft.hosts.slice(0, n))}`;
+    draft.propose({ path: ['spec', 'hosts', n, 'name'], value });
+  }
+  const endpoint = parseEndpoint(String(at('spec.controlPlane.endpoint') ?? ''))?.host;
+  if (endpoint !== undefined && !draft.hosts.some((_, n) => at(`spec.hosts.${n}.address`) === endpoint))
+    add('spec.controlPlane.loadBalancer', { kind: 'external' });
+}
+
+/**
+ * Returns the text of a valid cluster.yaml, and moves each refused proposal to the draft's list of what is left. Throws if a machine, or the cluster as a
+ * whole, is refused. `addresses` has the IP address of each machine that is listed by DNS name.
+ */
+export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): { text: string; config: ClusterConfig } {
+  let proposals: readonly Proposal[] = draft.proposals;
+  for (;;) {
+    const { file, paths } = built(proposals);
+    const text = textOf(file);
+    const parsed = parseConfig(text, 'cluster.yaml', addresses);
+    const problems = parsed.ok
+      ? placedProblems(
+          plannedRules.flatMap((rule) => rule(parsed.config, {})),
+          text,
+          'cluster.yaml',
+        )
+      : parsed.problems;
+    if (parsed.ok && problems.length === 0) return { text: textOf(shortened(file)), config: parsed.config };
+    const refused = new Map(
+      problems
+        .flatMap((problem) => causesOf(problem, paths).map((one) => [one, problem] as const))
+        .filter(([one]) => canGo(one)),
+    );
+    if (refused.size === 0) throw impossible(problems, paths, draft);
+    proposals = proposals.flatMap((proposal) => {
+      const problem = refused.get(proposal);
+      if (problem === undefined) return [proposal];
+      const { otherwise, ...rest } = proposal;
+      const advice =
+        otherwise === undefined
+          ? problem.action.replace(/^remove it(?:; |$)/, '')
+          : `cluster.yaml has ${flow(otherwise)} instead`;
+      const reason = [`is refused: ${problem.path} ${problem.message}`, advice]
+        .filter((part) => part !== '')
+        .join('; ');
+      if (typeof rest.from === 'object') draft.leave(rest.from, reason);
+      return otherwise === undefined ? [] : [{ ...rest, value: otherwise }];
+    });
+  }
+}
+
+/** Matches the fields without which the cluster would be another one, or none at all. */
+const ESSENTIAL =
+  /^(?:metadata\.name|spec\.(?:kubernetesVersion|etcd\.topology|hosts\[\d+\]\.(?:name|address|roles)))$/;
+
+function canGo({ path, from, otherwise }: Proposal): boolean {
+  return typeof from !== 'string' && (otherwise !== undefined || !ESSENTIAL.test(formatPath(path)));
+}
+
+/** Returns the proposals that a problem concerns: the one that holds its field, or else all within its section. */
+function causesOf({ code, path }: ConfigProblem, paths: ReadonlyMap<Proposal, string>): Proposal[] {
+  const isWithin = (inner: string, outer: string) =>
+    inner.startsWith(outer) && /^(?:[.[]|$)/.test(inner.slice(outer.length));
+  const holder = [...paths].findLast(([, own]) => isWithin(path, own));
+  if (holder !== undefined) return [holder[0]];
+  const section = code === 'config.missing-field' ? path.replace(/\.\w+$/, '') : path;
+  if (/^spec(?:\.controlPlane|\.hosts(?:\[\d+\])?)?$/.test(section)) return [];
+  return [...paths].flatMap(([proposal, own]) => (isWithin(own, section) ? [proposal] : []));
+}
+
+export const ENDPOINT_ADVICE =
+  'Give --virtual-ip with an unused address, or --endpoint with the name or address of a load balancer.';
+
+function impossible(
+  problems: readonly ConfigProblem[],
+  paths: ReadonlyMap<Proposal, string>,
+  draft: Draft,
+): KeelsonError {
+  if (
+    problems.every(({ code }) => code === 'config.control-plane-endpoint') &&
+    draft.proposalAt(['spec', 'controlPlane', 'endpoint'])?.from !== '--endpoint'
+  )
+    return new KeelsonError(
+      'config.control-plane-endpoint',
+      'several control planes need an endpoint, and the file has none that keelson can use',
+      { action: ENDPOINT_ADVICE },
+    );
+  const lines = problems.map((problem) => {
+    const host = draft.hosts[Number(/^spec\.hosts\[(\d+)\]/.exec(problem.path)?.[1])];
+    const from = causesOf(problem, paths)[0]?.from ?? host?.from;
+    const place = typeof from === 'object' ? placeOf(from) : from;
+    return `${place === undefined ? '' : `${place}: `}${problem.path} ${problem.message}; ${problem.action}`;
+  });
+  return new KeelsonError('config.invalid', lines.join('\n'), {
+    action: 'Correct the file or the flag. Nothing was written.',
+  });
+}
+
+type Tree = Record<string | number, unknown>;
+
+/** Returns the values of cluster.yaml, and the path at which each proposal stands in it. */
+function built(proposals: readonly Proposal[]): { file: Tree; paths: Map<Proposal, string> } {
+  // The sections have the order of the reference.
+  const spec = Object.fromEntries(Object.keys(ClusterFile.shape.spec.shape).map((key) => [key, undefined]));
+  const file: Tree = { apiVersion: API_VERSION, kind: 'Cluster', metadata: {}, spec };
+  const paths = new Map<Proposal, string>();
+  for (const proposal of proposals) {
+    const path: (string | number)[] = [];
+    let parent = file;
+    for (const [n, part] of proposal.path.entries()) {
+      const [key, next] = [part === NEXT ? Number(parent.length) : part, proposal.path[n + 1]];
+      const old = Object.hasOwn(parent, key) ? parent[key] : undefined;
+      const section = typeof old === 'object' && old !== null ? old : typeof next === 'number' ? [] : {};
+      const value = next === undefined ? structuredClone(proposal.value) : section;
+      // An assignment would change the prototype if the key is __proto__.
+      Object.defineProperty(parent, key, { value, enumerable: true, writable: true, configurable: true });
+      path.push(key);
+      parent = value as Tree;
+    }
+    paths.set(proposal, formatPath(path));
+  }
+  return { file, paths };
+}
+
+/** Values that say nothing, because they are the defaults. */
+const DEFAULTS: Fields = {
+  'ssh.port': defaults.sshPort,
+  'etcd.dataDir': '/var/lib/etcd',
+  'controlPlane.apiServerPort': defaults.ports.apiServer,
+  'controlPlane.imageRepository': 'registry.k8s.io',
+  'network.dnsDomain': 'cluster.local',
+  'network.serviceSubnet': networkDefaults.serviceSubnet,
+};
+
+/** Moves the SSH settings that all machines share to `spec.ssh`, and removes defaults. */
+function shortened(file: Tree): Tree {
+  const spec = file.spec as Record<string, Tree | undefined>;
+  const hosts = spec.hosts as unknown as { ssh?: Tree }[];
+  const common = Object.entries(hosts[0]?.ssh ?? {}).filter(
+    ([key, value]) => key !== 'address' && hosts.every(({ ssh }) => ssh?.[key] === value),
+  );
+  spec.ssh = Object.fromEntries(common);
+  for (const { ssh = {} } of hosts) {
+    for (const [key] of common) delete ssh[key];
+    if (ssh.port === defaults.sshPort) delete ssh.port;
+  }
+  for (const [field, value] of Object.entries(DEFAULTS)) {
+    const [section = '', key = ''] = field.split('.');
+    if (spec[section]?.[key] === value) delete spec[section]?.[key];
+  }
+  const filled = (tree: object) => Object.entries(tree).filter(([, value]) => JSON.stringify(value) !== '{}');
+  const entries = hosts.map((host) => ({ name: '', address: '', ...Object.fromEntries(filled(host)) }));
+  return { ...file, spec: { ...Object.fromEntries(filled(spec)), hosts: entries } };
+}
+
+/** Writes each item of a list, and each list of plain values, on one line. */
+function textOf(file: Tree): string {
+  const document = new Document(file, { ...yaml11.write, aliasDuplicateObjects: false });
+  visit(document, {
+    Collection: (_key, node, above) => {
+      node.flow = isSeq(above.at(-1)) || (isSeq(node) && node.items.every(isScalar));
+    },
+  });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false });
+}

@@ -1,0 +1,160 @@
+import type { Role } from '../schema.ts';
+import type { Draft } from './draft.ts';
+import {
+  carry,
+  clusterName,
+  each,
+  fields,
+  flags,
+  hostName,
+  labels,
+  only,
+  podNetwork,
+  type Rule,
+  subnet,
+  type Table,
+  to,
+  turnsOn,
+  used,
+  version,
+  why,
+} from './rules.ts';
+import { at, keyOf, type Setting } from './setting.ts';
+
+// This reader takes kubeadm's v1beta3 and v1beta4: https://kubernetes.io/docs/reference/config-api/kubeadm-config.v1beta4/
+
+const OWN_KEYS = why('is not needed: keelson makes new tokens, keys and certificates');
+
+function component(name: string): Table {
+  return {
+    [`${name}.extraArgs`]: flags(`controlPlane.${name}`),
+    [`${name}.extraVolumes`]: each((volume, draft, base) => {
+      draft.notes.add(
+        'The files of extraVolumes must exist on the new machines. spec.controlPlane.files can bring them.',
+      );
+      // kubeadm mounts a volume writable by default, and keelson read-only.
+      to(`controlPlane.${name}.extraVolumes.+`, (value) => ({ readOnly: false, ...(value as object) }))(
+        volume,
+        draft,
+        base,
+      );
+    }),
+  };
+}
+
+const CLUSTER: Table = {
+  clusterName,
+  kubernetesVersion: version,
+  controlPlaneEndpoint: 'controlPlane.endpoint',
+  imageRepository: 'controlPlane.imageRepository',
+  featureGates: fields('controlPlane.featureGates'),
+  'networking.podSubnet': subnet('podSubnet'),
+  'networking.serviceSubnet': subnet('serviceSubnet'),
+  'networking.dnsDomain': 'network.dnsDomain',
+  'apiServer.certSANs': each(to('controlPlane.apiServer.certSANs.+')),
+  ...component('apiServer'),
+  ...component('controllerManager'),
+  ...component('scheduler'),
+  'etcd.local.dataDir': 'etcd.dataDir',
+  'etcd.local.imageRepository': 'etcd.imageRepository',
+  'etcd.local.imageTag': 'etcd.imageTag',
+  'etcd.local.serverCertSANs': each(to('etcd.serverCertSANs.+')),
+  'etcd.local.peerCertSANs': each(to('etcd.peerCertSANs.+')),
+  'etcd.local.extraArgs': flags('etcd'),
+  'etcd.external': why('names an etcd that already runs; keelson creates its own, on the machines of --host'),
+  'proxy.disabled': turnsOn('network.withoutKubeProxy', true),
+  certificatesDir: only('/etc/kubernetes/pki', 'is always /etc/kubernetes/pki'),
+  certificateValidityPeriod: 'pki.leafValidity',
+  caCertificateValidityPeriod: 'pki.caValidity',
+  encryptionAlgorithm: to('pki.algorithm', (value) => String(value).toLowerCase()),
+};
+
+const ANY_NODE: Table = {
+  'nodeRegistration.criSocket': 'runtime.criSocket',
+  'nodeRegistration.ignorePreflightErrors': each(to('kubeadm.ignorePreflightErrors.+')),
+  'localAPIEndpoint.bindPort': 'controlPlane.apiServerPort',
+  'controlPlane.localAPIEndpoint.bindPort': 'controlPlane.apiServerPort',
+  skipPhases: each((phase, ...rest) =>
+    (phase.value === 'addon/kube-proxy' ? to('network.withoutKubeProxy', () => true) : why('cannot be skipped'))(
+      phase,
+      ...rest,
+    ),
+  ),
+  patches: why('is a directory on a machine; copy it to this computer, and name it in spec.kubeadm.patches'),
+  bootstrapTokens: OWN_KEYS,
+  certificateKey: OWN_KEYS,
+  'controlPlane.certificateKey': OWN_KEYS,
+  discovery: OWN_KEYS,
+};
+
+const HOST: Table = {
+  'nodeRegistration.name': hostName,
+  'nodeRegistration.taints': 'taints',
+  'nodeRegistration.kubeletExtraArgs': each((item, draft, base) => {
+    const { name, value } = argumentOf(item);
+    if (name !== 'node-labels' || value === undefined) return;
+    labels(value, draft, base);
+    draft.use(item);
+  }),
+};
+
+function argumentOf(item: Setting): { name: unknown; value: Setting | undefined } {
+  const name = at(item, 'name');
+  return name === undefined ? { name: keyOf(item), value: item } : { name: name.value, value: at(item, 'value') };
+}
+
+/** Reads the machine of an InitConfiguration or a JoinConfiguration, if the document has its address. */
+const node: Rule = (document, draft) => {
+  carry(document, ANY_NODE, draft);
+  const isInit = at(document, 'kind')?.value === 'InitConfiguration';
+  const role: Role = isInit || at(document, 'controlPlane') !== undefined ? 'control-plane' : 'worker';
+  const nodeIp = at(document, 'nodeRegistration.kubeletExtraArgs')?.parts.find(
+    (one) => argumentOf(one).name === 'node-ip',
+  );
+  const address = [
+    at(isInit ? document : at(document, 'controlPlane'), 'localAPIEndpoint.advertiseAddress'),
+    nodeIp && argumentOf(nodeIp).value,
+    // `kubeadm config print` writes 1.2.3.4 as a placeholder.
+  ].find((one) => one !== undefined && !['0.0.0.0', '::', '1.2.3.4'].includes(String(one.value)));
+  if (address === undefined) {
+    const reason = 'is of a machine whose address is not in the file; give it with --control-plane or --worker';
+    return draft.leaveRest(document, reason);
+  }
+  const host = draft.host(role, document);
+  to('address')(address, draft, host);
+  if (nodeIp !== undefined && argumentOf(nodeIp).value?.value === address.value) draft.use(nodeIp);
+  carry(document, HOST, draft, host);
+};
+
+/** Copies a component's configuration, except for the fields that `own` deals with. */
+function configuration(field: string, own: Table): Rule {
+  return (document, draft, base) => {
+    carry(document, own, draft);
+    for (const part of document.parts)
+      if (!['apiVersion', 'kind', ...Object.keys(own)].includes(keyOf(part)))
+        fields(`${field}.${keyOf(part)}`)(part, draft, base);
+  };
+}
+
+const KINDS: Readonly<Record<string, Rule>> = {
+  ClusterConfiguration: (document, draft) => carry(document, CLUSTER, draft),
+  InitConfiguration: node,
+  JoinConfiguration: node,
+  KubeletConfiguration: configuration('kubelet', {
+    cgroupDriver: 'runtime.cgroupDriver',
+    containerRuntimeEndpoint: 'runtime.criSocket',
+    clusterDomain: 'network.dnsDomain',
+    clusterDNS: why('is an address of the old cluster; kubeadm derives the new one from the Service subnet'),
+  }),
+  KubeProxyConfiguration: configuration('kubeProxy', { clusterCIDR: subnet('podSubnet') }),
+};
+
+export function readKubeadm(documents: readonly Setting[], draft: Draft): void {
+  for (const document of documents) {
+    const rule = new Map(Object.entries(KINDS)).get(String(at(document, 'kind')?.value));
+    if (rule === undefined) continue;
+    carry(document, { apiVersion: used, kind: used }, draft);
+    rule(document, draft, ['spec']);
+  }
+  podNetwork(draft, 'a pod network');
+}

@@ -1,0 +1,180 @@
+import { isMap } from '../../model/fields.ts';
+import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
+import { urlHost } from '../fields/address.ts';
+import type { Path } from '../yaml/path.ts';
+import { type Draft, NEXT } from './draft.ts';
+import { at, isEmpty, isOn, itemsOf, keyOf, type Setting } from './setting.ts';
+
+// These are the building blocks of the readers' tables.
+
+/** Deals with one setting. `base` is the path of the section to write to: `spec`, or the entry of a host. */
+export type Rule = (setting: Setting, draft: Draft, base: Path) => void;
+/** Rules by the dotted path of their setting. A text names the field that takes the value unchanged. */
+export type Table = Readonly<Record<string, Rule | string>>;
+
+export function carry(section: Setting | undefined, table: Table, draft: Draft, base: Path = ['spec']): void {
+  for (const [path, rule] of Object.entries(table)) {
+    const setting = at(section, path);
+    if (setting !== undefined) (typeof rule === 'string' ? to(rule) : rule)(setting, draft, base);
+  }
+}
+
+function pathOf(base: Path, field: string): Path {
+  return [...base, ...field.split('.').map((key) => (key === '+' ? NEXT : key))];
+}
+
+/** Writes the value to a field. A `+` at the end of `field` adds it to a list. */
+export function to(field: string, convert: (value: unknown, setting: Setting) => unknown = (value) => value): Rule {
+  return (from, draft, base) => draft.propose({ path: pathOf(base, field), value: convert(from.value, from), from });
+}
+
+/** Converts digits to a number, because an INI file has only texts. */
+export function number(value: unknown): unknown {
+  return /^\d+$/.test(String(value)) ? Number(value) : value;
+}
+
+export function why(reason: string): Rule {
+  return (setting, draft) => draft.leave(setting, reason);
+}
+
+/** Accepts a setting that needs no field: it is the frame of the format, or another rule reads it. */
+export const used: Rule = (setting, draft) => draft.use(setting);
+
+/** Applies a rule to a switch that is on. */
+export function ifOn(rule: Rule): Rule {
+  return (setting, ...rest) => (isOn(setting) ? rule : used)(setting, ...rest);
+}
+
+/** Writes a fixed value if a switch is on. */
+export function turnsOn(field: string, value: unknown): Rule {
+  return ifOn(to(field, () => value));
+}
+
+/** Accepts the value with which keelson works anyway. */
+export function only(value: unknown, reason: string): Rule {
+  return (setting, ...rest) => (String(setting.value) === String(value) ? used : why(reason))(setting, ...rest);
+}
+
+/** Applies a rule to each field of a mapping, each item of a list, or each word of a text with commas. */
+export function each(rule: Rule): Rule {
+  return (setting, draft, base) => {
+    for (const part of itemsOf(setting)) rule(part, draft, base);
+    if (typeof setting.value === 'string' || isEmpty(setting)) draft.use(setting);
+  };
+}
+
+/** Copies a mapping value by value, so that one refused value does not take the others with it. */
+export function fields(field: string, convert: (value: unknown) => unknown = (value) => value): Rule {
+  const copy: Rule = (from, draft, path) => {
+    // kubeadm prints every field, with Go's zero value where it is not set.
+    if (isEmpty(from) || from.value === '0s') draft.leave(from, 'is empty or zero, so the default applies');
+    else if (isMap(from.value)) for (const part of from.parts) copy(part, draft, [...path, keyOf(part)]);
+    else draft.propose({ path, value: convert(from.value), from });
+  };
+  return (setting, draft, base) => copy(setting, draft, pathOf(base, field));
+}
+
+/** Copies the labels of a node, from a mapping or from `key=value` with commas. */
+export const labels: Rule = each((from, draft, base) => {
+  const isWord = typeof from.path.at(-1) === 'number';
+  const [key = '', value = ''] = isWord ? String(from.value).split('=') : [keyOf(from), String(from.value ?? '')];
+  draft.propose({ path: [...base, 'labels', key], value, from });
+});
+
+/** Writes the value as a flag of a component, such as `controlPlane.apiServer`. */
+export function flag(component: string, name: string): Rule {
+  const write = to(`${component}.extraArgs.+`, (value) => ({ name, value: String(value) }));
+  return (setting, ...rest) => (isEmpty(setting) ? used : write)(setting, ...rest);
+}
+
+/** Copies the flags of a component, from a mapping or from a list of names and values. */
+export function flags(component: string): Rule {
+  return each((item, draft, base) => {
+    const name = String(at(item, 'name')?.value ?? keyOf(item));
+    const value = isMap(item.value) ? item.value.value : item.value;
+    // The flag's name becomes part of the path, where it shows whether the value may be a secret.
+    const from = isMap(item.value) ? { ...item, path: [...item.path, name], value, parts: [] } : item;
+    draft.use(item);
+    to(`${component}.extraArgs.+`, () => ({ name, value: String(value ?? '') }))(from, draft, base);
+  });
+}
+
+/** Writes the version of Kubernetes. If keelson does not support it, the default version takes its place. */
+export const version: Rule = (from, draft) => {
+  const value = String(from.value)
+    .replace(/^v?/, 'v')
+    .replace(/[+-]k0s.*/, '');
+  draft.propose({ path: ['spec', 'kubernetesVersion'], value, from, otherwise: DEFAULT_VERSION });
+};
+
+/** Writes the name of the cluster or of a machine. If keelson refuses it, a DNS label that is made from it takes its place. */
+function proposeName(draft: Draft, path: Path, value: string, from: Setting): void {
+  const label = value
+    .toLowerCase()
+    .replace(/(?<=[a-z].*)\..*/, '')
+    .replaceAll(/[^a-z0-9]+/g, '-');
+  draft.propose({ path: [...path, 'name'], value, from, otherwise: label.replaceAll(/^-|-$/g, '') });
+}
+
+export const clusterName: Rule = (from, draft) => proposeName(draft, ['metadata'], String(from.value), from);
+export const hostName: Rule = (from, draft, base) => proposeName(draft, base, String(from.value), from);
+
+/** Writes a subnet. If keelson refuses a pair of them (dual stack), the first one takes its place. */
+export function subnet(field: string): Rule {
+  return (from, draft, base) => {
+    const [first, second] = String(from.value).split(',');
+    const otherwise = second === undefined ? undefined : first;
+    draft.propose({ path: pathOf(base, `network.${field}`), value: from.value, from, otherwise });
+  };
+}
+
+/** Writes the endpoint from a host and the setting with its port. */
+export function endpoint(port: Setting | undefined): Rule {
+  return (setting, draft, base) => {
+    draft.use(port);
+    to('controlPlane.endpoint', (host) => `${urlHost(String(host))}:${port?.value ?? 6443}`)(setting, draft, base);
+  };
+}
+
+/** Writes a machine's address in the cluster, and the one for SSH if that is another. Either may be missing. */
+export function addresses(draft: Draft, host: Path, inner: Setting | undefined, outer: Setting | undefined): void {
+  const own = inner ?? outer;
+  if (own !== undefined) to('address')(own, draft, host);
+  if (outer !== undefined) (outer.value === own?.value ? used : to('ssh.address'))(outer, draft, host);
+}
+
+/** Writes a jump host from the setting with its address, and those with its user and its port. */
+export function jumpHost(user: Setting | undefined, port: Setting | undefined): Rule {
+  const [before, after] = [user === undefined ? '' : `${user.value}@`, port === undefined ? '' : `:${port.value}`];
+  return (setting, draft, base) => {
+    draft.use(user, port);
+    to('ssh.proxyJump', (address) => `${before}${urlHost(String(address))}${after}`)(setting, draft, base);
+  };
+}
+
+/** Lets a control plane run ordinary pods. */
+export function schedulable(draft: Draft, host: Path): void {
+  if (draft.proposalAt([...host, 'taints', NEXT]) === undefined)
+    draft.propose({ path: [...host, 'taints'], value: [] });
+}
+
+/**
+ * Chooses the pod network. keelson installs only flannel by itself. Another one never becomes flannel, because flannel ignores NetworkPolicies, and a cluster
+ * cannot change its pod network later.
+ */
+export function podNetwork(draft: Draft, name: string, from?: Setting): void {
+  draft.use(from);
+  if (name === 'flannel') return;
+  draft.propose({ path: ['spec', 'network', 'cni', 'kind'], value: 'none' });
+  if (from !== undefined) draft.leave(from, 'is a pod network that keelson does not install by itself');
+  draft.notes.add(
+    `spec.network.cni.kind is none, so nodes stay NotReady until you install ${/^[\w -]{1,30}$/.test(name) ? name : 'a pod network'}. Choose before the first apply: keelson explain spec.network.cni.`,
+  );
+}
+
+export const ADDON = why('installs an add-on; list its manifests in spec.addons');
+export const CLOUD = why('is for a cloud provider, whose controller and credentials keelson does not set up');
+export const DUAL_STACK = why('is for dual stack; cluster.yaml has one address family');
+export const LOGIN = why('configures OIDC; write spec.access.login');
+export const SOME_NODES_ONLY = 'applies to some nodes only; spec.kubelet applies to all';
+export const OF_SOME_NODES = why(SOME_NODES_ONLY);

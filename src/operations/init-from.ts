@@ -1,0 +1,175 @@
+import { readdir, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { Draft } from '../config/import/draft.ts';
+import { complete, ENDPOINT_ADVICE, finish } from '../config/import/finish.ts';
+import { isIni } from '../config/import/inventory.ts';
+import type { VariablesFile } from '../config/import/kubespray.ts';
+import { at, readSettings, type Setting, type SourceFile } from '../config/import/setting.ts';
+import { type ClusterAnswers, controlPlaneOf } from '../config/template.ts';
+import { formatPath } from '../config/yaml/path.ts';
+import { endpointOwner } from '../desired/kubeadm-cluster.ts';
+import { KeelsonError } from '../model/errors.ts';
+import { cannotRead } from '../model/file-error.ts';
+import { schemaLine } from './init.ts';
+import { lookedUp } from './open/look-up.ts';
+import { readForeignText } from './open/read-text.ts';
+
+/** The flags of `keelson init` that add to the other tool's file, or take precedence over it. */
+export type ImportFlags = Pick<ClusterAnswers, 'hosts' | 'endpoint' | 'virtualIp'> & {
+  [Key in 'name' | 'kubernetesVersion' | 'user' | 'source' | 'bundle']?: string | undefined;
+};
+
+export interface Imported {
+  /** The text of cluster.yaml. */
+  text: string;
+  format: string;
+  /** The settings that cluster.yaml lacks, or has with another value. */
+  notCarriedOver: readonly { file: string; line: number; setting: string; reason: string }[];
+  notes: readonly string[];
+}
+
+type Reader = (documents: readonly Setting[], draft: Draft) => void;
+
+/** The formats that have an `apiVersion`. Every other file is tried as an inventory of Kubespray. */
+const FORMATS: readonly { name: string; apiVersion: RegExp; load: () => Promise<Reader> }[] = [
+  {
+    name: 'KubeOne',
+    apiVersion: /^kubeone\./,
+    load: async () => (await import('../config/import/kubeone.ts')).readKubeOne,
+  },
+  {
+    name: 'k0sctl',
+    apiVersion: /^k0sctl\./,
+    load: async () => (await import('../config/import/k0sctl.ts')).readK0sctl,
+  },
+  {
+    name: 'kubeadm',
+    apiVersion: /^kubeadm\./,
+    load: async () => (await import('../config/import/kubeadm.ts')).readKubeadm,
+  },
+];
+
+const NEW_CLUSTER =
+  'keelson creates a new cluster from this file, and does not take over a running one. List fresh machines, or reset the old ones first.';
+
+/** Makes a valid cluster.yaml from another tool's file. Connects to no machine and writes nothing. */
+export async function importCluster(file: string, flags: ImportFlags): Promise<Imported> {
+  const draft = new Draft();
+  proposeFlags(draft, flags);
+  const format = await readInto(draft, await sourceOf(file));
+  addFlaggedHosts(draft, flags);
+  if (!draft.hosts.some(({ role }) => role === 'control-plane'))
+    throw new KeelsonError('config.no-members', `${file} has no control plane that keelson can read`, {
+      where: file,
+      action: 'Give the machines with --control-plane NAME=ADDRESS and --worker NAME=ADDRESS.',
+    });
+  const folder = basename(dirname(resolve(file)));
+  complete(draft, format === 'Kubespray' && /^[a-z][a-z0-9-]{0,40}[a-z0-9]$/.test(folder) ? folder : 'cluster');
+  const given = draft.hosts.map((_, n) => String(draft.proposalAt(['spec', 'hosts', n, 'address'])?.value ?? ''));
+  const found = await lookedUp(given.map((name) => ({ name, address: name })));
+  const { text, config } = finish(draft, new Map(found.map(({ name, address }) => [name, address])));
+  const owner = endpointOwner(config);
+  if (owner !== null)
+    throw new KeelsonError('endpoint.one-machine', `the endpoint is ${owner}’s own address`, {
+      action: ENDPOINT_ADVICE,
+    });
+  const left = draft.left.map(({ setting: { file, line, path }, reason }) => ({
+    file,
+    line,
+    setting: formatPath(path),
+    reason,
+  }));
+  return {
+    text: `${schemaLine('cluster')}# Made from a file of ${format}, for a new cluster: keelson does not take over a running one.\n${text}`,
+    format,
+    // A variable of a group is left once for each of its machines.
+    notCarriedOver: [...new Map(left.map((one) => [JSON.stringify(one), one])).values()].sort(
+      (a, b) => a.file.localeCompare(b.file) || a.line - b.line,
+    ),
+    notes: [NEW_CLUSTER, ...draft.notes],
+  };
+}
+
+/** Reads the file with the reader of its format, and returns the format's name. */
+async function readInto(draft: Draft, source: SourceFile): Promise<string> {
+  const documents = isIni(source.text) ? null : readSettings(source);
+  const format = FORMATS.find(({ apiVersion }) =>
+    documents?.some((one) => apiVersion.test(String(at(one, 'apiVersion')?.value))),
+  );
+  if (format !== undefined && documents !== null) {
+    (await format.load())(documents, draft);
+    for (const document of documents) draft.leaveRest(document);
+    return format.name;
+  }
+  const isGroup = (group: Setting) =>
+    group.path[0] !== 'spec' && (at(group, 'hosts') ?? at(group, 'children')) !== undefined;
+  if (documents?.some(({ parts }) => parts.some(isGroup)) === false)
+    throw new KeelsonError(
+      'usage',
+      `${source.file} is no inventory of Kubespray, and no file of KubeOne, k0sctl or kubeadm`,
+      {
+        where: source.file,
+        action: 'Give such a file. For a plain list of machines, write hosts: { file: FILE } in cluster.yaml.',
+      },
+    );
+  const { readKubespray } = await import('../config/import/kubespray.ts');
+  readKubespray(source, await variablesFiles(dirname(source.file)), draft);
+  return 'Kubespray';
+}
+
+async function sourceOf(file: string): Promise<SourceFile> {
+  try {
+    return { file, text: await readForeignText(file) };
+  } catch (error) {
+    const action = 'Give --from the inventory file of Kubespray, or the file of KubeOne, k0sctl or kubeadm.';
+    throw new KeelsonError('config.unreadable', cannotRead(file, error), { where: file, action, cause: error });
+  }
+}
+
+/** Reads the files that Ansible reads beside an inventory, in its order. It skips hidden files and those with other endings. */
+async function variablesFiles(folder: string): Promise<VariablesFile[]> {
+  const files: VariablesFile[] = [];
+  for (const kind of ['group_vars', 'host_vars'] as const) {
+    const names = await readdir(join(folder, kind), { recursive: true }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return [];
+      throw new KeelsonError('config.unreadable', cannotRead(join(folder, kind), error), { cause: error });
+    });
+    for (const name of names.toSorted()) {
+      const [path, [of = '', ...below]] = [join(folder, kind, name), name.split('/')];
+      // The file of a host may have dots in its name.
+      const isRead = /(?:^|\/)[^.]+$|\.(?:ya?ml|json)$/.test(name) || (kind === 'host_vars' && below.length === 0);
+      if (!isRead || /(?:^|\/)\.|~$/.test(name) || (await stat(path).catch(() => null))?.isDirectory() === true)
+        continue;
+      files.push({ ...(await sourceOf(path)), kind, of: below.length > 0 ? of : of.replace(/\.(?:ya?ml|json)$/, '') });
+    }
+  }
+  return files;
+}
+
+function proposeFlags(draft: Draft, flags: ImportFlags): void {
+  const { endpoint, loadBalancer } = controlPlaneOf(flags);
+  const proposals = [
+    ['--name', 'metadata.name', flags.name],
+    ['--kubernetes-version', 'spec.kubernetesVersion', flags.kubernetesVersion],
+    ['--source', 'spec.software.source', flags.source],
+    ['--bundle', 'spec.software.bundle', flags.bundle],
+    [flags.endpoint === undefined ? '--virtual-ip' : '--endpoint', 'spec.controlPlane.endpoint', endpoint],
+    ['--virtual-ip', 'spec.controlPlane.loadBalancer', loadBalancer],
+  ] as const;
+  for (const [from, field, value] of proposals)
+    if (value !== undefined) draft.propose({ path: field.split('.'), value, from });
+  draft.user = flags.user;
+}
+
+/** Adds the machines of the flags. A machine that the file has too keeps its entry, and gets the flag's name if it has none. */
+function addFlaggedHosts(draft: Draft, { hosts }: ImportFlags): void {
+  for (const { name, address, role } of hosts) {
+    const from = `the machine ${name} of the command line`;
+    const known = draft.hosts.findIndex(
+      (host, n) => host.role === role && draft.proposalAt(['spec', 'hosts', n, 'address'])?.value === address,
+    );
+    const path = known < 0 ? draft.host(role, from) : ['spec', 'hosts', known];
+    draft.propose({ path: [...path, 'name'], value: name, from });
+    draft.propose({ path: [...path, 'address'], value: address, from });
+  }
+}
