@@ -84,7 +84,7 @@ function readHosts(given: string, output: unknown): ConfigDocument {
   const { value, place, problems } = readDocument(text);
   // The parser's own message is left out, because it may quote a secret of another output.
   if (value === undefined) {
-    const [{ code = 'config.syntax', offset = 0 } = {}] = problems;
+    const { code, offset } = problems[0] ?? { code: 'config.syntax', offset: 0 };
     if (code !== 'config.syntax') return { value, place, problems: problems.map((one) => ({ ...one, path: HOSTS })) };
     return refused(code, offset, 'is cut off, or is neither JSON nor one YAML document', 'write the file again');
   }
@@ -129,7 +129,7 @@ function chosen(root: Part, output: unknown): Part | ConfigDocument {
   // A machine may be named hosts.
   const hasHosts = 'hosts' in fields && !(isMap(fields.hosts) && 'roles' in fields.hosts);
   if (output === undefined && !areOutputs && !hasHosts) return top;
-  const name = String(output ?? (names.length === 1 ? names[0] : 'hosts'));
+  const name = typeof output === 'string' ? output : names.length === 1 ? String(names[0]) : 'hosts';
   if (names.includes(name)) return isOutput(fields[name]) ? child(child(top, name), 'value') : child(top, name);
   const action =
     names.length > 0

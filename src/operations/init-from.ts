@@ -4,7 +4,7 @@ import { Draft } from '../config/import/draft.ts';
 import { complete, ENDPOINT_ADVICE, finish } from '../config/import/finish.ts';
 import { isIni } from '../config/import/inventory.ts';
 import type { VariablesFile } from '../config/import/kubespray.ts';
-import { at, readSettings, type Setting, type SourceFile } from '../config/import/setting.ts';
+import { at, readSettings, type Setting, type SourceFile, wordOf } from '../config/import/setting.ts';
 import { type ClusterAnswers, controlPlaneOf } from '../config/template.ts';
 import { formatPath } from '../config/yaml/path.ts';
 import { endpointOwner } from '../desired/kubeadm-cluster.ts';
@@ -65,7 +65,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
     });
   const folder = basename(dirname(resolve(file)));
   complete(draft, format === 'Kubespray' && /^[a-z][a-z0-9-]{0,40}[a-z0-9]$/.test(folder) ? folder : 'cluster');
-  const given = draft.hosts.map((_, n) => String(draft.proposalAt(['spec', 'hosts', n, 'address'])?.value ?? ''));
+  const given = draft.hosts.map((_, n) => wordOf(draft.proposalAt(['spec', 'hosts', n, 'address'])?.value));
   const found = await lookedUp(given.map((name) => ({ name, address: name })));
   const { text, config } = finish(draft, new Map(found.map(({ name, address }) => [name, address])));
   const owner = endpointOwner(config);
@@ -134,7 +134,7 @@ async function variablesFiles(folder: string): Promise<VariablesFile[]> {
       if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return [];
       throw new KeelsonError('config.unreadable', cannotRead(join(folder, kind), error), { cause: error });
     });
-    for (const name of names.toSorted()) {
+    for (const name of names.toSorted((a, b) => (a < b ? -1 : 1))) {
       const [path, [of = '', ...below]] = [join(folder, kind, name), name.split('/')];
       // The file of a host may have dots in its name.
       const isRead = /(?:^|\/)[^.]+$|\.(?:ya?ml|json)$/.test(name) || (kind === 'host_vars' && below.length === 0);

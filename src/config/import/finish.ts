@@ -12,7 +12,7 @@ import { flow } from '../yaml/flow.ts';
 import { formatPath } from '../yaml/path.ts';
 import type { ConfigProblem } from '../yaml/problem.ts';
 import { type Draft, NEXT, type Proposal } from './draft.ts';
-import { placeOf } from './setting.ts';
+import { placeOf, wordOf } from './setting.ts';
 
 // keelson's own validation decides what cluster.yaml keeps of a draft. So the readers need not know the rules, and the result is always valid.
 
@@ -39,7 +39,7 @@ export function complete(draft: Draft, name: string): void {
     const value = `${role === 'control-plane' ? 'cp' : role}-${count(role, draft.hosts.slice(0, n))}`;
     draft.propose({ path: ['spec', 'hosts', n, 'name'], value });
   }
-  const endpoint = parseEndpoint(String(at('spec.controlPlane.endpoint') ?? ''))?.host;
+  const endpoint = parseEndpoint(wordOf(at('spec.controlPlane.endpoint')))?.host;
   if (endpoint !== undefined && !draft.hosts.some((_, n) => at(`spec.hosts.${n}.address`) === endpoint))
     add('spec.controlPlane.loadBalancer', { kind: 'external' });
 }

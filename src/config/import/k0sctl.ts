@@ -26,7 +26,7 @@ import {
   version,
   why,
 } from './rules.ts';
-import { at, isOn, type Setting, settingOf } from './setting.ts';
+import { at, isOn, type Setting, settingOf, wordOf } from './setting.ts';
 
 // This reader takes a k0sctl.yaml (https://github.com/k0sproject/k0sctl#configuration-file), and the ClusterConfig of k0s in it or after it.
 
@@ -111,5 +111,5 @@ export function readK0sctl(documents: readonly Setting[], draft: Draft): void {
   const spec = at(config, 'spec');
   carry(spec, { ...K0S, 'api.externalAddress': endpoint(at(spec, 'api.port')) }, draft);
   const provider = at(spec, 'network.provider');
-  podNetwork(draft, String(provider?.value ?? 'kube-router').replace('custom', 'a pod network'), provider);
+  podNetwork(draft, wordOf(provider?.value, 'kube-router').replace('custom', 'a pod network'), provider);
 }

@@ -30,7 +30,17 @@ import {
   version,
   why,
 } from './rules.ts';
-import { at, isOn, keyOf, readSettings, SECRET_NAME, type Setting, type SourceFile, settingOf } from './setting.ts';
+import {
+  at,
+  isOn,
+  keyOf,
+  readSettings,
+  SECRET_NAME,
+  type Setting,
+  type SourceFile,
+  settingOf,
+  wordOf,
+} from './setting.ts';
 
 // This reader takes an inventory of Kubespray: https://github.com/kubernetes-sigs/kubespray/tree/master/inventory/sample
 
@@ -241,7 +251,7 @@ function resolved(setting: Setting, all: ReadonlyMap<string, Setting>): Setting 
     text.replaceAll(/\{\{\s*(\w+)\s*\}\}/g, (whole, name: string) => {
       const { value = null } = all.get(name) ?? {};
       const isPlain = typeof value !== 'object' && !SECRET_NAME.test(name) && !name.startsWith('vault_');
-      return isPlain && depth < 3 ? filled(String(value), depth + 1) : whole;
+      return isPlain && depth < 3 ? filled(wordOf(value), depth + 1) : whole;
     });
   const value = typeof setting.value === 'string' ? filled(setting.value, 0) : setting.value;
   return { ...setting, value, parts: setting.parts.map((part) => resolved(part, all)) };
@@ -290,7 +300,7 @@ function addMachine(
 
 function readCluster(variables: Setting, draft: Draft): void {
   const plugin = at(variables, 'kube_network_plugin');
-  const name = String(plugin?.value ?? 'calico');
+  const name = wordOf(plugin?.value, 'calico');
   podNetwork(draft, name, plugin);
   // The sample inventory has settings for every pod network, and only those of the chosen one count.
   const parts = variables.parts.filter((one) => name === 'cilium' || !keyOf(one).startsWith('cilium_'));

@@ -3,7 +3,7 @@ import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { urlHost } from '../fields/address.ts';
 import type { Path } from '../yaml/path.ts';
 import { type Draft, NEXT } from './draft.ts';
-import { at, isEmpty, isOn, itemsOf, keyOf, type Setting } from './setting.ts';
+import { at, isEmpty, isOn, itemsOf, keyOf, type Setting, wordOf } from './setting.ts';
 
 // These are the building blocks of the readers' tables.
 
@@ -77,7 +77,7 @@ export function fields(field: string, convert: (value: unknown) => unknown = (va
 /** Copies the labels of a node, from a mapping or from `key=value` with commas. */
 export const labels: Rule = each((from, draft, base) => {
   const isWord = typeof from.path.at(-1) === 'number';
-  const [key = '', value = ''] = isWord ? String(from.value).split('=') : [keyOf(from), String(from.value ?? '')];
+  const [key = '', value = ''] = isWord ? String(from.value).split('=') : [keyOf(from), wordOf(from.value)];
   draft.propose({ path: [...base, 'labels', key], value, from });
 });
 
@@ -90,12 +90,12 @@ export function flag(component: string, name: string): Rule {
 /** Copies the flags of a component, from a mapping or from a list of names and values. */
 export function flags(component: string): Rule {
   return each((item, draft, base) => {
-    const name = String(at(item, 'name')?.value ?? keyOf(item));
+    const name = wordOf(at(item, 'name')?.value, keyOf(item));
     const value = isMap(item.value) ? item.value.value : item.value;
     // The flag's name becomes part of the path, where it shows whether the value may be a secret.
     const from = isMap(item.value) ? { ...item, path: [...item.path, name], value, parts: [] } : item;
     draft.use(item);
-    to(`${component}.extraArgs.+`, () => ({ name, value: String(value ?? '') }))(from, draft, base);
+    to(`${component}.extraArgs.+`, () => ({ name, value: wordOf(value) }))(from, draft, base);
   });
 }
 
@@ -132,7 +132,11 @@ export function subnet(field: string): Rule {
 export function endpoint(port: Setting | undefined): Rule {
   return (setting, draft, base) => {
     draft.use(port);
-    to('controlPlane.endpoint', (host) => `${urlHost(String(host))}:${port?.value ?? 6443}`)(setting, draft, base);
+    to('controlPlane.endpoint', (host) => `${urlHost(String(host))}:${wordOf(port?.value, '6443')}`)(
+      setting,
+      draft,
+      base,
+    );
   };
 }
 
@@ -145,7 +149,10 @@ export function addresses(draft: Draft, host: Path, inner: Setting | undefined, 
 
 /** Writes a jump host from the setting with its address, and those with its user and its port. */
 export function jumpHost(user: Setting | undefined, port: Setting | undefined): Rule {
-  const [before, after] = [user === undefined ? '' : `${user.value}@`, port === undefined ? '' : `:${port.value}`];
+  const [before, after] = [
+    user === undefined ? '' : `${wordOf(user.value)}@`,
+    port === undefined ? '' : `:${wordOf(port.value)}`,
+  ];
   return (setting, draft, base) => {
     draft.use(user, port);
     to('ssh.proxyJump', (address) => `${before}${urlHost(String(address))}${after}`)(setting, draft, base);

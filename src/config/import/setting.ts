@@ -49,6 +49,11 @@ export function at(setting: Setting | undefined, path: string): Setting | undefi
   return found?.value === null || found?.value === '' ? undefined : found;
 }
 
+/** Returns a value as a text; `missing` if there is none. */
+export function wordOf(value: unknown, missing = ''): string {
+  return typeof value === 'string' ? value : value === undefined || value === null ? missing : JSON.stringify(value);
+}
+
 export function keyOf({ path }: Setting): string {
   return String(path.at(-1) ?? '');
 }
@@ -87,5 +92,5 @@ export function isSecret({ path, value }: Setting, names: Path = []): boolean {
   // The value of a host in an inventory is its name.
   if (typeof value === 'object' || value === key) return false;
   const isNamed = [key, ...names].some((name) => SECRET_NAME.test(String(name)));
-  return SECRET_TEXT.test(String(value)) || (isNamed && !HARMLESS.test(String(value)));
+  return SECRET_TEXT.test(wordOf(value)) || (isNamed && !HARMLESS.test(wordOf(value)));
 }
