@@ -5,6 +5,7 @@ import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
+import type { HostsFile } from '../../config/hosts-file.ts';
 import { placedProblems } from '../../config/parse.ts';
 import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
@@ -26,6 +27,7 @@ interface ReadConfig {
   config: ClusterConfig;
   folder: string;
   text: string;
+  original?: { text: string; hosts: HostsFile };
   /** See `OpenOptions.lenient`. */
   lenient?: boolean | undefined;
 }
@@ -56,7 +58,7 @@ export async function filesOf(
 
 /** Reads the files that cluster.yaml refers to, and then runs the additional validation that planning requires. */
 export async function readForPlans(
-  { config, folder, text, lenient = false }: ReadConfig,
+  { config, folder, text, original, lenient = false }: ReadConfig,
   file: string,
 ): Promise<OperatorFiles> {
   const files = await readOperatorFiles(config, folder, lenient);
@@ -64,7 +66,7 @@ export async function readForPlans(
   const read = releasesOf(config).length === 0 ? null : await (await import('./charts.ts')).readCharts(config, folder);
   const problems = [...plannedRules.flatMap((rule) => rule(config, files.patches)), ...(read?.problems ?? [])];
   if (problems.length > 0)
-    throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
+    throw configInvalid(file, placedProblems(problems, original?.text ?? text, file === '-' ? 'standard input' : file, original?.hosts));
   if (read === null) return files;
   checkCharts(config, { ...files, charts: read.charts });
   return { ...files, charts: read.charts };
