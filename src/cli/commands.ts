@@ -164,6 +164,12 @@ export const commands: readonly CommandSpec[] = [
         description: 'where etcd runs (default: external with --host, else stacked on the control planes)',
         choices: ['external', 'stacked'],
       },
+      {
+        flags: '--pod-network <NETWORK>',
+        description:
+          'flannel (the default) ignores NetworkPolicies; cilium enforces them, replaces kube-proxy, and needs helm',
+        choices: ['flannel', 'cilium'],
+      },
       { flags: '--namespace <NAME>', description: 'with --kind EtcdCluster: its namespace (default: default)' },
       { flags: '--etcd-version <VERSION>', description: 'with --kind EtcdCluster: for example v3.6.8' },
       { flags: '--user <NAME>', description: 'SSH login name (default: root)' },

@@ -179,7 +179,7 @@ describe('questions', () => {
     const flags = ['--name', 'lab', '--user', 'admin', '--kubernetes-version', 'v1.36.3'];
     const { code } = await run(['init', '-f', file, ...flags], { interactive: true }, { ...noQuestion, text });
     expect(code).toBe(0);
-    expect(asked).toEqual(['Control', 'Workers:', 'Virtual', 'Name', 'Where']);
+    expect(asked).toEqual(['Control', 'Workers:', 'Virtual', 'Name', 'Pod', 'Where']);
     const written = readFileSync(file, 'utf8');
     expect(written).toMatch(/topology: stacked/);
     expect(written).toMatch(/^ {4}endpoint: api\.example\.com:6443/m);
@@ -196,7 +196,7 @@ describe('questions', () => {
     const flags = ['--name', 'lab', '--user', 'admin', '--kubernetes-version', 'v1.36.3', '--source', 'packages'];
     const ran = await run(['init', '-f', '-', ...flags], { interactive: true }, { ...noQuestion, text });
     expect(ran.code).toBe(0);
-    expect(offered).toEqual(['', '10.0.0.100:8443']);
+    expect(offered).toEqual(['', '10.0.0.100:8443', 'flannel']);
     expect(ran.out).toMatch(/^ {4}endpoint: 10\.0\.0\.100:8443$/m);
     expect(ran.out).toMatch(/^ {6}virtualIP: 10\.0\.0\.100$/m);
   });
@@ -208,6 +208,7 @@ describe('questions', () => {
       'Workers:': ['cp-0=10.0.0.4', 'worker-0=10.0.0.3', 'worker-0=10.0.0.4'],
       Virtual: ['10.0.0', '10.0.0.2', ''],
       'Name and port': ['', 'not an endpoint', '10.0.0.1:6443', 'api.example.com:6443'],
+      Pod: ['calico', 'cilium'],
       SSH: ['-x', 'root'],
       Where: ['floppy', 'packages'],
     };
@@ -291,6 +292,19 @@ describe('init', () => {
     '--bundle',
     'b',
   ];
+  it('says what flannel lacks, and writes Cilium’s values beside the file', async () => {
+    const own = mkdtempSync(join(folder, 'network-'));
+    expect((await run(['init', '-f', join(own, 'flannel.yaml'), ...cluster])).out).toContain('ignores NetworkPolicies');
+    for (const form of [[], ['--full', '--force']]) {
+      expect(
+        await run(['init', '-f', join(own, 'cluster.yaml'), ...cluster, '--pod-network', 'cilium', ...form]),
+      ).toMatchObject({ code: 0 });
+      expect(readFileSync(join(own, 'cluster.yaml'), 'utf8')).toMatch(/^ +values: \.\/cilium\.yaml$/m);
+      expect(readFileSync(join(own, 'cilium.yaml'), 'utf8')).toContain(
+        'k8sServiceHost: "10.0.0.1"\nk8sServicePort: 6443',
+      );
+    }
+  });
   it('makes a file for a cluster', async () => {
     const { code, out } = await run(['init', '-f', '-', ...cluster]);
     expect(code).toBe(0);

@@ -1,3 +1,4 @@
+import { CILIUM } from './cilium.ts';
 import { addressFamily, urlHost } from './fields/address.ts';
 import { ipv6Networks } from './fields/network.ts';
 import { clusterJsonSchema, type JsonSchema } from './json-schema.ts';
@@ -24,6 +25,8 @@ export interface ClusterAnswers {
   source: 'packages' | 'bundle' | 'preinstalled';
   /** The directory of the bundle. Used only with `source: bundle`. */
   bundle?: string;
+  /** By default flannel. Cilium replaces kube-proxy. */
+  podNetwork?: 'flannel' | 'cilium';
   /** Whether the file also lists all remaining fields, commented out. */
   full?: boolean;
 }
@@ -71,16 +74,21 @@ function fullLines(answers: ClusterAnswers): string[] {
 
 function givenSpec(answers: ClusterAnswers): Given {
   const { user, sshPort, identityFile, proxyJump, source, hosts } = answers;
+  const hasCilium = answers.podNetwork === 'cilium';
+  const network = {
+    ...(addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? ipv6Networks : {}),
+    ...(hasCilium ? { withoutKubeProxy: true, cni: CILIUM } : {}),
+  };
   return {
     kubernetesVersion: answers.kubernetesVersion,
     ssh: defined({ user, port: sshPort, identityFile, proxyJump }),
     software: defined({ source, bundle: source === 'bundle' ? (answers.bundle ?? './bundle') : undefined }),
     etcd: { topology: answers.topology, ...(isEtcdAlone(answers) ? { extraArgs: [COMPACTION] } : {}) },
     // kube-proxy's mode is written explicitly, because Kubernetes will change the default, and a cluster's mode should change only on purpose.
-    ...(isEtcdAlone(answers) ? {} : { kubeProxy: { mode: 'iptables' } }),
+    ...(isEtcdAlone(answers) || hasCilium ? {} : { kubeProxy: { mode: 'iptables' } }),
     ...(isEtcdAlone(answers) ? {} : { hardening: 'cis' }),
     ...(endpointFor(answers) === undefined ? {} : { controlPlane: controlPlaneOf(answers) }),
-    ...(!isEtcdAlone(answers) && addressFamily(hosts[0]?.address ?? '') === 'IPv6' ? { network: ipv6Networks } : {}),
+    ...(isEtcdAlone(answers) || Object.keys(network).length === 0 ? {} : { network }),
   };
 }
 
@@ -127,7 +135,7 @@ const OF_CONTROL_PLANES: readonly string[] = [...ofControlPlanes, 'monitoring'];
  * is written separately.
  */
 function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
-  const { hosts: _hosts, software = {}, ...others } = made(spec, 'spec').properties ?? {};
+  const { hosts: _hosts, software = {}, ...others } = made(spec, 'spec', givenSpec(answers)).properties ?? {};
   const nodes = answers.hosts.some(({ role }) => role !== 'etcd') || endpointFor(answers) !== undefined;
   const rest = Object.fromEntries(
     Object.entries(others).filter(([name]) => nodes || !OF_CONTROL_PLANES.includes(name)),
@@ -147,13 +155,13 @@ const ONLY_WITH_OTHERS = [
   'spec.network.withoutKubeProxy',
 ];
 
-/** Returns the schema without the fields in `ONLY_WITH_OTHERS`. These are valid, or of use, only when another field has a certain value. */
-function made(schema: JsonSchema, path: string): JsonSchema {
+/** Returns the schema without the fields in `ONLY_WITH_OTHERS`, unless they are given. These are valid, or of use, only when another field has a certain value. */
+function made(schema: JsonSchema, path: string, given: Given | undefined): JsonSchema {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties)
     .map(([key, field]) => ({ key, at: `${path}.${key}`, field }))
-    .filter(({ at }) => !ONLY_WITH_OTHERS.includes(at))
-    .map(({ key, at, field }) => [key, made(field, at)] as const);
+    .filter(({ key, at }) => !ONLY_WITH_OTHERS.includes(at) || given?.[key] !== undefined)
+    .map(({ key, at, field }) => [key, made(field, at, given?.[key] as Given | undefined)] as const);
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 

@@ -60,8 +60,7 @@ function maySay(object: KubeObject): boolean {
 
 function manifestsOf(config: ClusterConfig, software: Software, { manifests }: OperatorFiles): readonly KubeManifest[] {
   const { network } = config.spec;
-  if (network.cni.kind === 'manifest') return withoutHooks(manifests);
-  if (network.cni.kind !== 'flannel') return [];
+  if (network.cni.kind !== 'flannel') return withoutHooks(manifests);
   const endpoint = parseEndpoint(controlPlaneEndpoint(config));
   if (endpoint === null) throw new Error('the configuration has no endpoint that could be read');
   const objects = flannelObjects({

@@ -1,11 +1,12 @@
 import { access } from 'node:fs/promises';
 import { createRequire } from 'node:module';
+import { CILIUM, ciliumValues } from '../config/cilium.ts';
 import { type EtcdClusterAnswers, etcdClusterTemplate } from '../config/etcd-cluster/template.ts';
 import { parseConfig, parseEtcdCluster } from '../config/parse.ts';
 import { type ClusterAnswers, clusterTemplate, endpointFor } from '../config/template.ts';
 import { type ConfigProblem, configInvalid } from '../config/yaml/problem.ts';
 import { ownEtcd } from '../desired/etcd-versions.ts';
-import { endpointOwner } from '../desired/kubeadm-cluster.ts';
+import { controlPlaneEndpoint, endpointOwner } from '../desired/kubeadm-cluster.ts';
 import { replaceFile } from '../files/replace.ts';
 import { KeelsonError } from '../model/errors.ts';
 import { cannotWrite } from '../model/file-error.ts';
@@ -42,6 +43,29 @@ export function clusterFile(
   throw new KeelsonError('config.invalid', told.join('\n'), {
     action: 'Enter the value again. Nothing was written.',
   });
+}
+
+export interface PodNetworkNotes {
+  /** The file that a new cluster.yaml needs beside it. */
+  values?: { name: string; text: string };
+  notes: readonly string[];
+}
+
+/** Returns what belongs to the pod network of a new cluster.yaml. */
+export function podNetworkNotes(text: string): PodNetworkNotes {
+  const parsed = parseConfig(text, 'cluster.yaml');
+  if (!parsed.ok || parsed.config.spec.hosts.every(({ roles }) => roles.includes('etcd'))) return { notes: [] };
+  const { config } = parsed;
+  const { kind, chart } = config.spec.network.cni;
+  if (kind === 'flannel')
+    return {
+      notes: [
+        'The pod network is flannel. It ignores NetworkPolicies, and cannot be replaced later; --pod-network cilium chooses Cilium.',
+      ],
+    };
+  if (chart !== CILIUM.chart) return { notes: [] };
+  const values = { name: CILIUM.values, text: ciliumValues(config, controlPlaneEndpoint(config)) };
+  return { values, notes: ['Cilium needs helm on this computer.'] };
 }
 
 /** Returns an etcd.yaml for an etcd on Kubernetes. Throws `config.*` when the answers do not describe a valid one. */

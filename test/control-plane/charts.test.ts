@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { run } from '../../lab/bundle/command.ts';
 import type { KubeObject } from '../../src/model/kube-object.ts';
 import { readCharts } from '../../src/operations/open/charts.ts';
@@ -327,4 +327,38 @@ it('a pod network’s chart keeps the subnet that it runs with, and is not repla
   expect(await (await network('older', 'another')).plan()).toEqual([
     expect.stringMatching(/^config\.cni: .* has the chart fitting 1\.0\.0/),
   ]);
+});
+
+it('a pod network in the shape of Calico’s operator gets its CRDs before its chart, and its uninstall hook does not run', async () => {
+  const installation = 'apiVersion: example.com/v1\nkind: Ofinstallations\nmetadata: { name: default }\n';
+  await listing('operator', { installation, hook: hook('pre-delete'), web: workload('Deployment') }, { hook: true });
+  const chart = join(folder, 'operator');
+  const spec = {
+    network: {
+      cni: {
+        kind: 'chart',
+        manifests: ['./own.yaml'],
+        chart,
+        name: 'calico',
+        namespace: 'calico',
+        values: `${chart}.yaml`,
+      },
+    },
+  };
+  const { config } = (await objectStep(plane, podNetwork, spec).view()).desired;
+  const step = objectStep(
+    plane,
+    podNetwork,
+    spec,
+    [parse(crd('installations', ''))],
+    (await readCharts(config, folder)).charts,
+  );
+  expect(await step.plan()).toEqual([
+    'create CustomResourceDefinition installations.example.com of ./own.yaml:1',
+    'helm installs the release calico/calico: operator 1.0.0',
+    'create Deployment calico/web',
+    'create Ofinstallations calico/default',
+  ]);
+  await step.apply();
+  expect((await api.get(call, ref('calico', 'Pod', 'hook'))).is).toBe('absent');
 });

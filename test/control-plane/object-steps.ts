@@ -41,7 +41,7 @@ export function objectStep(
   const { config, software } = blind.desired;
   const listed = readKubeManifests(own.map((object) => JSON.stringify(object)).join('\n---\n'), './own.yaml');
   const files =
-    config.spec.network.cni.kind === 'manifest'
+    config.spec.network.cni.manifests.length > 0
       ? { manifests: listed, patches: {} }
       : { manifests: [], patches: {}, addons: { './own.yaml': listed } };
   const desired = desire(config, vault, software, null, { ...files, charts });

@@ -1,3 +1,4 @@
+import { dirname, join } from 'node:path';
 import { KeelsonError } from '../../model/errors.ts';
 import type { ClusterAnswers, EtcdClusterAnswers } from '../../operations/init.ts';
 import { document } from '../../operations/reports/document.ts';
@@ -10,7 +11,9 @@ import { DEFAULT_FILE, nextCommand } from '../next-command.ts';
 import type { Session } from '../session.ts';
 
 export const init: Handler = async (session, _args, options) => {
-  const { checkAbsent, clusterFile, etcdClusterFile, writeClusterFile } = await import('../../operations/init.ts');
+  const { checkAbsent, clusterFile, etcdClusterFile, podNetworkNotes, writeClusterFile } = await import(
+    '../../operations/init.ts'
+  );
   const ofEtcd = options.kind === 'EtcdCluster';
   const { file: named } = session.options;
   const file = ofEtcd && named === DEFAULT_FILE ? 'etcd.yaml' : named;
@@ -29,16 +32,23 @@ export const init: Handler = async (session, _args, options) => {
   const text =
     made?.text ?? (ofEtcd ? etcdClusterFile({ ...(await etcdAnswers(options)), full }, file) : await machinesFile());
   const report = made === undefined ? [] : importLines(made, session);
+  const { values, notes } = podNetworkNotes(text);
   if (file === '-') {
     for (const line of report) session.tell(line);
+    if (values !== undefined)
+      for (const line of [`Save these lines as ${values.name}:`, ...values.text.trimEnd().split('\n')])
+        session.tell(line);
     session.io.stdout.write(text);
     return 0;
   }
+  const valuesFile = values && join(dirname(file), values.name);
+  if (values && valuesFile) await writeClusterFile(valuesFile, values.text, force);
   await writeClusterFile(file, text, force);
   const origin = made && { from, format: made.format, notCarriedOver: made.notCarriedOver, notes: made.notes };
-  await session.print(document('Init', { file, ...origin }), () => [
+  await session.print(document('Init', { file, ...(valuesFile && { valuesFile }), ...origin }), () => [
     ...report,
-    `${file} was written.`,
+    valuesFile === undefined ? `${file} was written.` : `${file} and ${valuesFile} were written.`,
+    ...notes,
     ofEtcd
       ? `next: look at it, then keelson plan -f ${file}`
       : `next: look at it, then ${nextCommand(session.options, 'hosts trust')}`,
@@ -76,6 +86,7 @@ async function answersOf(session: Session, given: Given): Promise<ClusterAnswers
     user: word(given.user) ?? 'root',
     source: source(given.source) ?? (given.bundle === undefined ? 'packages' : 'bundle'),
     ...(word(given.bundle) === undefined ? {} : { bundle: word(given.bundle) ?? '' }),
+    ...(given.podNetwork === 'cilium' ? { podNetwork: 'cilium' as const } : {}),
   } as const;
   const complete = name !== undefined && machines;
   // If answers are missing, `askRest` also asks for the bundle's directory. So a missing `--bundle` is no error in that case.

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
+import { readConfig } from '../../operations/open/context.ts';
 import { run } from '../testing/run.ts';
 
 vi.mock('node:dns/promises', () => ({
@@ -39,7 +40,9 @@ async function init(files: Files, ...flags: string[]) {
 async function converted(files: Files, ...flags: string[]) {
   const { out, err, file, text } = await init(files, '-o', 'json', ...flags);
   expect(err).toBe('');
-  expect(await run(['validate', '-f', file])).toMatchObject({ code: 0 });
+  // `validate` would fetch a chart from its registry.
+  if (text?.includes('oci://')) await readConfig({ file });
+  else expect(await run(['validate', '-f', file])).toMatchObject({ code: 0 });
   const { notCarriedOver, notes } = JSON.parse(out);
   const left = Object.fromEntries(
     notCarriedOver.map((one: Record<string, string>) => [`${one.file}:${one.line} ${one.setting}`, one.reason]),
@@ -116,7 +119,7 @@ ndots: 2
       etcd: { topology: 'stacked' },
       controlPlane: { apiServer: { extraArgs: [{ name: 'request-timeout', value: '2m' }] } },
       kubeProxy: { mode: 'ipvs' },
-      network: { cni: { kind: 'none' }, podSubnet: '10.233.64.0/18', dnsDomain: 'prod.local' },
+      network: { cni: { kind: 'chart', name: 'cilium' }, podSubnet: '10.233.64.0/18', dnsDomain: 'prod.local' },
       encryption: { resources: ['secrets'] },
       hosts: [
         {
@@ -144,7 +147,6 @@ ndots: 2
       'group_vars/all/all.yml:3 vault_word': says('no counterpart'),
       'group_vars/all/vault.yml:1 document': says('Ansible Vault'),
       'group_vars/gpu.yml:1 kubelet_max_pods': says('some nodes only'),
-      [`${main}:2 kube_network_plugin`]: says('pod network'),
       [`${main}:8 kube_service_addresses`]: says('template'),
       [`${main}:10 metallb_enabled`]: says('spec.addons'),
       [`${main}:14 ${args}.secure-port`]: says('use spec.controlPlane.apiServerPort'),
@@ -158,7 +160,7 @@ ndots: 2
       'inventory.ini:6 nfs.ansible_host': says('no machine of the cluster'),
       'inventory.ini:21 gpu': says('only its variables count'),
     });
-    expect(notes).toContain('until you install cilium');
+    expect(notes).not.toContain('until you install');
   });
 
   it('tells a person what is left, and that the cluster is a new one', async () => {

@@ -7,7 +7,9 @@ import { checkBundle, checkVirtualIp, entrance, type Given, hostsOf, source, wor
 /** Converts the file of `--from`. It asks no questions: the flags supply what the file lacks. */
 export async function imported(file: string, given: Given): Promise<Imported> {
   const other =
-    given.kind === 'EtcdCluster' ? 'kind EtcdCluster' : ['full', 'topology'].find((name) => given[name] !== undefined);
+    given.kind === 'EtcdCluster'
+      ? 'kind EtcdCluster'
+      : ['full', 'topology', 'podNetwork'].find((name) => given[name] !== undefined)?.replace('N', '-n');
   if (other !== undefined)
     throw new KeelsonError('usage', `--from does not go with --${other}`, { action: 'Leave one of the two out.' });
   const [hosts, bundle, virtualIp] = [hostsOf(given), word(given.bundle), word(given.virtualIp)];

@@ -94,6 +94,16 @@ export async function askRest(session: Session, known: Known, preset: Preset, gi
     await ask('--endpoint', question, initial, (endpoint) => entrance(virtualIp, endpoint));
   }
 
+  if (controlPlanes > 0 && given.podNetwork === undefined)
+    await ask(
+      '--pod-network',
+      'Pod network: cilium, which needs helm, or flannel, which ignores NetworkPolicies',
+      'flannel',
+      (podNetwork) => {
+        if (podNetwork !== 'flannel' && podNetwork !== 'cilium') throw new Error('Write cilium or flannel');
+        return { podNetwork };
+      },
+    );
   if (given.user === undefined)
     await ask('--user', 'SSH login name on the machines', preset.user, (user) => ({ user }));
   if (given.source === undefined) {

@@ -36,7 +36,7 @@ export const Network = z
           .default([])
           .meta({
             description:
-              'Files with Kubernetes manifests, relative to this file; namespaces and new kinds in them are applied first. Needed with `kind: manifest`.',
+              'Files with Kubernetes manifests, relative to this file; namespaces and new kinds in them are applied first. Needed with `kind: manifest`. With `kind: chart` they are applied before the chart, as Calico’s CRDs must be.',
             examples: [['./cni/calico.yaml']],
           }),
         ...ChartEntry.partial().shape,

@@ -1,5 +1,6 @@
 import { isMap } from '../../model/fields.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
+import { CILIUM } from '../cilium.ts';
 import { urlHost } from '../fields/address.ts';
 import type { Path } from '../yaml/path.ts';
 import { type Draft, NEXT } from './draft.ts';
@@ -166,12 +167,13 @@ export function schedulable(draft: Draft, host: Path): void {
 }
 
 /**
- * Chooses the pod network. keelson installs only flannel by itself. Another one never becomes flannel, because flannel ignores NetworkPolicies, and a cluster
+ * Chooses the pod network. keelson knows the settings of flannel and Cilium. Another one never becomes flannel, because flannel ignores NetworkPolicies, and a cluster
  * cannot change its pod network later.
  */
 export function podNetwork(draft: Draft, name: string, from?: Setting): void {
   draft.use(from);
-  if (name === 'flannel') return;
+  if (name === 'cilium') draft.propose({ path: ['spec', 'network', 'cni'], value: CILIUM });
+  if (name === 'cilium' || name === 'flannel') return;
   draft.propose({ path: ['spec', 'network', 'cni', 'kind'], value: 'none' });
   if (from !== undefined) draft.leave(from, 'is a pod network that keelson does not install by itself');
   draft.notes.add(
@@ -179,7 +181,7 @@ export function podNetwork(draft: Draft, name: string, from?: Setting): void {
   );
 }
 
-export const ADDON = why('installs an add-on; list its manifests in spec.addons');
+export const ADDON = why('installs an add-on; list its chart or its manifests in spec.addons');
 export const CLOUD = why('is for a cloud provider, whose controller and credentials keelson does not set up');
 export const DUAL_STACK = why('is for dual stack; cluster.yaml has one address family');
 export const LOGIN = why('configures OIDC; write spec.access.login');

@@ -15,12 +15,12 @@ export const cniManifests: ConfigRule = (draft) => {
       },
     ];
   }
-  if (cni.kind !== 'manifest' && given) {
+  if (cni.kind !== 'manifest' && cni.kind !== 'chart' && given) {
     return [
       {
         code: 'config.cni',
         path,
-        message: 'are used only with kind: manifest',
+        message: 'are used only with kind: manifest or chart',
         action: 'set kind: manifest, or remove them',
       },
     ];

@@ -16,7 +16,7 @@ export async function namedFiles({ spec }: ClusterConfig, folder: string): Promi
     if (text !== null) found.set(path, text);
   };
   const certificates = [...(spec.registries ?? []), spec.access?.login].flatMap((one) => one?.ca ?? []);
-  for (const path of new Set([...(cni.kind === 'manifest' ? cni.manifests : []), ...certificates])) await take(path);
+  for (const path of new Set([...cni.manifests, ...certificates])) await take(path);
   if (spec.audit?.policy !== undefined) await take(spec.audit.policy);
   for (const path of new Set(folders)) {
     const names = await readdir(resolvePath(path, folder)).catch(() => []);

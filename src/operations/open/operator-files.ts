@@ -66,7 +66,10 @@ export async function readForPlans(
   const read = releasesOf(config).length === 0 ? null : await (await import('./charts.ts')).readCharts(config, folder);
   const problems = [...plannedRules.flatMap((rule) => rule(config, files.patches)), ...(read?.problems ?? [])];
   if (problems.length > 0)
-    throw configInvalid(file, placedProblems(problems, original?.text ?? text, file === '-' ? 'standard input' : file, original?.hosts));
+    throw configInvalid(
+      file,
+      placedProblems(problems, original?.text ?? text, file === '-' ? 'standard input' : file, original?.hosts),
+    );
   if (read === null) return files;
   checkCharts(config, { ...files, charts: read.charts });
   return { ...files, charts: read.charts };
@@ -159,7 +162,6 @@ async function readCertificates({ spec }: ClusterConfig, folder: string): Promis
 async function readManifests(config: ClusterConfig, folder: string, lenient: boolean): Promise<KubeManifest[]> {
   const { spec } = config;
   const { cni } = spec.network;
-  if (cni.kind !== 'manifest') return [];
   const manifests: KubeManifest[] = [];
   for (const [n, file] of cni.manifests.entries())
     manifests.push(...(await readManifestFile(file, folder, `spec.network.cni.manifests[${n}]`)));

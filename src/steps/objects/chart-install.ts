@@ -15,7 +15,7 @@ import { isCrdNeeded, NOT_SERVED_YET } from './chart-plan.ts';
 import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
 
 /**
- * Lets helm install or upgrade a release, if it differs from cluster.yaml, and waits for its pods. `followsPods` says that an earlier add-on has pods, which
+ * Lets helm install or upgrade a release, if it differs from cluster.yaml, and waits for its pods. `followsOthers` says that earlier objects
  * may still have to start a webhook or define a kind.
  */
 export async function installChart(
@@ -23,7 +23,7 @@ export async function installChart(
   call: KubeCall,
   view: View,
   release: Release,
-  followsPods = false,
+  followsOthers = false,
 ): Promise<void> {
   const { id, chart, entry } = release;
   const { revisions = [] } = clusterOf(view)?.releases?.get(id) ?? {};
@@ -38,7 +38,7 @@ export async function installChart(
   let failure = null as string | null;
   await waitUntil(world, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
     failure = await runHelm(world, call, release, chart);
-    const mayPass = failure !== null && (followsPods || crds.length > 0) && NOT_SERVED_YET.test(failure);
+    const mayPass = failure !== null && (followsOthers || crds.length > 0) && NOT_SERVED_YET.test(failure);
     return mayPass ? `waiting for earlier add-ons: ${said(failure ?? '')}` : null;
   });
   if (failure !== null)

@@ -14,7 +14,7 @@ import { startedHooks, withHooks } from './hooks.ts';
 import { mustApply, mustRemove, unapplied } from './manifest-changes.ts';
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
-/** Installs the pod network with helm, or by server-side apply. This step comes before the joins, because a node is Ready only with a pod network. */
+/** Installs the pod network by server-side apply, and then its chart with helm. This step comes before the joins, because a node is Ready only with a pod network. */
 export const podNetwork = defineStep({
   kind: 'pod-network',
   traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },
@@ -40,7 +40,8 @@ export const podNetwork = defineStep({
     await mustRemove(world, call, startedHooks(view, view.desired.files.manifests));
     await removeReplacedJobs(world, call, view, missing(view));
     await mustApply(world, call, missing(view));
-    for (const release of releases(view)) await installChart(world, call, view, release);
+    for (const release of releases(view))
+      await installChart(world, call, view, release, view.desired.network.length > 0);
   },
 });
 

@@ -1,0 +1,36 @@
+import { parseEndpoint } from './fields/address.ts';
+import type { ClusterConfig } from './schema.ts';
+
+/** The pod network that `keelson init` writes for Cilium. The lab tests this version. */
+export const CILIUM = {
+  kind: 'chart',
+  chart: 'oci://quay.io/cilium/charts/cilium',
+  version: '1.20.5',
+  name: 'cilium',
+  namespace: 'kube-system',
+  values: './cilium.yaml',
+} as const;
+
+/** Returns the text of Cilium's values for a new cluster. `endpoint` is the control plane's `HOST:PORT`. */
+export function ciliumValues({ spec: { network } }: ClusterConfig, endpoint: string): string {
+  const { host, port = 6443 } = parseEndpoint(endpoint) ?? {};
+  const subnets = network.podSubnet.split(',');
+  return [
+    `# These are the values of Cilium's chart. helm show values ${CILIUM.chart} lists all.`,
+    '# Each node gets its pod addresses from spec.network.podSubnet.',
+    'ipam: { mode: kubernetes }',
+    ...(subnets.some((subnet) => subnet.includes(':')) ? ['ipv6: { enabled: true }'] : []),
+    ...(subnets.every((subnet) => subnet.includes(':')) ? ['ipv4: { enabled: false }'] : []),
+    ...(network.withoutKubeProxy === true
+      ? [
+          '# Cilium forwards connections to Services. Without kube-proxy it needs the address of the API.',
+          'kubeProxyReplacement: true',
+          `k8sServiceHost: "${host}"`,
+          `k8sServicePort: ${port}`,
+        ]
+      : []),
+    '# The agents restart when a later change of these values needs it.',
+    'rollOutCiliumPods: true',
+    '',
+  ].join('\n');
+}
