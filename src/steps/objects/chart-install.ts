@@ -14,6 +14,9 @@ import { waitUntil } from '../lib/wait.ts';
 import { isCrdNeeded, NOT_SERVED_YET } from './chart-plan.ts';
 import { mustApply, mustRemove, START_MS, titleOf } from './manifest-changes.ts';
 
+/** The attempts, 5 s apart, outlast a pod's usual grace period of 30 s. */
+const HOOK_TRIES = 8;
+
 /**
  * Lets helm install or upgrade a release, if it differs from cluster.yaml, and waits for its pods. `followsOthers` says that earlier objects
  * may still have to start a webhook or define a kind.
@@ -35,11 +38,15 @@ export async function installChart(
     crds.map(({ sent }) => sent),
   );
   world.note(`helm installs ${chart.title} as ${id}`);
-  let failure = null as string | null;
+  let [failure, tries] = [null as string | null, 0];
   await waitUntil(world, { withinMs: START_MS, everyMs: 5000, mayStop: true, tells: true }, async () => {
     failure = await runHelm(world, call, release, chart);
-    const mayPass = failure !== null && (followsOthers || crds.length > 0) && NOT_SERVED_YET.test(failure);
-    return mayPass ? `waiting for earlier add-ons: ${said(failure ?? '')}` : null;
+    if (failure === null) return null;
+    // helm deletes the pod of an interrupted hook, but does not always wait until it is gone.
+    if (/\bhook .* already exists/is.test(failure) && ++tries < HOOK_TRIES)
+      return 'waiting until the earlier hook is deleted';
+    const mayPass = (followsOthers || crds.length > 0) && NOT_SERVED_YET.test(failure);
+    return mayPass ? `waiting for earlier add-ons: ${said(failure)}` : null;
   });
   if (failure !== null)
     throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${failure}`, {
