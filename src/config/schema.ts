@@ -27,17 +27,20 @@ import {
   labelValue,
   loginName,
   machineAddress,
+  machineName,
   operatorPath,
   preflightError,
   proxyJump,
   reason,
   repositoryUrl,
+  secondaryAddress,
   sshAddress,
   wholeNumber,
 } from './fields/grammar.ts';
 import { supportedVersions } from './fields/kubernetes-policy.ts';
 import { Monitoring } from './fields/monitoring.ts';
 import { Network } from './fields/network.ts';
+import { CloudProvider, Groups, machineSettings, ownSettings } from './fields/node-settings.ts';
 import { MachineProxy, Registries } from './fields/registries.ts';
 import { Taint } from './fields/taint.ts';
 import { Upgrade } from './fields/upgrade.ts';
@@ -424,8 +427,8 @@ const roles = ['etcd', 'control-plane', 'worker', 'load-balancer'] as const;
 export type Role = (typeof roles)[number];
 
 const Host = z.strictObject({
-  name: dnsLabel.meta({
-    description: 'Name of the machine, of its node or etcd member, and in its certificates.',
+  name: machineName.meta({
+    description: 'Name of the machine, of its node or etcd member, and in its certificates. It may have dots.',
     examples: ['etcd-0'],
   }),
   address: machineAddress.meta({
@@ -433,14 +436,22 @@ const Host = z.strictObject({
       'IPv4 or IPv6 address for SSH and for the other members; one family in a cluster. A DNS name is looked up on your computer each time that the file is read; if it does not resolve, the address of the last apply is used.',
     examples: ['10.77.0.10'],
   }),
+  secondaryAddress: secondaryAddress.optional().meta({
+    description: 'The node’s address of the other family, in a dual-stack cluster.',
+    examples: ['fd00:77::10'],
+  }),
   roles: z
     .array(z.enum(roles))
     .min(1, said('is empty', 'name the machine’s role, such as [etcd] or [worker]'))
     .meta({
       description:
-        'What the machine does: `etcd` is a member of an external etcd, `control-plane`, `worker`, or `load-balancer` with haproxy and keepalived alone. A machine has one role.',
+        'What the machine does: `etcd` is a member of an external etcd, `control-plane`, `worker`, or `load-balancer` with haproxy and keepalived alone. Only `control-plane` and `worker` can be combined: such a control plane also runs ordinary pods.',
       examples: [['etcd']],
     }),
+  group: dnsLabel.optional().meta({
+    description: 'The node’s group in `spec.groups`.',
+    examples: ['gpu'],
+  }),
   labels: z
     .record(labelKey, labelValue)
     .default({})
@@ -450,7 +461,7 @@ const Host = z.strictObject({
     .optional()
     .meta({
       description:
-        'Taints of the node. Also as kubectl writes them: `dedicated=ingress:NoSchedule`. By default a control plane takes no ordinary pods, and a worker has none; `[]` lets a control plane take them.',
+        'Taints of the node. Also as kubectl writes them: `dedicated=ingress:NoSchedule`. They replace those of its group. By default a control plane takes no ordinary pods, and a worker has none; `[]` lets a control plane take them.',
       examples: [[{ key: 'dedicated', value: 'ingress', effect: 'NoSchedule' }]],
     }),
   zone: labelValue.optional().meta({
@@ -462,6 +473,7 @@ const Host = z.strictObject({
       'Directory with patches of what kubeadm makes on this machine, besides those of `spec.kubeadm.patches`: a file here replaces the file of the same name there.',
     examples: ['./patches/cp-0'],
   }),
+  ...ownSettings,
   ssh: HostSsh.prefault({}),
 });
 
@@ -478,6 +490,7 @@ const Spec = z
     ssh: Ssh.prefault({}),
     software: Software.prefault({}),
     kubelet: Kubelet.default({}),
+    ...machineSettings,
     etcd: Etcd.prefault({}),
     controlPlane: ControlPlane.optional(),
     kubeProxy: kubeProxyFields.default({}).meta({
@@ -504,6 +517,7 @@ const Spec = z
     encryption: Encryption.optional(),
     monitoring: Monitoring.optional(),
     addons: Addons.optional(),
+    cloudProvider: CloudProvider.optional(),
     backup: Backup.optional(),
     access: Access.optional(),
     namespaces: z
@@ -516,6 +530,7 @@ const Spec = z
     timeouts: Timeouts.prefault({}),
     concurrency: Concurrency.prefault({}),
     upgrade: Upgrade.optional(),
+    groups: Groups.optional(),
     hosts: z.array(Host).meta({
       description:
         'The machines. The number of etcd machines, or of control planes with `topology: stacked`, must be odd and at most 7.',
@@ -549,7 +564,12 @@ function complete(spec: z.output<typeof Spec>) {
       ...spec.software,
       repository: { ...repository, url: withSlash(repository?.url ?? publicRepository(spec.kubernetesVersion)) },
     },
-    hosts: spec.hosts.map((host) => ({ ...host, ssh: completeSsh(spec.ssh, host.ssh) })),
+    hosts: spec.hosts.map((host) => ({
+      ...host,
+      // The first role decides what keelson sets up on the machine.
+      roles: roles.filter((role) => host.roles.includes(role)),
+      ssh: completeSsh(spec.ssh, host.ssh),
+    })),
   };
 }
 

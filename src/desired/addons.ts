@@ -41,8 +41,9 @@ export function cacheIntercepts({ spec }: ClusterConfig): boolean {
 }
 
 /** Whether the kubelets give new pods node-local-dns as their DNS server. */
-export function podsAskCache({ spec: { kubelet } }: ClusterConfig): boolean {
-  return Array.isArray(kubelet.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS);
+export function podsAskCache({ spec }: ClusterConfig): boolean {
+  const places = [spec, ...Object.values(spec.groups ?? {}), ...spec.hosts];
+  return places.some(({ kubelet }) => Array.isArray(kubelet?.clusterDNS) && kubelet.clusterDNS.includes(LOCAL_DNS));
 }
 
 /** Returns the object without the label that keelson uses to find and delete a built-in add-on. A copy of an add-on must not have that label. */

@@ -1,6 +1,7 @@
 import { parseEndpoint } from '../config/fields/address.ts';
 import { goDurationSeconds } from '../config/fields/duration.ts';
 import type { ControlPlaneComponentName } from '../config/fields/reserved-arguments.ts';
+import { ownKubeletFields } from '../config/node-layers.ts';
 import { patienceOf } from '../config/patience.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { KubeadmCluster, KubeadmEtcd, KubeadmNode } from '../render/kubeadm-cluster.ts';
@@ -10,6 +11,7 @@ import { withFiles } from './component-files.ts';
 import { withEncryption } from './encryption.ts';
 import { hardeningArguments } from './hardening.ts';
 import { rotationArguments } from './key-rotation.ts';
+import { kubeletFlagsOf } from './kubelet.ts';
 import { SERVER_ENDS_MS } from './kubernetes-versions.ts';
 import { loginArguments } from './login.ts';
 import { memberUrls } from './members.ts';
@@ -170,8 +172,17 @@ export function kubeadmNodeOf(
 /** Returns the machine's settings for `kubeadm init` and `kubeadm join`, which also write kubelet flags. For `hostname-override` see state/kubelet-flags.ts. */
 export function registrationOf({ config, criSocket, files }: Desired, node: Node): KubeadmNode {
   const settings = kubeadmNodeOf(config, node, criSocket, files);
-  const name = { name: 'hostname-override', value: node.name };
-  return { ...settings, kubeletExtraArgs: [...settings.kubeletExtraArgs, name] };
+  const flags = new Map([
+    ...settings.kubeletExtraArgs.map(({ name, value }) => [name, value] as const),
+    ['hostname-override', node.name],
+    ...kubeletFlagsOf({ config }, node.host),
+  ]);
+  const hasOwn = Object.keys(ownKubeletFields(config, node.host)).length > 0;
+  return {
+    ...settings,
+    kubeletExtraArgs: [...flags].map(([name, value]) => ({ name, value })),
+    ...(hasOwn && { patchesDirectory: paths.patchDirectory }),
+  };
 }
 
 /** The argument that etcd gets after the cluster's bootstrap, so that no member can start a second cluster. */

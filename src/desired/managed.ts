@@ -88,6 +88,8 @@ const ofNodes: ManagedPaths = {
     ...components.flatMap((name) => [componentManifests[name], nextManifest(name)]),
     paths.nodeKubeletConfig,
     paths.kubeletFlags,
+    paths.ownKubelet,
+    paths.containerdReplaced,
     paths.keyRotation,
     paths.kubeletKeys,
     paths.signingCa,

@@ -1,24 +1,39 @@
+import { layersOf } from '../config/node-layers.ts';
+import type { HostId } from '../model/ids.ts';
 import type { Desired } from './types.ts';
 
-/**
- * The kernel modules that a node needs: containerd's file system, and the module that makes bridged traffic visible to iptables. They are built into the
- * kernel, or loaded at each boot.
- */
-export const nodeModules: readonly string[] = ['overlay', 'br_netfilter'];
+type Configured = Pick<Desired, 'config'>;
+export type Sysctl = readonly [name: string, value: string];
+
+/** Returns the kernel modules that cluster.yaml lists for a node. */
+export function ownModules({ config }: Configured, on: HostId): readonly string[] {
+  return [...new Set(layersOf(config, on).flatMap(({ fields }) => fields.modules ?? []))];
+}
 
 /**
- * Returns the kernel settings that a node needs. Settings that the kernel does not have are skipped: the settings for bridges exist only with br_netfilter.
+ * Returns all kernel modules of a node. Every node needs containerd's file system, and the module that makes bridged traffic visible to iptables. They are
+ * built into the kernel, or loaded at each boot.
+ */
+export function nodeModules(desired: Configured, on: HostId): readonly string[] {
+  return [...new Set(['overlay', 'br_netfilter', ...ownModules(desired, on)])];
+}
+
+/** Returns the sysctls that cluster.yaml sets for a node. */
+export function ownSysctls({ config }: Configured, on: HostId): readonly Sysctl[] {
+  return [...new Map(layersOf(config, on).flatMap(({ fields }) => Object.entries(fields.sysctls ?? {})))];
+}
+
+/**
+ * Returns all sysctls of a node: its own, and then those that pods need. Of the latter, the kernel has the settings for bridges only with br_netfilter.
  * Source: "Container Runtimes", section on forwarding; flannel's notes on br_netfilter.
  */
-export function nodeSysctls({ config }: Pick<Desired, 'config'>): readonly (readonly [name: string, value: string])[] {
-  const v6 = config.spec.network.podSubnet.includes(':');
-  return v6
-    ? [
-        ['net.ipv6.conf.all.forwarding', '1'],
-        ['net.bridge.bridge-nf-call-ip6tables', '1'],
-      ]
-    : [
-        ['net.ipv4.ip_forward', '1'],
-        ['net.bridge.bridge-nf-call-iptables', '1'],
-      ];
+export function nodeSysctls(desired: Configured, on: HostId): readonly Sysctl[] {
+  const forPods = desired.config.spec.network.podSubnet
+    .split(',')
+    .flatMap((subnet) =>
+      subnet.includes(':')
+        ? ['net.ipv6.conf.all.forwarding', 'net.bridge.bridge-nf-call-ip6tables']
+        : ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables'],
+    );
+  return [...new Map([...ownSysctls(desired, on), ...forPods.map((name): Sysctl => [name, '1'])])];
 }

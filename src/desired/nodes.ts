@@ -25,6 +25,9 @@ export interface Node {
   /** The labels in cluster.yaml, without those that kubeadm sets itself. */
   labels: ReadonlyMap<string, string>;
   taints: readonly Taint[];
+  group?: string;
+  /** Set on a control plane that cluster.yaml also lists as a worker. */
+  isAlsoWorker?: true;
 }
 
 /** The taint that kubeadm gives every control plane by default. */
@@ -36,18 +39,25 @@ export const CONTROL_PLANE_TAINT: Taint = {
 
 export const ZONE = 'topology.kubernetes.io/zone';
 
-/** Returns the nodes: control planes first, then workers, each group in the order of the file. `kubeadm init` runs on the first node. */
+/** Returns the nodes: control planes first, then workers, each role in the order of the file. `kubeadm init` runs on the first node. */
 export function nodesOf({ spec }: ClusterConfig): readonly Node[] {
   return (['control-plane', 'worker'] as const).flatMap((role) =>
     spec.hosts
-      .filter((host) => host.roles.includes(role))
-      .map(({ name, address, labels, taints, zone }) => ({
-        host: hostId(name),
-        name,
-        address,
-        role,
-        labels: new Map([...(zone === undefined ? [] : [[ZONE, zone] as const]), ...Object.entries(labels)]),
-        taints: taints ?? (role === 'control-plane' ? [CONTROL_PLANE_TAINT] : []),
-      })),
+      .filter((host) => host.roles[0] === role)
+      .map(({ name, address, roles, labels, taints, zone, group }) => {
+        const common = group === undefined ? undefined : spec.groups?.[group];
+        return {
+          host: hostId(name),
+          name,
+          address,
+          role,
+          labels: new Map(
+            Object.entries({ ...common?.labels, ...(zone !== undefined && { [ZONE]: zone }), ...labels }),
+          ),
+          taints: taints ?? common?.taints ?? (roles.includes('worker') ? [] : [CONTROL_PLANE_TAINT]),
+          ...(group !== undefined && { group }),
+          ...(role === 'control-plane' && roles.includes('worker') && { isAlsoWorker: true as const }),
+        };
+      }),
   );
 }

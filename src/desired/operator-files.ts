@@ -23,7 +23,9 @@ export interface OperatorFiles {
   forComponents?: readonly ComponentFile[];
   /** The objects in the files of `spec.addons`. The keys are their paths in cluster.yaml. */
   addons?: Readonly<Record<string, readonly KubeManifest[]>>;
-  /** The text of cluster.yaml, for backups. */
+  /** The texts of the containerd drop-ins. The keys are their paths in cluster.yaml. */
+  containerd?: Readonly<Record<string, string>>;
+  /** The text of cluster.yaml, for backups and for line numbers in a plan's errors. */
   configuration?: string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */
   named?: Readonly<Record<string, string>>;

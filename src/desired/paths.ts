@@ -6,6 +6,8 @@ export const paths = {
   kubeadmConfig: '/etc/keelson/kubeadmcfg.yaml',
   /** The directory that keelson passes to kubeadm as `patches.directory`. */
   patchDirectory: '/etc/keelson/patches',
+  /** A node's own kubelet settings: a patch for kubeadm, which keelson also reads as its record. */
+  ownKubelet: '/etc/keelson/patches/kubeletconfiguration-keelson+merge.yaml',
   /** Contains a directory with the files of each control plane component that has any. */
   componentFiles: '/etc/keelson/files',
   /** The path where etcd's new manifest is stored until it replaces the old one. */
@@ -30,6 +32,8 @@ export const paths = {
   kubeletUnit: '/etc/systemd/system/kubelet.service',
   containerdUnit: '/etc/systemd/system/containerd.service',
   containerdConfig: '/etc/containerd/config.toml',
+  /** keelson's record of the values in `containerdConfig` that drop-ins have replaced. */
+  containerdReplaced: '/etc/keelson/containerd-replaced.yaml',
   /** containerd's directory for registry settings, with a subfolder for each registry. */
   registryFolder: '/etc/containerd/certs.d',
   /** keelson's record of the files in `registryFolder`. It is a copy of their content without the passwords. */

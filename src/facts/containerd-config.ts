@@ -1,6 +1,6 @@
-import { parse } from 'smol-toml';
 import { remembered } from '../model/remembered.ts';
 import { CONTAINERD_DROP_INS } from '../render/containerd-config.ts';
+import { CRI_PLUGINS, parsedToml } from '../render/containerd-merge.ts';
 
 /**
  * The settings in containerd's configuration that matter for a kubelet. They are read from a file, or from containerd's own output, in any version of the
@@ -39,7 +39,7 @@ export interface ContainerdSetting {
 
 /** Parses containerd's configuration. Returns null when the text is not valid TOML. */
 export const readContainerdConfig = remembered((text): ContainerdConfig | null => {
-  const file = parsed(text);
+  const file = parsedToml(text);
   if (file === null) return null;
   const settings = settingsOf(file, []);
   const valuesOf = (path: string): unknown[] => settings.filter((one) => one.path === path).map(({ value }) => value);
@@ -66,14 +66,6 @@ export const readContainerdConfig = remembered((text): ContainerdConfig | null =
   };
 });
 
-/** The names of the CRI plug-in, in this order: in format version 1, in version 2, and in version 3, which splits it into two plug-ins. */
-const CRI_PLUGINS: readonly string[] = [
-  'cri',
-  'io.containerd.grpc.v1.cri',
-  'io.containerd.cri.v1.runtime',
-  'io.containerd.cri.v1.images',
-];
-
 /** containerd 2.1 and later pulls through its transfer service only if these settings have these values. See `CheckLocalImagePullConfigs` in its source. */
 const FOR_TRANSFER: Readonly<Record<string, unknown>> = {
   'cri.use_local_image_pull': false,
@@ -88,14 +80,6 @@ const RENAMED: Readonly<Record<string, string>> = {
   'cri.cni.bin_dirs': 'cri.cni.bin_dir',
   'cri.pinned_images.sandbox': 'cri.sandbox_image',
 };
-
-function parsed(text: string): Readonly<Record<string, unknown>> | null {
-  try {
-    return parse(text);
-  } catch {
-    return null;
-  }
-}
 
 /** Lists the settings in a value. Each item of a list becomes a separate setting with the same name. */
 function settingsOf(value: unknown, path: readonly string[]): ContainerdSetting[] {

@@ -1,6 +1,6 @@
 import { type Component, componentKubeconfigs, components } from '../desired/components.ts';
 import { mayBeNode } from '../desired/managed.ts';
-import { nodeSysctls } from '../desired/node-system.ts';
+import { nodeSysctls, ownModules } from '../desired/node-system.ts';
 import type { Answer } from '../ports/answer.ts';
 import { certificatesIn, nodeState } from '../ports/commands/kubeadm/kubeadm.ts';
 import { parseTexts } from './files.ts';
@@ -11,7 +11,10 @@ import type { NodeFact } from './types.ts';
 export const nodeProbe = defineProbe<NodeFact | null>({
   commands: (desired, on) => {
     if (!mayBeNode(desired, on)) return [];
-    const state = nodeState(nodeSysctls(desired).map(([name]) => name));
+    const state = nodeState(
+      nodeSysctls(desired, on).map(([name]) => name),
+      ownModules(desired, on),
+    );
     return desired.controlPlanes.has(on) ? [state, certificatesIn([...kubeconfigs.keys()])] : [state];
   },
   parse: ([answer, certificates]) => (answer === undefined ? null : nodeIn(answer, certificates)),
@@ -42,6 +45,7 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
     kubeletConfigured: found.has('kubelet'),
     kubeletCertificate: found.has('kubeletCertificate'),
     sysctls: new Map(sysctls),
+    ...(found.has('module') ? { modules: new Map(found.get('module')?.map(divided)) } : {}),
     podSubnets: new Set(found.get('podSubnet')),
     ...(found.has('cni') ? { cniFiles: new Set(found.get('cni')) } : {}),
     ...(found.has('proxied') ? { proxied: true } : {}),

@@ -209,6 +209,8 @@ export interface NodeFact {
   kubeletCertificate: boolean;
   /** The kernel settings that a node needs. Settings that this kernel does not have are missing. */
   sysctls: ReadonlyMap<string, string>;
+  /** The state of each kernel module that cluster.yaml lists: `loaded`, `available` or `missing`. */
+  modules?: ReadonlyMap<string, string>;
   /** The process ids of every kubeadm that runs at this moment. */
   kubeadmPids: readonly number[];
   /** The machine's subnets of the pod network, as configured in flannel and its bridge: `10.244.1.1/24`. */

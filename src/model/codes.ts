@@ -153,8 +153,9 @@ export const errorCodes = {
   },
   'config.address-family': {
     exit: 1,
-    when: 'cluster.yaml contains both IPv4 and IPv6 addresses.',
-    action: 'Use only IPv4 or only IPv6 addresses for the whole cluster.',
+    when: 'The machines’ addresses have different families, or the networks of pods and Services and the nodes’ secondary addresses do not fit them.',
+    action:
+      'Use one family for every address. For dual stack, list that family first in podSubnet and serviceSubnet, and give each node a secondaryAddress.',
   },
   'config.duplicate-name': {
     exit: 1,
@@ -168,8 +169,8 @@ export const errorCodes = {
   },
   'config.role-combination': {
     exit: 1,
-    when: 'A host has more than one role.',
-    action: 'Give each host a single role.',
+    when: 'A host has roles that cannot be combined.',
+    action: 'Give each host a single role, or the roles control-plane and worker.',
   },
   'config.topology': {
     exit: 1,
@@ -214,8 +215,8 @@ export const errorCodes = {
   },
   'config.node-field': {
     exit: 1,
-    when: 'A host with the role etcd or load-balancer has labels, taints, a zone or patches, which only Kubernetes nodes can have. Or the zone or a taint of a node is set twice.',
-    action: 'Remove the field or the duplicate that the message names.',
+    when: 'A host with the role etcd or load-balancer has a field that only Kubernetes nodes can have, such as labels or group. Or a host names a group that does not exist. Or the zone, a taint or a kubelet field of a node is set twice.',
+    action: 'Correct or remove the field that the message names.',
   },
   'config.no-members': {
     exit: 1,
@@ -925,7 +926,7 @@ export const errorCodes = {
   },
   'check.kernel': {
     exit: 3,
-    when: 'The kernel of a node lacks a cgroup controller, or cannot load the module overlay or br_netfilter.',
+    when: 'The kernel of a node lacks a cgroup controller, cannot load the module overlay or br_netfilter, or lacks a module or a sysctl that cluster.yaml lists.',
     action: 'Boot the machine with a kernel that has them. On a Raspberry Pi, add cgroup_enable=memory to cmdline.txt.',
   },
   'check.cgroup': {

@@ -1,3 +1,4 @@
+import { machineName } from '../config/fields/grammar.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { Ports } from '../engine/types.ts';
 import type { View } from '../facts/types.ts';
@@ -88,13 +89,11 @@ function isNamed(named: readonly string[], name: string): boolean {
   return named.some((argument) => nameIn(argument) === name);
 }
 
-/** The same pattern as for names in cluster.yaml. Neither a name nor an address may contain characters that ssh interprets. */
-const NAME = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
-
 function parseArgument(argument: string): { name: string; address: string | null } {
   const [name = '', ...rest] = argument.split('=');
   const address = rest.length === 0 ? null : rest.join('=');
-  if (!NAME.test(name)) throw unknownHost(`${JSON.stringify(name)} is not a valid name for a machine`);
+  if (!machineName.safeParse(name).success)
+    throw unknownHost(`${JSON.stringify(name)} is not a valid name for a machine`);
   if (address !== null && parseIp(address) === null)
     throw unknownHost(`${JSON.stringify(address)} is not an IP address`);
   return { name, address };

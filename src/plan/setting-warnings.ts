@@ -1,6 +1,6 @@
 import { normalizeAddress } from '../config/fields/address.ts';
 import { ofEachKubelet, type PatchesByHost } from '../config/kubelet/machines.ts';
-import { type KubeletSettings, kubeletSettings, textsOf } from '../config/kubelet/settings.ts';
+import { type KubeletSettings, kubeletSettings, patched, textsOf } from '../config/kubelet/settings.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { quote } from '../config/yaml/path.ts';
 import { serviceAddresses } from '../desired/service-addresses.ts';
@@ -51,8 +51,8 @@ const warnings: readonly Warning[] = [partialEviction, otherDns];
 
 /** Warns about kubelet settings that are valid, but probably not meant. */
 export function settingWarnings(config: ClusterConfig, patches: PatchesByHost): readonly Finding[] {
-  return ofEachKubelet(config, patches, (own) => {
-    const settings = kubeletSettings(config.spec.kubelet, own);
+  return ofEachKubelet(config, patches, (files, own) => {
+    const settings = kubeletSettings(patched(config.spec.kubelet, own), files);
     return warnings.flatMap((warning) => warning(settings, config));
   }).map(({ found: { message, action }, on }) => finding('check.setting', 'warning', `${message}${on}`, { action }));
 }

@@ -159,19 +159,30 @@ exec /opt/bin/flanneld "$@"
  */
 const INTERFACE = '--iface=$(HOST_IP)';
 
+/** In a dual-stack cluster, flannel needs the node's IPv6 address in a flag of its own, if an address selects the interface. */
+const BOTH_ADDRESSES = `IFS=,
+for ip in $HOST_IPS; do
+  case $ip in *:*) set -- "$@" "--public-ipv6=$ip" ;; *) set -- "$@" "--iface=$ip" ;; esac
+done
+`;
+
 function flanneld(config: FlannelConfig): unknown {
+  const isDual = config.podSubnets.length > 1;
+  const address = isDual
+    ? { name: 'HOST_IPS', fieldPath: 'status.hostIPs' }
+    : { name: 'HOST_IP', fieldPath: 'status.hostIP' };
   return {
     name: 'kube-flannel',
     image: config.image,
-    command: ['sh', '-c', START, 'flanneld'],
-    args: ['--ip-masq', '--kube-subnet-mgr', INTERFACE],
+    command: ['sh', '-c', isDual ? BOTH_ADDRESSES + START : START, 'flanneld'],
+    args: ['--ip-masq', '--kube-subnet-mgr', ...(isDual ? [] : [INTERFACE])],
     resources: { requests: { cpu: '100m', memory: '50Mi' } },
     securityContext: { privileged: false, capabilities: { add: ['NET_ADMIN', 'NET_RAW'] } },
     env: [
       // flanneld needs these two variables to find its own pod, and from the pod its node.
       { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
       { name: 'POD_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
-      { name: 'HOST_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
+      { name: address.name, valueFrom: { fieldRef: { fieldPath: address.fieldPath } } },
       { name: 'EVENT_QUEUE_DEPTH', value: '5000' },
       // flanneld connects to the API endpoint directly, because the `kubernetes` Service works only after kube-proxy has set its rules. A connection attempt
       // before that would hang for 30 s.

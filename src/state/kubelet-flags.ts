@@ -1,3 +1,4 @@
+import { kubeletFlagsOf } from '../desired/kubelet.ts';
 import type { Node } from '../desired/nodes.ts';
 import { paths } from '../desired/paths.ts';
 import { KUBELET } from '../desired/units.ts';
@@ -6,7 +7,8 @@ import type { View } from '../facts/types.ts';
 import type { FileSpec } from '../model/file.ts';
 import type { HostId } from '../model/ids.ts';
 import { nodeFactOf, nodeOf } from './cluster-view.ts';
-import { newerThan } from './fact.ts';
+import { factOf, newerThan } from './fact.ts';
+import { recordedKubelet } from './own-kubelet.ts';
 
 const ARGUMENTS = /^(KUBELET_KUBEADM_ARGS=)"?(.*?)"?[ \t\r]*$/m;
 
@@ -41,6 +43,32 @@ export function flagsWithNodeName(view: View, on: HostId): FileSpec | null {
   return changedFlags(view, on, (flags, { name }) =>
     /--hostname-override\b/.test(flags) ? flags : `${flags} --hostname-override=${name}`.trim(),
   );
+}
+
+/** Returns the flags with those of cluster.yaml, and without those that it set earlier. `--node-ip` is never removed. */
+function withOwnFlags(view: View, on: HostId, flags: readonly string[]): readonly string[] {
+  const former = recordedKubelet(view, on).flags;
+  const single = former.includes('node-ip') ? [['node-ip', nodeOf(view, on).address] as const] : [];
+  const wanted = new Map([...single, ...kubeletFlagsOf(view.desired, on)]);
+  const texts = [...wanted].map(([name, value]) => `--${name}=${value}`);
+  const others = flags.filter((flag) => {
+    const name = /^--([^=]+)=/.exec(flag)?.[1] ?? '';
+    return texts.includes(flag) || !(wanted.has(name) || former.includes(name));
+  });
+  return [...others, ...texts.filter((flag) => !flags.includes(flag))];
+}
+
+/** Returns the flags file with the flags that cluster.yaml gives the node, if the file has other ones. */
+export function flagsAsConfigured(view: View, on: HostId): FileSpec | null {
+  return changedFlags(view, on, (flags) => withOwnFlags(view, on, flags.split(' ')).join(' '));
+}
+
+/** Whether the running kubelet lacks a flag of cluster.yaml, or still has a removed one that it has not got from elsewhere. */
+export function runsOtherFlags(view: View, on: HostId): boolean {
+  const { argv = [], startedAt = 0 } = factOf(view, on, 'units').get(KUBELET) ?? {};
+  const wanted = withOwnFlags(view, on, argv);
+  const isUnread = newerThan(factOf(view, on, 'files'), paths.kubeletFlags, startedAt);
+  return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || (isUnread && wanted.length < argv.length));
 }
 
 const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;

@@ -15,7 +15,7 @@ export function isAlone(pod: KubePodFact): boolean {
 }
 
 /** The reason for a drain. It decides what happens to a pod without a controller. */
-export type DrainPurpose = 'removal' | 'upgrade' | 'reboot';
+export type DrainPurpose = 'removal' | 'upgrade' | 'reboot' | 'kubelet';
 
 /** Whether `spec.upgrade.accept` names this PodDisruptionBudget or pod. */
 export function isAccepted({ desired }: View, { namespace, name }: { namespace: string; name: string }): boolean {
@@ -25,12 +25,12 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
 }
 
 /**
- * Whether a pod without a controller stays on its drained node. It starts again with the machine after a reboot. An
+ * Whether a pod without a controller stays on its drained node. It starts again with the machine after a reboot, and keeps running when the kubelet only restarts. An
  * upgrade replaces the kubelet while the pod runs, so `spec.upgrade.accept` must list the pod. The drain waits for a listed pod that will complete.
  */
 export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
   if (purpose === 'removal' || !isAlone(pod)) return false;
-  return isAccepted(view, pod) ? pod.completes !== true : purpose === 'reboot';
+  return isAccepted(view, pod) ? pod.completes !== true : purpose !== 'upgrade';
 }
 
 /** Whether a pod's replacement might be able to run only on the same node. StatefulSets and operators often pin their pods to a node. */

@@ -1,3 +1,4 @@
+import { kubeletOf } from '../desired/kubelet.ts';
 import { CONTAINERD } from '../desired/units.ts';
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
@@ -11,7 +12,7 @@ export function nextBoot({ desired, facts }: View, host: HostId): readonly Findi
   if (machine?.is !== 'known') return [];
   const { swapKiB, bootSwap = [], deniedModules = [] } = machine.value;
   const found: Finding[] = [];
-  if (bootSwap.length > 0 && swapKiB === 0 && desired.config.spec.kubelet.failSwapOn !== false) {
+  if (bootSwap.length > 0 && swapKiB === 0 && kubeletOf(desired, host).failSwapOn !== false) {
     const message = `swap is off on ${host}, but the next boot turns it on (${list(bootSwap.map(said))}): then the kubelet does not start`;
     found.push(
       finding('check.swap', 'warning', message, {

@@ -83,7 +83,10 @@ export function remainsOf(view: View, on: HostId): Remains {
       paths.dnfSource,
       paths.proxyDropIn,
       paths.runtimeDropIn,
-    ].filter(made),
+      // A toolkit that rewrites the configuration of keelson's containerd drops the comment with keelson's mark.
+    ].filter(
+      (path) => made(path) || (path === paths.containerdConfig && made(paths.containerdUnit) && isThere(files, path)),
+    ),
     ...registryFiles(files),
     // A repository's key file cannot contain keelson's marker line. So it counts as keelson's if the repository's source file has the marker.
     ...(made(paths.aptSource) && isThere(files, paths.aptKey) ? [paths.aptKey] : []),

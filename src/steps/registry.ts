@@ -73,6 +73,7 @@ import { kubeVip } from './load-balancer/kube-vip.ts';
 import { loadBalancer } from './load-balancer/load-balancer.ts';
 import { loadBalancerLeave } from './load-balancer/load-balancer-leave.ts';
 import { loadBalancerPods } from './load-balancer/load-balancer-pods.ts';
+import { containerdSettings } from './machine/containerd-settings.ts';
 import { hostRecord } from './machine/host-record.ts';
 import { imageRegistries } from './machine/image-registries.ts';
 import { nodeSystem } from './machine/node-system.ts';
@@ -84,6 +85,7 @@ import { runtimeBesidePackages } from './machine/runtime-beside-packages.ts';
 import { bundleImages, bundlePrograms, containerRuntime, runtimePrograms } from './machine/software.ts';
 import { metricsPorts } from './monitoring/metrics-ports.ts';
 import { addonsApplied } from './objects/addons-applied.ts';
+import { cloudController } from './objects/cloud-controller.ts';
 import { podNetwork } from './objects/pod-network.ts';
 import { rightsGiven } from './objects/rights-given.ts';
 import { machineRebooted } from './reboot/machine-rebooted.ts';
@@ -131,6 +133,8 @@ export const stepKinds: readonly Step[] = [
   bundleImages,
   packages,
   nodeRuntime,
+  containerdSettings,
+  cloudController,
   kubeletService,
   etcdCertificates,
   etcdMemberFound,

@@ -1,4 +1,5 @@
 import { bundleIn } from '../../desired/bundle.ts';
+import { kubeletOf } from '../../desired/kubelet.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
@@ -106,9 +107,9 @@ const KUBEADM_TAKES_V1 = 'kubeadm: { ignorePreflightErrors: [SystemVerification]
 export const cgroupVersion = ofEachKubelet('check.cgroup', (subject, say) => {
   const { id, view, facts, node } = subject;
   if (facts.machine?.cgroup !== 1) return [];
-  const { kubernetesVersion, kubelet } = view.desired.config.spec;
+  const { kubernetesVersion } = view.desired.config.spec;
   const refuses = minorOf(kubernetesVersion) >= REFUSES_CGROUP_V1;
-  const byKubelet = refuses && kubelet.failCgroupV1 !== false;
+  const byKubelet = refuses && kubeletOf(view.desired, id).failCgroupV1 !== false;
   const byKubeadm = refuses && node !== null && !hasJoined(subject) && !isIgnored(subject, 'SystemVerification');
   if (byKubelet || byKubeadm) {
     const missing = [...(byKubelet ? [KUBELET_TAKES_V1] : []), ...(byKubeadm ? [KUBEADM_TAKES_V1] : [])];
@@ -136,7 +137,7 @@ export const swap = ofEachKubelet('check.swap', (subject, say) => {
   const { id, member, view, facts } = subject;
   const bytes = (facts.machine?.swapKiB ?? 0) * 1024;
   if (bytes === 0) return comes(subject, 'check.swap');
-  if (view.desired.config.spec.kubelet.failSwapOn !== false) {
+  if (kubeletOf(view.desired, id).failSwapOn !== false) {
     return [say('error', `${id} has ${size(bytes)} of swap, with which the kubelet does not start`)];
   }
   if (member === null) {
@@ -169,8 +170,9 @@ export const hostname: Check = {
     const names = new Set<string>(input.view.desired.machines.map((m) => m.id));
     return subjects(input).flatMap(({ id, facts }) => {
       if (facts.machine === undefined) return [];
-      const own = facts.machine.hostname.toLowerCase().replace(/\..*$/, '');
-      if (own === id) return [];
+      const full = facts.machine.hostname.toLowerCase();
+      const own = names.has(full) ? full : full.replace(/\..*$/, '');
+      if (own === id || full === id.replace(/\..*$/, '')) return [];
       if (names.has(own)) {
         return [
           finding(

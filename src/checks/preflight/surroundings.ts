@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { overlap, parsePrefix } from '../../config/fields/prefix.ts';
+import { kubeletOf } from '../../desired/kubelet.ts';
 import { nodeSysctls } from '../../desired/node-system.ts';
 import { paths } from '../../desired/paths.ts';
 import { bypassesProxy } from '../../desired/proxy.ts';
@@ -63,7 +64,7 @@ function isRouted(subnet: string, { defaultRoutes, routes }: FitnessFact): boole
 /** Finds a DNS resolver on a loopback address. CoreDNS would forward its queries to itself. */
 export const resolver = ofEachHost('check.resolver', (subject, say) => {
   const { id, view, node, preflight } = subject;
-  if (node === null || view.desired.config.spec.kubelet.resolvConf !== undefined) return [];
+  if (node === null || kubeletOf(view.desired, id).resolvConf !== undefined) return [];
   const own = preflight.fitness?.resolvers?.find(({ address }) => /^127\.|^::1$/.test(address));
   if (own === undefined) return [];
   return [
@@ -103,7 +104,7 @@ export const bootSettings = ofEachHost('check.sysctl', (subject, say) => {
     // If several sysctl.d directories have a file of the same name, only the one in the first directory takes effect.
     .filter((one) => nameOf(one) > own && all.find((other) => nameOf(other) === nameOf(one))?.file === one.file)
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : Number(nameOf(a) > nameOf(b))));
-  return nodeSysctls(view.desired).map(([name, wanted]) => {
+  return nodeSysctls(view.desired, id).map(([name, wanted]) => {
     const wins = later.findLast((one) => one.name === name);
     if (wins === undefined || wins.value === wanted) return null;
     return say(

@@ -1,3 +1,5 @@
+import { layersOf } from '../../config/node-layers.ts';
+import { formatPath } from '../../config/yaml/path.ts';
 import { components } from '../../desired/components.ts';
 import {
   FIRST_WITH_GATE_DEPENDENCIES,
@@ -113,6 +115,7 @@ function configPlaces(view: View): readonly Place[] {
     { where: 'spec.kubelet', text: JSON.stringify(spec.kubelet), kinds: ['gate'] },
     { where: 'spec.kubeProxy', text: JSON.stringify(spec.kubeProxy), kinds: ['gate'] },
     ...patches(view),
+    ...ofNodes(view),
   ];
 }
 
@@ -131,6 +134,13 @@ function machinePlaces({ change, facts }: UpgradeInput): readonly Place[] {
       ...kubeadmArguments.map(({ file, text }) => placeOf({ file, text: stays(text) })),
     ];
   });
+}
+
+/** Returns the kubelet settings of groups and hosts. Their flags are found on the machines. */
+function ofNodes({ desired: { config, nodes } }: View): readonly Place[] {
+  const layers = nodes.flatMap(({ host }) => layersOf(config, host).slice(1));
+  const texts = new Map(layers.map(({ path, fields }) => [formatPath([...path, 'kubelet']), fields.kubelet ?? {}]));
+  return [...texts].map(([where, kubelet]) => ({ where, text: JSON.stringify(kubelet), kinds: ['gate'] }));
 }
 
 function patches({ desired }: View): readonly Place[] {

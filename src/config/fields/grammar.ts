@@ -20,7 +20,7 @@ import { parseSchedule } from './schedule.ts';
 // another program's file, so no allowed character may have a special meaning in these places. Repetitions in a pattern never overlap, so that no input makes
 // matching slow.
 
-function text(pattern: RegExp, wrong: string, action: string, max = 255) {
+export function text(pattern: RegExp, wrong: string, action: string, max = 255) {
   return z
     .string()
     .max(max, said(`is longer than ${max} characters`, 'shorten it'))
@@ -54,6 +54,14 @@ export const dnsLabel = text(
   new RegExp(`^${LABEL}$`),
   'is not a DNS label',
   'use at most 63 lower-case letters, digits and dashes, with a letter or digit first and last',
+  63,
+);
+
+/** A machine's name. It has at most 63 characters, because the kubelet puts it into the label kubernetes.io/hostname. */
+export const machineName = text(
+  new RegExp(`^(?!(?:\\d+\\.)+\\d+$)${LABEL}(?:\\.${LABEL})*$`),
+  'is not a host name',
+  'use at most 63 lower-case letters, digits, dashes and dots, with a letter or digit first and last',
   63,
 );
 
@@ -302,6 +310,7 @@ export const machineAddress = addressOr(
   'give the IP address at which the other machines reach this one',
   'neither an IP address nor a name that resolves to one address on this computer',
 );
+export const secondaryAddress = addressOr('give the machine’s address of the other family');
 /** A virtual IP address, which moves between machines. */
 export const virtualAddress = addressOr('give an unused IP address in the subnet of the machines');
 
@@ -318,8 +327,18 @@ export const sshAddress = z.string().transform((value, ctx) => {
   return z.NEVER;
 });
 
-/** A network such as `10.244.0.0/16`, written with its first address. It is stored in Go's notation. */
+/** A network such as `10.244.0.0/16`, or for dual stack one of each address family with a comma between them. They are stored in Go's notation. */
 export const networkPrefix = z.string().transform((value, ctx) => {
+  const given = value.split(/, ?/);
+  if (given.length > 2 || (given.length === 2 && given.filter((one) => one.includes(':')).length !== 1)) {
+    const action = 'name one network, or one IPv4 and one IPv6 network';
+    refuse(ctx, 'config.invalid-value', 'names several networks of one address family', action);
+    return z.NEVER;
+  }
+  return given.map((one) => oneNetwork(one, ctx)).join(',');
+});
+
+function oneNetwork(value: string, ctx: z.RefinementCtx): string {
   const prefix = parsePrefix(value);
   // 240.0.0.0/4 is accepted, because Linux routes it, and some sites without free private networks use it for pods.
   const isSpare = prefix?.address.length === 4 && (prefix.address[0] ?? 0) >= 240;
@@ -327,26 +346,17 @@ export const networkPrefix = z.string().transform((value, ctx) => {
   if (unusable !== null) {
     const action = 'choose a private network that nothing else uses';
     refuse(ctx, 'config.invalid-value', `begins with ${unusable}`, action);
-    return z.NEVER;
+    return value;
   }
   if (prefix?.exact) return formatPrefix(prefix);
-  if (value.split(',').every((one) => parsePrefix(one.trim()) !== null) && value.includes(',')) {
-    refuse(
-      ctx,
-      'config.invalid-value',
-      'names several networks, but keelson cannot create dual-stack clusters yet',
-      'name one of them',
-    );
-    return z.NEVER;
-  }
   const wrong = prefix === null ? 'is not a network' : `is an address within ${formatPrefix(prefix)}`;
   const action =
     prefix === null
       ? 'write an address, a slash and the length of the prefix, such as 10.244.0.0/16'
       : `write ${formatPrefix(prefix)}`;
   refuse(ctx, 'config.invalid-value', wrong, action);
-  return z.NEVER;
-});
+  return value;
+}
 
 export const dnsDomain = text(
   new RegExp(`^${LABEL}(?:\\.${LABEL})*$`),

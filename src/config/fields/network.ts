@@ -9,11 +9,12 @@ export const ipv6Networks = { podSubnet: 'fd00:10:244::/56', serviceSubnet: 'fd0
 export const Network = z
   .strictObject({
     podSubnet: networkPrefix.default(networkDefaults.podSubnet).meta({
-      description: 'Addresses of pods. It may overlap neither the services’ nor the machines’ network.',
+      description:
+        'Addresses of pods. It may overlap neither the services’ nor the machines’ network. For dual stack, write an IPv4 and an IPv6 network with a comma between them.',
       examples: ['10.244.0.0/16'],
     }),
     serviceSubnet: networkPrefix.default(networkDefaults.serviceSubnet).meta({
-      description: 'Addresses of Services.',
+      description: 'Addresses of Services. For dual stack, write two networks, as in `podSubnet`.',
       examples: ['10.96.0.0/12'],
     }),
     dnsDomain: dnsDomain.default('cluster.local').meta({

@@ -1,4 +1,6 @@
+import type { Fields } from '../../model/fields.ts';
 import type { PatchFile } from '../fields/kubeadm-patches.ts';
+import { ownKubeletFields } from '../node-layers.ts';
 import type { ClusterConfig } from '../schema.ts';
 
 /** The patches of each machine, by its name. */
@@ -9,18 +11,23 @@ export type PatchesByHost = Readonly<Record<string, readonly PatchFile[]>>;
  * more)`, and is empty if all machines have it. An external etcd machine has no patches, so spec.kubelet alone must be valid for its kubelet.
  */
 export function ofEachKubelet<T>(
-  { spec }: ClusterConfig,
+  config: ClusterConfig,
   patches: PatchesByHost,
-  find: (patches: readonly PatchFile[]) => readonly T[],
+  find: (patches: readonly PatchFile[], own: Fields, host: string) => readonly T[],
 ): readonly { found: T; on: string }[] {
-  const names = spec.hosts.filter(({ roles }) => !roles.includes('load-balancer')).map(({ name }) => name);
+  const names = config.spec.hosts.filter(({ roles }) => !roles.includes('load-balancer')).map(({ name }) => name);
   const own = (name: string) =>
     (Object.hasOwn(patches, name) ? (patches[name] ?? []) : []).filter((file) =>
       file.name.startsWith('kubeletconfiguration'),
     );
-  const answers = [...Map.groupBy(names, (name) => JSON.stringify(own(name))).values()].flatMap((hosts) =>
-    find(own(hosts[0] ?? '')).map((found) => ({ found, hosts })),
-  );
+  const keyOf = (name: string): string => {
+    const { group, kubelet } = config.spec.hosts.find((host) => host.name === name) ?? {};
+    return JSON.stringify([own(name), group, kubelet === undefined ? '' : name]);
+  };
+  const answers = [...Map.groupBy(names, keyOf).values()].flatMap((hosts) => {
+    const [first = ''] = hosts;
+    return find(own(first), ownKubeletFields(config, first), first).map((found) => ({ found, hosts }));
+  });
   return [...Map.groupBy(answers, ({ found }) => JSON.stringify(found)).values()].flatMap((same) => {
     const hosts = same.flatMap((one) => one.hosts);
     const more = hosts.length > 1 ? ` and ${hosts.length - 1} more` : '';

@@ -25,10 +25,14 @@ export function patchFieldProblems(file: PatchFile, version: string): readonly (
   );
 }
 
-/** Finds settings that would make the kubelet exit, given a machine's patches. A version that keelson does not know may have other rules. */
-export function kubeletProblems({ spec }: ClusterConfig, patches: readonly PatchFile[]): readonly PlacedProblem[] {
+/** Finds settings that would make the kubelet exit, given a machine's patches and its `own` fields. A version that keelson does not know may have other rules. */
+export function kubeletProblems(
+  { spec }: ClusterConfig,
+  patches: readonly PatchFile[],
+  own: Fields = {},
+): readonly PlacedProblem[] {
   if (isUnknown(spec.kubernetesVersion)) return [];
-  const settings = kubeletSettings(spec.kubelet, patches);
+  const settings = kubeletSettings(patched(spec.kubelet, own), patches);
   const { fields, isKnown } = settings;
   const single = Object.entries(fields).flatMap(([name, value]) => (isKnown(name) ? valueProblems(name, value) : []));
   const isUsable = (name: string) => isKnown(name) && !single.some(({ path }) => path[0] === name);
@@ -55,7 +59,7 @@ function placed(problem: KubeletProblem, { edits }: KubeletSettings): PlacedProb
   return edit === undefined ? problem : { ...problem, patch: { file: edit.file, line: edit.lineOf(problem.path) } };
 }
 
-function sets(value: unknown, [key, ...deeper]: Path): boolean {
+export function sets(value: unknown, [key, ...deeper]: Path): boolean {
   if (value === undefined || value === null) return false;
   return key === undefined || !isMap(value) || sets(value[key], deeper);
 }

@@ -3,7 +3,7 @@ import { formatPath, quote } from '../yaml/path.ts';
 import { hostsOf } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
 
-/** Requires the same address family for all machines. Each etcd member listens on a single address, so dual stack is not possible. */
+/** Requires the same address family for all machines. Each etcd member listens on a single address, also in a dual-stack cluster. */
 export const oneAddressFamily: ConfigRule = (draft) => {
   const hosts = hostsOf(draft).flatMap((host) =>
     host.address === undefined ? [] : [{ path: host.path, address: host.address }],

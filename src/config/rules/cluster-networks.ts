@@ -8,11 +8,13 @@ export interface ClusterNetwork {
   prefix: Prefix;
 }
 
-/** Returns the networks for pods and Services, as configured or by default. An invalid network is left out. */
+/** Returns the networks for pods and Services, as configured or by default. A dual-stack cluster has two of each. An invalid network is left out. */
 export function clusterNetworks(draft: ConfigDraft): ClusterNetwork[] {
   return (['podSubnet', 'serviceSubnet'] as const).flatMap((name) => {
-    const text = valueOr(draft.spec?.network, name, networkDefaults[name]);
-    const prefix = text === undefined ? null : parsePrefix(text);
-    return text === undefined || prefix === null ? [] : [{ name, text, prefix }];
+    const texts = valueOr(draft.spec?.network, name, networkDefaults[name])?.split(/, ?/) ?? [];
+    return texts.flatMap((text) => {
+      const prefix = parsePrefix(text);
+      return prefix === null ? [] : [{ name, text, prefix }];
+    });
   });
 }

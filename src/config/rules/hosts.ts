@@ -22,6 +22,16 @@ export function hostsOf(draft: ConfigDraft): NumberedHost[] {
   }));
 }
 
+type HostDraft = NonNullable<NonNullable<NonNullable<ConfigDraft['spec']>['hosts']>[number]>;
+
+/** Returns the groups and the hosts, each with its path in the file. A group has some of the fields of a host. */
+export function groupsAndHosts({ spec }: ConfigDraft): { path: Path; fields: HostDraft }[] {
+  return [
+    ...Object.entries(spec?.groups ?? {}).map(([name, fields = {}]) => ({ path: ['spec', 'groups', name], fields })),
+    ...(spec?.hosts ?? []).map((fields = {}, index) => ({ path: ['spec', 'hosts', index], fields })),
+  ];
+}
+
 /** Counts the hosts that are etcd members. Hosts with invalid roles are included, because they were probably meant to be members. */
 export function memberCount(draft: ConfigDraft): number | undefined {
   const role = memberRole(draft.spec?.etcd);
@@ -33,6 +43,10 @@ export function memberCount(draft: ConfigDraft): number | undefined {
 /** Returns the hosts that have this role, each with its path in the file. */
 export function hostsWith(draft: ConfigDraft, role: Role): NumberedHost[] {
   return hostsOf(draft).filter((_host, index) => draft.spec?.hosts?.[index]?.roles?.includes(role));
+}
+
+export function isNode(host: HostDraft | undefined): host is HostDraft {
+  return host?.roles?.some((role) => role === 'control-plane' || role === 'worker') === true;
 }
 
 /** Finds items that have the same key as an earlier item. Returns each duplicate together with the first item of that key. */

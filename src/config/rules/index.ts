@@ -7,6 +7,7 @@ import { componentArguments } from './component-arguments.ts';
 import { auditArguments, listedFiles, ownVolumes } from './component-files.ts';
 import { controlPlaneEndpoint, endpointLeadsSomewhere } from './control-plane-endpoint.ts';
 import { corruptCheck } from './corrupt-check.ts';
+import { dualStack } from './dual-stack.ts';
 import { duplicateAddresses, duplicateLogins } from './duplicate-addresses.ts';
 import { duplicateArguments } from './duplicate-arguments.ts';
 import { duplicateNames } from './duplicate-names.ts';
@@ -21,7 +22,7 @@ import { mountedFiles } from './mounted-files.ts';
 import { networkFamily, networkOverlap, networkSize } from './networks.ts';
 import { newerFields } from './newer-fields.ts';
 import { noMembers } from './no-members.ts';
-import { duplicateTaints, nodeFields, nodeLabels } from './node-fields.ts';
+import { duplicateTaints, knownGroups, nodeFields, nodeLabels } from './node-fields.ts';
 import { controlPlanePortConflict, portConflict } from './port-conflict.ts';
 import { registries } from './registries.ts';
 import { roleCombination } from './role-combination.ts';
@@ -61,6 +62,7 @@ export const rules: readonly ConfigRule[] = [
   loadBalancerPort,
   virtualIp,
   networkFamily,
+  dualStack,
   networkOverlap,
   networkSize,
   cniManifests,
@@ -69,6 +71,7 @@ export const rules: readonly ConfigRule[] = [
   backupPlaces,
   registries,
   nodeFields,
+  knownGroups,
   nodeLabels,
   duplicateTaints,
   encryptionArguments,

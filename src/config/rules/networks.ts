@@ -4,16 +4,17 @@ import { addressFamily, parseEndpoint } from '../fields/address.ts';
 import { contains, overlap } from '../fields/prefix.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import { type ClusterNetwork, clusterNetworks } from './cluster-networks.ts';
-import { hostsOf, hostsWith } from './hosts.ts';
+import { hostsOf, hostsWith, isNode } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
 
 /** The networks of pods, Services and machines must not overlap, because packets could reach the wrong network. */
 export const networkOverlap: ConfigRule = (draft) => {
   if (!hasNodes(draft)) return [];
   const networks = clusterNetworks(draft);
-  const [pods, services] = networks;
   const action = 'choose a private network that nothing else uses';
-  if (pods !== undefined && services !== undefined && overlap(pods.prefix, services.prefix)) {
+  for (const pods of networks.filter(({ name }) => name === 'podSubnet')) {
+    const services = networks.find(({ name, prefix }) => name === 'serviceSubnet' && overlap(pods.prefix, prefix));
+    if (services === undefined) continue;
     const message = `${pods.text} overlaps serviceSubnet, ${services.text}`;
     return [{ code: 'config.network-overlap', path: pathOf(pods), message, action }];
   }
@@ -26,21 +27,19 @@ export const networkOverlap: ConfigRule = (draft) => {
   });
 };
 
-/** The networks of pods and Services must have the machines' address family, because the machines' network transports their packets. */
+/** The first networks of pods and Services must have the machines' address family, because the machines' network transports their packets. */
 export const networkFamily: ConfigRule = (draft) => {
   if (!hasNodes(draft)) return [];
   const [machine] = hostsOf(draft).flatMap(({ address }) => (address === undefined ? [] : [address]));
   const networks = clusterNetworks(draft);
   if (machine === undefined) return [];
   const family = addressFamily(machine);
-  return networks
-    .filter(({ text }) => addressFamily(text) !== family)
-    .map((network) => ({
-      code: 'config.address-family',
-      path: pathOf(network),
-      message: `${network.text} is not an ${family} network, but the machines have ${family} addresses`,
-      action: 'use one family for the whole cluster',
-    }));
+  return [...Map.groupBy(networks, ({ name }) => name).values()].flatMap(([first, second]): FieldProblem[] => {
+    if (first === undefined || addressFamily(first.text) === family) return [];
+    const message = `${first.text} is not an ${family} network, but the machines have ${family} addresses`;
+    const action = second === undefined ? 'use one family for the whole cluster' : `write ${second.text} first`;
+    return [{ code: 'config.address-family', path: pathOf(first), message, action }];
+  });
 };
 
 /**
@@ -103,7 +102,7 @@ function hasNodes(draft: ConfigDraft): boolean {
 }
 
 function nodeCount(draft: ConfigDraft): number {
-  return hostsWith(draft, 'control-plane').length + hostsWith(draft, 'worker').length;
+  return (draft.spec?.hosts ?? []).filter(isNode).length;
 }
 
 /** Returns the addresses in the machines' network: those of the machines, the virtual IP and the endpoint. They must be outside the cluster's own networks. */
@@ -111,6 +110,8 @@ function addressesOutside(draft: ConfigDraft): { address: string; whose: string 
   const machines = hostsOf(draft).flatMap(({ address, name }) =>
     address === undefined ? [] : [{ address, whose: name ?? 'a machine' }],
   );
+  for (const { secondaryAddress: address, name } of draft.spec?.hosts?.filter(isNode) ?? [])
+    if (address !== undefined) machines.push({ address, whose: name ?? 'a machine' });
   const section = draft.spec?.controlPlane;
   const endpoint = parseEndpoint(section?.endpoint ?? '')?.host ?? '';
   const shared = [

@@ -3,6 +3,8 @@ import { minorOf } from '../../model/version.ts';
 import { kubeProxyFieldProblem } from '../fields/kube-proxy-fields.ts';
 import { kubeletFieldProblem } from '../fields/kubelet-fields.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
+import type { Path } from '../yaml/path.ts';
+import { groupsAndHosts } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
 
 const sections = [
@@ -13,13 +15,13 @@ const sections = [
 type Sections = Readonly<Partial<Record<'kubelet' | 'kubeProxy', Readonly<Record<string, unknown>> | undefined>>>;
 
 /** Finds the fields of `spec.kubelet` and `spec.kubeProxy` that exist in none of the Kubernetes versions that keelson knows. */
-export function unknownFields(spec: Sections): readonly FieldProblem[] {
+export function unknownFields(spec: Sections, place: Path = ['spec']): readonly FieldProblem[] {
   return sections.flatMap(({ name: section, problemOf }) =>
     Object.entries(spec[section] ?? {}).flatMap(([name, value]): FieldProblem[] => {
       const problem = value === undefined ? null : problemOf(name, value);
       if (problem?.code !== 'config.unknown-key') return [];
       const { code, within, wrong: message, action } = problem;
-      return [{ code, path: ['spec', section, name, ...within], message, action }];
+      return [{ code, path: [...place, section, name, ...within], message, action }];
     }),
   );
 }
@@ -30,14 +32,18 @@ export function unknownFields(spec: Sections): readonly FieldProblem[] {
  */
 export const newerFields: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion = '', etcd } = spec;
-  const problems = isUnknown(kubernetesVersion) ? [] : [...unknownFields(spec)];
+  const places: { path: Path; fields: Sections }[] = [{ path: ['spec'], fields: spec }, ...groupsAndHosts({ spec })];
+  const problems = isUnknown(kubernetesVersion)
+    ? []
+    : places.flatMap(({ path, fields }) => unknownFields(fields, path));
   for (const { name: section, program, list } of sections)
-    for (const name of Object.keys(spec[section] ?? {})) {
-      const since = firstWith((record) => record[list], name) ?? 0;
-      if (since <= minorOf(nearestMinor(kubernetesVersion).release) || kubernetesVersion === '') continue;
-      const message = `${program} has this field only since v1.${since}`;
-      problems.push({ code: 'config.unknown-key', path: ['spec', section, name], message, action: 'remove it' });
-    }
+    for (const { path, fields } of places)
+      for (const name of Object.keys(fields[section] ?? {})) {
+        const since = firstWith((record) => record[list], name) ?? 0;
+        if (since <= minorOf(nearestMinor(kubernetesVersion).release) || kubernetesVersion === '') continue;
+        const message = `${program} has this field only since v1.${since}`;
+        problems.push({ code: 'config.unknown-key', path: [...path, section, name], message, action: 'remove it' });
+      }
   const index = etcd?.extraArgs?.findIndex((arg) => arg?.name === 'feature-gates') ?? -1;
   const own = kubernetesVersion === '' ? '' : nearestMinor(kubernetesVersion).etcd;
   if (index >= 0 && /^v?3\.[0-5]\./.test(etcd?.imageTag ?? own))

@@ -1,12 +1,26 @@
+import { nearest } from '../../model/nearest.ts';
+import { valueOr } from '../draft.ts';
 import { Taint } from '../fields/taint.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import { formatPath, quote } from '../yaml/path.ts';
-import { hostsOf, repeated } from './hosts.ts';
+import { groupsAndHosts, hostsOf, repeated } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
 
-const fields = ['labels', 'taints', 'zone', 'patches'] as const;
+const fields = [
+  'labels',
+  'taints',
+  'zone',
+  'patches',
+  'group',
+  'secondaryAddress',
+  'kubelet',
+  'kubeletFlags',
+  'sysctls',
+  'modules',
+  'containerd',
+] as const;
 
-/** Refuses labels, taints, zones and patches on machines that are not Kubernetes nodes. Only control planes and workers are nodes. */
+/** Refuses the settings of nodes on machines that are not Kubernetes nodes. Only control planes and workers are nodes. */
 export const nodeFields: ConfigRule = (draft) =>
   hostsOf(draft).flatMap(({ path }, index) => {
     const host = draft.spec?.hosts?.[index];
@@ -21,6 +35,20 @@ export const nodeFields: ConfigRule = (draft) =>
         action: 'remove it',
       }));
   });
+
+/** Refuses a host whose group does not exist. */
+export const knownGroups: ConfigRule = ({ spec = {} }) => {
+  const groups = valueOr(spec, 'groups', {});
+  if (groups === undefined) return [];
+  const names = Object.keys(groups);
+  return (spec.hosts ?? []).flatMap((host, index): FieldProblem[] => {
+    if (host?.group === undefined || names.includes(host.group)) return [];
+    const near = nearest(host.group, names);
+    const action = near === undefined ? 'add it to spec.groups' : `did you mean ${near}?`;
+    const path = ['spec', 'hosts', index, 'group'];
+    return [{ code: 'config.node-field', path, message: `${quote(host.group)} is not a group`, action }];
+  });
+};
 
 const ZONE = 'topology.kubernetes.io/zone';
 const machineSays = 'remove it; the kubelet sets it';
@@ -38,25 +66,25 @@ const reservedLabels: ReadonlyMap<string, string> = new Map([
 
 /** Refuses a node label that Kubernetes or another field already sets, because the two values may differ. */
 export const nodeLabels: ConfigRule = (draft) =>
-  (draft.spec?.hosts ?? []).flatMap((host, index) =>
-    Object.keys(host?.labels ?? {}).flatMap((name): FieldProblem[] => {
-      const path = ['spec', 'hosts', index, 'labels', name];
+  groupsAndHosts(draft).flatMap(({ path: place, fields: own }) =>
+    Object.keys(own.labels ?? {}).flatMap((name): FieldProblem[] => {
+      const path = [...place, 'labels', name];
       const reserved = reservedLabels.get(name);
       if (reserved !== undefined) {
         return [{ code: 'config.reserved-field', path, message: 'is decided by Kubernetes', action: reserved }];
       }
-      if (name !== ZONE || host?.zone === undefined) return [];
-      const zone = formatPath(['spec', 'hosts', index, 'zone']);
+      if (name !== ZONE || own.zone === undefined) return [];
+      const zone = formatPath([...place, 'zone']);
       return [{ code: 'config.node-field', path, message: `is also set by ${zone}`, action: 'keep one of them' }];
     }),
   );
 
 /** Refuses two taints with the same key and effect, because the API server rejects them. */
 export const duplicateTaints: ConfigRule = (draft) =>
-  (draft.spec?.hosts ?? []).flatMap((host, index) => {
-    const taints = (host?.taints ?? []).map((given, at) => ({
+  groupsAndHosts(draft).flatMap(({ path, fields: own }) => {
+    const taints = (own.taints ?? []).map((given, at) => ({
       taint: Taint.safeParse(given).data,
-      path: ['spec', 'hosts', index, 'taints', at],
+      path: [...path, 'taints', at],
     }));
     const keyOf = ({ taint }: (typeof taints)[number]) =>
       taint === undefined ? undefined : `${taint.key}:${taint.effect}`;

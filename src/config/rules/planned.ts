@@ -1,20 +1,51 @@
+import { addonEntries } from '../fields/addons.ts';
+import { patchedKubeletFields } from '../fields/kubeadm-patches.ts';
 import { ofEachKubelet, type PatchesByHost } from '../kubelet/machines.ts';
-import { kubeletProblems } from '../kubelet/problems.ts';
+import { kubeletProblems, sets } from '../kubelet/problems.ts';
+import { layersOf } from '../node-layers.ts';
 import type { ClusterConfig } from '../schema.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 
 type PlannedRule = (config: ClusterConfig, patches: PatchesByHost) => readonly FieldProblem[];
 
-/** Refuses values of spec.kubelet that would make a kubelet exit. Values that a patch sets are reported with their patch. */
+/** Refuses values that would make a kubelet exit. Values that a patch sets are reported with their patch. */
 const kubeletValues: PlannedRule = (config, patches) =>
-  ofEachKubelet(config, patches, (own) => kubeletProblems(config, own).filter(({ patch }) => patch === undefined)).map(
-    ({ found: { path, message, action }, on }) => ({
-      code: 'config.invalid-value',
-      path: ['spec', 'kubelet', ...path],
-      message: `${message}${on}`,
-      action,
-    }),
-  );
+  ofEachKubelet(config, patches, (files, own, host) =>
+    kubeletProblems(config, files, own)
+      .filter(({ patch }) => patch === undefined)
+      .map((problem) => {
+        const layers = layersOf(config, host);
+        const place = layers.findLast(({ fields }) => sets(fields.kubelet, problem.path));
+        const nearest = place ?? layers.findLast(({ fields }) => fields.kubelet !== undefined);
+        return { ...problem, path: [...(nearest?.path ?? ['spec']), 'kubelet', ...problem.path] };
+      }),
+  ).map(({ found: { path, message, action }, on }) => ({
+    code: 'config.invalid-value',
+    path,
+    message: `${message}${on}`,
+    action,
+  }));
+
+/** Refuses a kubelet field that both a patch and a node's group or entry set. The patch applies only at the join, so it would be unclear which one counts. */
+const patchedTwice: PlannedRule = (config, patches) =>
+  ofEachKubelet(config, patches, (files, _own, host) =>
+    layersOf(config, host)
+      .slice(1)
+      .flatMap(({ path, fields: { kubelet = {} } }) =>
+        [...patchedKubeletFields(files)].filter((name) => name in kubelet).map((name) => [...path, 'kubelet', name]),
+      ),
+  ).map(({ found: path, on }) => ({
+    code: 'config.node-field',
+    path,
+    message: `is also set by a kubeadm patch${on}`,
+    action: 'remove it from the patch',
+  }));
+
+const cloudAddon: PlannedRule = ({ spec: { cloudProvider, addons } }) => {
+  if (cloudProvider?.addon === undefined || addonEntries(addons).includes(cloudProvider.addon)) return [];
+  const path = ['spec', 'cloudProvider', 'addon'];
+  return [{ code: 'config.addon', path, message: 'is not an entry of spec.addons', action: 'write it as it is there' }];
+};
 
 /** Refuses a kube-vip that cannot read keelson's manifest: v0.7 and v0.8 append `vip_subnet` to the address without a slash. */
 const kubeVipVersion: PlannedRule = ({ spec }) => {
@@ -48,4 +79,10 @@ const proxyProfiling: PlannedRule = ({ spec }) => {
  * Rules that stop `validate`, `render`, `plan` and `apply`, but not the reading of cluster.yaml. So `status` and `restore` still work for a cluster that has
  * such a setting. The rules receive the whole configuration, with its defaults and its patches.
  */
-export const plannedRules: readonly PlannedRule[] = [kubeletValues, kubeVipVersion, proxyProfiling];
+export const plannedRules: readonly PlannedRule[] = [
+  kubeletValues,
+  patchedTwice,
+  cloudAddon,
+  kubeVipVersion,
+  proxyProfiling,
+];

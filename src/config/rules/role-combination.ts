@@ -3,15 +3,15 @@ import type { ConfigRule } from './types.ts';
 const instead: Readonly<Record<string, string>> = {
   etcd: 'give etcd a machine of its own: roles: [etcd]',
   'load-balancer': 'give it a machine of its own, or set spec.controlPlane.loadBalancer.hosts: control-plane',
-  'control-plane': 'write roles: [control-plane], and taints: [] to let it take ordinary pods',
+  'control-plane': 'name each role once',
   worker: 'name one role',
 };
 
-/** Refuses a machine with several roles. A load balancer on the control planes is configured with a field, not with a second role. */
+/** Refuses a machine with several roles, except a control plane that is also a worker. A load balancer on the control planes is configured with a field, not with a second role. */
 export const roleCombination: ConfigRule = (draft) =>
   (draft.spec?.hosts ?? []).flatMap((host, index) => {
     const roles = host?.roles ?? [];
-    if (roles.length < 2) return [];
+    if (roles.length < 2 || roles.toSorted().join() === 'control-plane,worker') return [];
     const hasBoth = (['etcd', 'control-plane'] as const).every((role) => roles.includes(role));
     if (hasBoth)
       return [

@@ -49,6 +49,12 @@ export const ofControlPlanes = [
   'hardening',
   'encryption',
   'addons',
+  'groups',
+  'cloudProvider',
+  'kubeletFlags',
+  'sysctls',
+  'modules',
+  'containerd',
 ] as const;
 
 /** Refuses settings that kubeadm determines itself for a stacked etcd. */

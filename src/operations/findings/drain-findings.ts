@@ -8,12 +8,13 @@ import { awayWorkers } from '../../plan/away.ts';
 import type { Intent, PlannedStep } from '../../plan/types.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
 import { isClosed, LEAVING } from '../../state/cordoned.ts';
+import { drainsForKubelet, nodeKubeletConfig } from '../../steps/kubernetes/kubelet/node-kubelet-config.ts';
 import { nodeDrain } from '../../steps/kubernetes/node/node-drain.ts';
 import { movingNode } from '../../steps/reboot/leave-machine.ts';
 import { machineRebooted } from '../../steps/reboot/machine-rebooted.ts';
 import type { MadePlan } from '../run/run.ts';
 
-/** Checks whether nodes can be drained before they reboot or leave the cluster. Drains for an upgrade are covered by the upgrade checks instead. */
+/** Checks whether nodes can be drained before they reboot, get a new kubelet policy or leave the cluster. Drains for an upgrade are covered by the upgrade checks instead. */
 export async function findBeforeDrains(
   { result, view }: MadePlan,
   { kube }: Pick<Ports, 'kube'>,
@@ -21,14 +22,16 @@ export async function findBeforeDrains(
 ): Promise<readonly Finding[]> {
   if (!result.ok) return [];
   const drainedBy = ({ kind, on, risk, params }: PlannedStep): readonly (readonly [string, HostId])[] => {
-    const node = kind === machineRebooted.kind && risk !== 'safe' ? movingNode(view, on) : undefined;
+    const drains = kind === machineRebooted.kind || (kind === nodeKubeletConfig.kind && drainsForKubelet(view, on));
+    const node = drains && risk !== 'safe' ? movingNode(view, on) : undefined;
     if (node !== undefined) return [[node.name, on]];
     const { host = '', machine } = params as { host?: string; machine?: string };
     return kind === nodeDrain.kind && machine !== 'away' ? [[host, hostId(host)]] : [];
   };
   const nodes = new Map(result.plan.steps.flatMap(drainedBy));
   if (nodes.size === 0) return [];
-  const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : 'removal';
+  const removes = result.plan.steps.some(({ kind }) => kind === nodeDrain.kind);
+  const purpose = result.plan.intent.kind === 'reboot' ? 'reboot' : removes ? 'removal' : 'kubelet';
   const hasBegun = view.desired.nodes.some(({ host }) => isClosed(view, host));
   const found = drainFindings({ view, purpose, nodes, hasBegun }, await gatherWorkloads(view, kube, signal));
   return purpose === 'reboot' ? [...lostWhileDrained(view, result.plan.intent), ...found] : found;

@@ -45,9 +45,7 @@ export async function heldBy(
   const hosts = config.spec.hosts.filter(({ name }) => among === 'machine' || nodes.has(name));
   const named = (word: string): readonly HostId[] => {
     const own = hosts.filter(({ name }) => name === word);
-    return (own.length > 0 ? own : hosts.filter(({ roles }) => roles.some((role) => role === word))).map(({ name }) =>
-      hostId(name),
-    );
+    return (own.length > 0 ? own : hosts.filter(({ roles }) => roles[0] === word)).map(({ name }) => hostId(name));
   };
   let labels: Promise<NodeLabels> | undefined;
   const matching = async (flag: string, entry: string): Promise<readonly HostId[]> => {

@@ -17,6 +17,8 @@ export async function namedFiles({ spec }: ClusterConfig, folder: string): Promi
   };
   const certificates = [...(spec.registries ?? []), spec.access?.login].flatMap((one) => one?.ca ?? []);
   for (const path of new Set([...(cni.kind === 'manifest' ? cni.manifests : []), ...certificates])) await take(path);
+  for (const { containerd } of [spec, ...Object.values(spec.groups ?? {}), ...spec.hosts])
+    if (containerd !== undefined) await take(containerd);
   if (spec.audit?.policy !== undefined) await take(spec.audit.policy);
   for (const path of new Set(folders)) {
     const names = await readdir(resolvePath(path, folder)).catch(() => []);

@@ -3,11 +3,14 @@ import { readFile } from 'node:fs/promises';
 import { addonEntries, isAddonName } from '../../config/fields/addons.ts';
 import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
+import { dropInProblem } from '../../config/fields/containerd-drop-in.ts';
 import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
+import { dropInsOf, layersOf } from '../../config/node-layers.ts';
 import { placedProblems } from '../../config/parse.ts';
 import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { formatPath } from '../../config/yaml/path.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
@@ -60,7 +63,10 @@ export async function readForPlans(
 ): Promise<OperatorFiles> {
   const files = await readOperatorFiles(config, folder, lenient);
   const problems = lenient ? [] : plannedRules.flatMap((rule) => rule(config, files.patches));
-  if (problems.length === 0) return files;
+  // A plan needs the text to name the line of a sysctl or a module that a kernel lacks.
+  const layers = config.spec.hosts.flatMap(({ name }) => layersOf(config, name));
+  const hasKernel = layers.some(({ fields }) => (fields.sysctls ?? fields.modules) !== undefined);
+  if (problems.length === 0) return hasKernel ? { ...files, configuration: text } : files;
   throw configInvalid(file, placedProblems(problems, text, file === '-' ? 'standard input' : file));
 }
 
@@ -77,13 +83,28 @@ export async function readOperatorFiles(
   const patches = await readPatches(config, folder, lenient);
   const forComponents = await readComponentFiles(config, folder, lenient);
   const addons = await readAddons(config, folder, manifests);
+  const containerd = await readDropIns(config, folder);
   return {
     manifests,
     patches,
+    ...(Object.keys(containerd).length === 0 ? {} : { containerd }),
     ...trusted,
     ...(forComponents.length === 0 ? {} : { forComponents }),
     ...(Object.keys(addons).length === 0 ? {} : { addons }),
   };
+}
+
+async function readDropIns(config: ClusterConfig, folder: string): Promise<Record<string, string>> {
+  const found: Record<string, string> = {};
+  for (const { file, path } of config.spec.hosts.flatMap(({ name }) => dropInsOf(config, name))) {
+    if (Object.hasOwn(found, file)) continue;
+    found[file] = await readNamedFile(resolvePath(file, folder), formatPath(path));
+    const problem = dropInProblem(found[file]);
+    if (problem === null) continue;
+    const action = `Correct that file, which ${formatPath(path)} names.`;
+    throw new KeelsonError('config.unreadable', `${file}:${problem}`, { where: file, action });
+  }
+  return found;
 }
 
 /** Reads the CA certificates of the registries and the OIDC provider. Throws if a file contains no certificate, because containerd would silently ignore it. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type PatchFile, parsePatchName, patchProblems, syntaxProblems } from '../../config/fields/kubeadm-patches.ts';
 import { kubeletProblems, patchFieldProblems } from '../../config/kubelet/problems.ts';
 import type { KubeletProblem } from '../../config/kubelet/values.ts';
+import { ownKubeletFields } from '../../config/node-layers.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { formatPath } from '../../config/yaml/path.ts';
 import { type Node, nodesOf } from '../../desired/nodes.ts';
@@ -48,17 +49,19 @@ export async function readPatches(
   const common = await read(kubeadm.patches, unfit);
   const patches: Record<string, readonly PatchFile[]> = {};
   const refused = new Set<string>();
-  const asked = new Set<string | undefined>();
+  const asked = new Set<string>();
   for (const node of nodesOf(config)) {
     const { patches: path } = hosts.find(({ name }) => name === node.name) ?? {};
     const own = await read(path, (file) => unfit(file) ?? notOfMachine(file, node));
     const byName = new Map([...(common?.files ?? []), ...(own?.files ?? [])].map((file) => [file.name, file]));
     const files = [...byName.values()].filter((file) => concerns(file, node));
     if (files.length > 0) patches[node.host] = files.sort((a, b) => (a.name < b.name ? -1 : 1));
-    // The kubelet settings are checked only once for each patch directory, because machines with the same directory have the same settings.
-    if (lenient || problems.length > 0 || asked.has(path)) continue;
-    asked.add(path);
-    for (const { patch, ...problem } of kubeletProblems(config, files)) {
+    // The kubelet settings are checked only once for all machines that have the same ones.
+    const fields = ownKubeletFields(config, node.name);
+    const key = JSON.stringify([path, fields]);
+    if (lenient || problems.length > 0 || asked.has(key)) continue;
+    asked.add(key);
+    for (const { patch, ...problem } of kubeletProblems(config, files, fields)) {
       const from = own?.files.some(({ name }) => name === patch?.file) === true ? own : common;
       if (patch !== undefined) refused.add(worded(`${from?.path}/${patch.file}:${patch.line}`, problem));
     }

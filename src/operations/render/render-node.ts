@@ -1,11 +1,16 @@
 import { CERTIFICATE_MODE, etcdCa, etcdClientCertificateOf, KEY_MODE } from '../../desired/certificates.ts';
 import { controlPlaneCertificateFiles } from '../../desired/cluster-keys.ts';
 import { generatedFiles } from '../../desired/component-files.ts';
+import { kubeletFlagsOf } from '../../desired/kubelet.ts';
 import type { Node } from '../../desired/nodes.ts';
+import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
+import { tomlText, withSettings } from '../../render/containerd-merge.ts';
+import { ownKubeletFiles } from '../../state/own-kubelet.ts';
 import { sharedKeys } from '../../steps/kubernetes/control-plane/cluster-keys.ts';
 import { setsOf } from '../../steps/kubernetes/control-plane/component-files.ts';
 import { patchFiles } from '../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
+import { dropInSettings } from '../../steps/machine/containerd-settings.ts';
 import type { Rendered } from './render.ts';
 
 const MADE = 'made by the first apply';
@@ -13,11 +18,14 @@ const SEALED = 'a private key: made by apply, never rendered';
 
 /** Returns the kubeadm files of a control plane or a worker: patches, shared keys and configuration. The kubelet's files are not included. */
 export function renderedNode(view: View, node: Node): readonly Rendered[] {
-  const patches = patchFiles(view, node.host).map(({ path, mode, content }) => ({
-    path,
-    mode,
-    content: typeof content === 'string' ? content : null,
-  }));
+  const patches = [
+    ...[...patchFiles(view, node.host), ...ownKubeletFiles(view, node.host)].map(({ path, mode, content }) => ({
+      path,
+      mode,
+      content: typeof content === 'string' ? content : null,
+    })),
+    ...mergedParts(view, node),
+  ];
   if (node.role === 'worker') return patches;
   const { desired } = view;
   return [
@@ -47,6 +55,19 @@ export function renderedNode(view: View, node: Node): readonly Rendered[] {
       note: 'not a file on the machine: kubeadm reads it from standard input to generate the API server, controller manager and scheduler',
     },
   ];
+}
+
+/** Returns what cluster.yaml adds to files that also have other content on the machine. */
+function mergedParts({ desired }: View, { host }: Node): Rendered[] {
+  const flags = [...kubeletFlagsOf(desired, host)].map(([name, value]) => `--${name}=${value}\n`).join('');
+  const settings = dropInSettings(desired, host);
+  const containerd = settings.length === 0 ? '' : tomlText(withSettings({ version: 3 }, settings), '');
+  return [
+    { path: 'kubelet-flags.txt', content: flags, into: paths.kubeletFlags },
+    { path: 'containerd.toml', content: containerd, into: paths.containerdConfig },
+  ]
+    .filter(({ content }) => content !== '')
+    .map(({ into, ...part }) => ({ ...part, mode: '644', note: `not a file on the machine: merged into ${into}` }));
 }
 
 function clientOfEtcd({ desired: { caCertificate } }: View, node: Node): Rendered[] {

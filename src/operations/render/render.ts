@@ -137,7 +137,7 @@ async function filesOf(
     ...(software.source === 'bundle' && kubelets ? runtimeFiles(view, on) : []),
     ...(software.source === 'packages' && kubelets ? repositoryFiles(view, on, software.repository.url) : []),
     // On a Kubernetes node, kubeadm writes the kubelet's configuration. So a node gets other kubelet files than a dedicated etcd machine.
-    ...(node === undefined ? [] : [...systemFiles(view), ...nodeKubeletFiles(view, on)]),
+    ...(node === undefined ? [] : [...systemFiles(view, on), ...nodeKubeletFiles(view, on)]),
     ...(node === undefined && host !== undefined ? kubeletFiles(view, on) : []),
     ...renderedBalancer(view, on),
     ...metricsFiles(desired, on),

@@ -14,10 +14,10 @@ import { type Drain, evictPods } from './evict-pods.ts';
 import { takeTurn } from './take-turn.ts';
 import { mustSucceed, oneLine } from './users-command.ts';
 
-// A node is upgraded or rebooted between the calls of `drainNode` and `returnNode`.
+// A node is upgraded, rebooted or given a new kubelet policy between the calls of `drainNode` and `returnNode`.
 
 export interface DrainOptions {
-  purpose: 'upgrade' | 'reboot';
+  purpose: 'upgrade' | 'reboot' | 'kubelet';
   /** Whether the node's pods are evicted. Even if they are not, keelson waits after the upgrade or reboot until they are ready. */
   evicts: boolean;
   /** A final check after the drain, which rejects if the machine must not be stopped any more. Another machine may have failed during a long drain. */
@@ -43,7 +43,7 @@ export async function drainNode(
     if (evicts) await drain.ask((call) => cordon(world, call, node));
     await recordWorkloads(world, drain);
     if (evicts) await evictPods(world, view, drain);
-    await runUsersCommand(world, usersLine(view, evicts));
+    if (purpose !== 'kubelet') await runUsersCommand(world, usersLine(view, evicts));
     await check?.();
   } catch (error) {
     world.signal.throwIfAborted();

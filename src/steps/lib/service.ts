@@ -28,6 +28,8 @@ export interface Service {
   reloads?: true;
   /** How long the service must run to count as started. */
   staysMs: (view: View) => number;
+  /** Asks a service that stays up whether it also does its work. */
+  serves?: (world: World, view: View) => Promise<boolean>;
   /** Reads why the service has failed within the last `seconds`. */
   log: (world: World, seconds: number) => Promise<{ reason: string; output?: string }>;
 }
@@ -104,13 +106,18 @@ export async function refuseEndedService(world: World, view: View, service: Serv
   if (problem !== null) throw await failure(world, service, problem, begun);
 }
 
-/** `unloaded` means that a reload has failed, and the old process still serves. */
-type Problem = 'exits' | 'unloaded';
+/** `unloaded` means that a reload has failed, and the old process still serves. `useless` means that the service runs without doing its work. */
+type Problem = 'exits' | 'unloaded' | 'useless';
 
-const PROBLEMS = { exits: 'does not stay up', unloaded: 'has failed to reload' } as const;
+const PROBLEMS = {
+  exits: 'does not stay up',
+  unloaded: 'has failed to reload',
+  useless: 'runs, but does not work',
+} as const;
 const AFTER_ROLLBACK = {
   none: 'It runs again with its previous configuration',
   exits: 'It exits with its previous configuration, too',
+  useless: 'It does not work with its previous configuration either',
   unloaded: 'Its previous configuration is restored, and the old process still runs',
 } as const;
 
@@ -181,7 +188,7 @@ async function problemOf(
     stays = instance !== null && instance !== old && unit?.generation !== 0 && now - runs.since >= staysMs;
     return stays || exits.count >= EXITS || hasEnded(unit) ? null : 'it does not stay up';
   });
-  if (stays) return null;
+  if (stays) return (await service.serves?.(world, view)) === false ? 'useless' : null;
   // This read rejects if the unit's state is still unknown, so that files are never rolled back on a guess.
   const last = await unitOf(world, view, service);
   return isReload && last?.active === 'active' && last.mainPid === before?.mainPid ? 'unloaded' : 'exits';

@@ -1,7 +1,12 @@
-import { nodeModules, nodeSysctls } from '../../desired/node-system.ts';
+import { layersOf } from '../../config/node-layers.ts';
+import { placedProblems } from '../../config/parse.ts';
+import { formatPath, type Path } from '../../config/yaml/path.ts';
+import { nodeModules, nodeSysctls, ownModules, ownSysctls, type Sysctl } from '../../desired/node-system.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
@@ -23,25 +28,102 @@ export const nodeSystem = defineStep({
     { on, fact: 'node' },
   ],
   judge: (_params, view, on) => {
+    const lacking = lackOf(view, on);
+    if (lacking !== null) return { is: 'blocked', finding: lacking };
     const files = factOf(view, on, 'files');
     const now = factOf(view, on, 'node')?.sysctls ?? new Map<string, string>();
+    const differing = nodeSysctls(view.desired, on).filter(
+      ([name, value]) => words(now.get(name) ?? value) !== words(value),
+    );
     return needed([
-      ...systemFiles(view).flatMap((spec) => fileChanges(files, spec)),
-      ...nodeSysctls(view.desired)
-        .filter(([name, value]) => now.has(name) && now.get(name) !== value)
-        .map(([name, value]) => ({ summary: `set ${name} = ${value}` })),
+      ...systemFiles(view, on).flatMap((spec) => fileChanges(files, spec)),
+      ...modulesThatAre('available', view, on).map((name) => ({ summary: `load the module ${name}` })),
+      ...[...differing, ...removedSysctls(view, on)].map(([name, value]) => ({ summary: `set ${name} = ${value}` })),
     ]);
   },
   apply: async (_params, world, view, on) => {
-    await placeFiles(world, view, on, systemFiles(view));
-    await must(world, applySysctls(nodeModules, nodeSysctls(view.desired)));
+    // Removed sysctls are restored first, because only the present file knows their previous values.
+    const removed = removedSysctls(view, on);
+    if (removed.length > 0) await must(world, applySysctls([], removed));
+    await placeFiles(world, view, on, systemFiles(view, on));
+    await must(world, applySysctls(nodeModules(view.desired, on), nodeSysctls(view.desired, on)));
   },
 });
 
-export function systemFiles(view: View): FileSpec[] {
-  const sysctls = nodeSysctls(view.desired).map(([name, value]) => `-${name} = ${value}`);
+const BEFORE = '# Before keelson: ';
+
+export function systemFiles(view: View, on: HostId): FileSpec[] {
+  const node = view.facts.hosts.get(on)?.node;
+  const recorded = new Map(previousSysctls(view, on));
+  const previous = ownSysctls(view.desired, on).flatMap(([name]) => {
+    const isSet = sysctlText(view, on).includes(`\n-${name} = `);
+    const value = recorded.get(name) ?? (node?.is === 'known' && !isSet ? node.value?.sysctls.get(name) : undefined);
+    return value === undefined ? [] : [`${BEFORE}${name} = ${words(value)}`];
+  });
+  const sysctls = nodeSysctls(view.desired, on).map(([name, value]) => `-${name} = ${value}`);
+  const text = (lines: readonly string[]): string => `# Written by keelson.\n${lines.join('\n')}\n`;
   return [
-    { path: paths.nodeModules, mode: '644', content: `# Written by keelson.\n${nodeModules.join('\n')}\n` },
-    { path: paths.nodeSysctls, mode: '644', content: `# Written by keelson.\n${sysctls.join('\n')}\n` },
+    { path: paths.nodeModules, mode: '644', content: text(nodeModules(view.desired, on)) },
+    { path: paths.nodeSysctls, mode: '644', content: text([...sysctls, ...previous]) },
   ];
+}
+
+/** Returns the values that sysctls had before cluster.yaml set them. keelson's file on the machine records them in comments. */
+export function previousSysctls(view: View, on: HostId): readonly Sysctl[] {
+  const lines = sysctlText(view, on).matchAll(new RegExp(`^${BEFORE}([\\w.-]+) = (.*)$`, 'gm'));
+  return [...lines].map(([, name = '', value = '']) => [name, value]);
+}
+
+function sysctlText({ facts }: View, on: HostId): string {
+  const files = facts.hosts.get(on)?.files;
+  return (files?.is === 'known' ? files.value.text.get(paths.nodeSysctls) : undefined) ?? '';
+}
+
+function removedSysctls(view: View, on: HostId): readonly Sysctl[] {
+  const wanted = new Map(nodeSysctls(view.desired, on));
+  return previousSysctls(view, on).filter(([name]) => !wanted.has(name));
+}
+
+/** The kernel separates the numbers of one value with tabs. */
+function words(value: string): string {
+  return value.replaceAll(/\s+/g, ' ');
+}
+
+function modulesThatAre(state: string, view: View, on: HostId): readonly string[] {
+  return ownModules(view.desired, on).filter((name) => factOf(view, on, 'node')?.modules?.get(name) === state);
+}
+
+/** No kernel module adds a sysctl with one of these names. */
+const OF_CORE = /^(?:vm|kernel|net\.core|net\.ipv[46](?!\.vs\.))\./;
+
+/** Finds a module or a sysctl of cluster.yaml that the kernel lacks. A sysctl that a module may add is judged when the modules are loaded. */
+function lackOf(view: View, on: HostId): Finding | null {
+  const layers = layersOf(view.desired.config, on);
+  const [module] = modulesThatAre('missing', view, on);
+  if (module !== undefined) {
+    const { path = [], fields } = layers.findLast((layer) => layer.fields.modules?.includes(module)) ?? {};
+    const place = placeOf(view, [...path, 'modules', fields?.modules?.indexOf(module) ?? 0]);
+    const action = 'Correct the name, or install the package that has this module for the running kernel.';
+    return finding('check.kernel', 'error', `${place}: the kernel of ${on} has no module ${module}`, {
+      host: on,
+      action,
+    });
+  }
+  const mayCome = (name: string): boolean =>
+    name.startsWith('net.bridge.bridge-nf-') ||
+    (modulesThatAre('available', view, on).length > 0 && !OF_CORE.test(name));
+  const now = factOf(view, on, 'node')?.sysctls;
+  const [name] = ownSysctls(view.desired, on).find(([one]) => now?.has(one) === false && !mayCome(one)) ?? [];
+  if (name === undefined) return null;
+  const { path = [] } = layers.findLast(({ fields }) => fields.sysctls?.[name] !== undefined) ?? {};
+  const message = `${placeOf(view, [...path, 'sysctls', name])}: the kernel of ${on} has no sysctl ${name}`;
+  const action = 'Correct the name. If a kernel module adds this sysctl, list that module under modules.';
+  return finding('check.kernel', 'error', message, { host: on, action });
+}
+
+function placeOf({ desired: { files } }: View, path: Path): string {
+  if (files.configuration === undefined) return formatPath(path);
+  const problem = { code: 'config.invalid-value', path, message: '', action: '' } as const;
+  const [placed] = placedProblems([problem], files.configuration, 'cluster.yaml');
+  return `${placed?.file}:${placed?.line}:${placed?.column}: ${formatPath(path)}`;
 }

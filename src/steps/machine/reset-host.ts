@@ -3,8 +3,10 @@ import { paths, socketPath } from '../../desired/paths.ts';
 import { CONTAINERD, KUBELET } from '../../desired/units.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
 import type { WriteCommand } from '../../ports/command.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
+import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import {
   endStaticPod,
   forgetMachine,
@@ -17,6 +19,7 @@ import { endPods, removeKubeletTraces, removePodNetwork } from '../../ports/comm
 import { systemctl } from '../../ports/commands/services.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
+import { replacedSettings } from '../../state/containerd-additions.ts';
 import { hasLostRecord } from '../../state/known-machine.ts';
 import type { NodeRemains } from '../../state/node-remains.ts';
 import { registryFolders } from '../../state/registry-files.ts';
@@ -29,7 +32,9 @@ import { type Change, defineStep } from '../lib/types.ts';
 import { servesOthers } from '../load-balancer/balancer-owner.ts';
 import { closeSockets } from '../monitoring/metrics-ports.ts';
 import { markPackages } from './apt.ts';
+import { mergeSettings } from './containerd-settings.ts';
 import { recordAgain } from './host-record.ts';
+import { previousSysctls } from './node-system.ts';
 import { othersContainers } from './other-containers.ts';
 import { dataLines, endData } from './reset-data.ts';
 import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
@@ -69,7 +74,7 @@ export const resetHost = defineStep<Params, Params>({
     const stopped = remains.balancer.filter(({ stop, disable }) => stop || disable).map(({ program }) => program);
     const finding = resetProblem(view, on, scope) ?? servesOthers(view, on, stopped);
     if (finding !== null) return { is: 'blocked', finding };
-    return { is: 'needed', changes: changesOf(remains, view, dataLines(view, on, scope)) };
+    return { is: 'needed', changes: changesOf(remains, view, dataLines(view, on, scope), on) };
   },
   apply: async ({ scope }, world, view, on) => {
     const remains = remainsOf(view, on);
@@ -81,12 +86,20 @@ export const resetHost = defineStep<Params, Params>({
     await (remains.node === null
       ? endMember(world, view, remains, clear)
       : endNode(world, view, remains, remains.node, clear));
+    const sysctls = previousSysctls(view, on);
+    if (sysctls.length > 0) await must(world, applySysctls([], sysctls));
+    if (keepsDropIns(view, on, remains)) await mergeSettings(world, view, on, []);
     await removeSoftware(world, view, remains, socketPath(view.desired.criSocket));
     await must(world, sweepFolders(sweptFolders, ownFolders(remains)));
     await must(world, forgetMachine(paths.record, paths.stateDirectory, ['/var/lib', '/usr', remains.dataDir]));
     if (remains.foreign.length > 0) world.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`);
   },
 });
+
+/** Whether drop-ins have changed a configuration of containerd that the reset does not remove. */
+function keepsDropIns(view: View, on: HostId, { files }: Remains): boolean {
+  return replacedSettings(view, on).length > 0 && !files.includes(paths.containerdConfig);
+}
 
 /** Directories that may contain partial uploads, including keys. */
 const sweptFolders = [
@@ -281,7 +294,7 @@ async function refuseOthersContainers(world: World, view: View): Promise<void> {
 }
 
 /** Returns the changes that the user has to confirm, with every path that is removed. */
-function changesOf(remains: Remains, view: View, ofData: readonly string[]): Change[] {
+function changesOf(remains: Remains, view: View, ofData: readonly string[], on: HostId): Change[] {
   const { member, node, kubelet, containerd, balancer, timers, packages, pki, files, programs, dataDir } = remains;
   const lines = [
     ...timers.flatMap(({ timer }) => serviceLines(timer, { stop: true, disable: true })),
@@ -296,6 +309,10 @@ function changesOf(remains: Remains, view: View, ofData: readonly string[]): Cha
     ...(node !== null ? nodeLines(view) : kubelet.ran ? ['remove the firewall’s chains of the kubelet'] : []),
     ...(node !== null || member === null ? [] : [`remove the containers and logs of etcd’s pod`]),
     ...(member?.data ? ofData : []),
+    ...previousSysctls(view, on).map(([name, value]) => `set ${name} = ${value}`),
+    ...(keepsDropIns(view, on, remains)
+      ? [`remove the drop-ins’ settings from ${paths.containerdConfig}, and restart ${CONTAINERD}`]
+      : []),
     ...(containerd === null ? [] : serviceLines(CONTAINERD, containerd)),
     ...stateFolders(remains).map((path) => `remove ${path}`),
     ...(packages ? [`release the hold on ${heldPackages.join(', ')} (they stay installed)`] : []),

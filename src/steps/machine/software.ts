@@ -17,6 +17,7 @@ import type { World } from '../../ports/world.ts';
 import { containerdConfig } from '../../render/containerd-config.ts';
 import { containerdUnit, kubeletUnit } from '../../render/systemd.ts';
 import { bundledContainerd, runsOtherContainerd } from '../../state/bundle-runtime.ts';
+import { withAdditions } from '../../state/containerd-additions.ts';
 import { factOf, isThere, newerThan } from '../../state/fact.ts';
 import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -145,12 +146,16 @@ export function runtimeFiles(view: View, on: HostId): FileSpec[] {
     {
       path: paths.containerdConfig,
       mode: '644',
-      content: containerdConfig({
-        sandboxImage: sandboxImageOf(manifest) ?? '',
-        runc: programOf(manifest, 'runc')?.install ?? 'runc',
-        mayLowerOomScore: factOf(view, on, 'machine').mayLowerOomScore,
-        hasRegistries: (view.desired.config.spec.registries ?? []).length > 0,
-      }),
+      content: withAdditions(
+        view,
+        on,
+        containerdConfig({
+          sandboxImage: sandboxImageOf(manifest) ?? '',
+          runc: programOf(manifest, 'runc')?.install ?? 'runc',
+          mayLowerOomScore: factOf(view, on, 'machine').mayLowerOomScore,
+          hasRegistries: (view.desired.config.spec.registries ?? []).length > 0,
+        }),
+      ),
     },
     {
       path: paths.containerdUnit,

@@ -11,7 +11,9 @@ import type { World } from '../../ports/world.ts';
 import { parsedFields, withFields } from '../../render/fields.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
+import { recordedKubelet } from '../../state/own-kubelet.ts';
 import { withKubeletSettings } from '../kubernetes/kubelet/kubelet-config.ts';
+import { placeOwnSettings } from '../kubernetes/kubelet/own-settings.ts';
 import { diffLines } from '../lib/diff.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import type { Change } from '../lib/types.ts';
@@ -49,6 +51,7 @@ export async function placeKubeletConfig(world: World, view: View, on: HostId, t
   const file = factOf(view, on, 'files').at.get(PATH);
   if (text === undefined || file?.is !== 'file') return;
   await recordTold(world, view);
+  await placeOwnSettings(world, view, on, recordedKubelet(view, on));
   await placeFiles(world, view, on, [{ path: PATH, mode: file.mode, content: forVersion(view, on, to, text) }]);
 }
 
@@ -58,7 +61,7 @@ function forVersion(view: View, on: HostId, to: string, text: string): string {
   const isFinal = to === config.spec.kubernetesVersion && !isAwaited(view, on, 'kubelet');
   const early = ['failCgroupV1', ...(isFinal ? ['featureGates'] : [])];
   const patched = patchedKubeletFields(files.patches[on] ?? []);
-  const edited = withKubeletSettings(view, text, { has: (field) => patched.has(field) || !early.includes(field) });
+  const edited = withKubeletSettings(view, text, on, { has: (field) => patched.has(field) || !early.includes(field) });
   const gates = parsedFields(edited)?.featureGates;
   const refused = Object.entries(isMap(gates) ? gates : {}).filter(([name, value]) => isGateRefused(to, name, value));
   return withFields(

@@ -8,6 +8,7 @@ import type { EtcdEnvelope } from '../../ports/etcd-admin.ts';
 import type { KubeDeprecatedUse } from '../../ports/kube-api.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { flagsOf } from './bootstrap.ts';
+import { initialiseNodes } from './cloud-controller.ts';
 import { ClusterClients } from './cluster-clients.ts';
 import { type Envelopes, envelopesOn, KINDS, unreadable } from './encryption.ts';
 import type { SimEtcd } from './etcd.ts';
@@ -426,6 +427,7 @@ export class SimKube {
       this.#bootstrap(machine, store);
       this.#register(machine, store);
     }
+    initialiseNodes(store);
     const speaking = this.#speaking(store);
     const networked = store.all('DaemonSet').some(({ metadata }) => !metadata.name.startsWith('kube-proxy'));
     for (const node of store.all('Node'))

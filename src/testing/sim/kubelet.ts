@@ -9,6 +9,8 @@ export const KUBECONFIG = '/etc/kubernetes/kubelet.conf';
 export const KUBELET_CERTIFICATE = '/var/lib/kubelet/pki/kubelet-client-current.pem';
 export const BOOTSTRAP = '/etc/kubernetes/bootstrap-kubelet.conf';
 
+export const UNINITIALIZED = 'node.cloudprovider.kubernetes.io/uninitialized';
+
 export interface SimTaint {
   key: string;
   value?: string;
@@ -70,7 +72,10 @@ const flagsIn = remembered((text): Pick<SimKubelet, 'labels' | 'taints'> => {
     (new RegExp(`--${name}=([^\\s"]+)`).exec(text)?.[1] ?? '').split(',').filter((item) => item !== '');
   return {
     labels: Object.fromEntries(given('node-labels').map((pair) => pair.split('=') as [string, string])),
-    taints: given('register-with-taints').map((taint) => {
+    taints: [
+      ...given('register-with-taints'),
+      ...given('cloud-provider').map(() => `${UNINITIALIZED}=true:NoSchedule`),
+    ].map((taint) => {
       const [, key = '', value, effect = ''] = /^([^=:]+)(?:=([^:]*))?:(.+)$/.exec(taint) ?? [];
       return { key, effect, ...(value === undefined || value === '' ? {} : { value }) };
     }),

@@ -132,6 +132,8 @@ export class SimMachine {
   foreign: ReadonlyMap<string, string> = new Map();
   /** The injected command faults, each with the number of times that it will still occur. */
   readonly #failing = new Map<BuilderName, { fault: CommandFault; times: number }>();
+  /** The optional modules that the kernel has, as a test gives them to it. */
+  readonly modules = new Map<string, 'available' | 'loaded'>();
   /** The current sysctl values. */
   sysctls = new Map<string, string>(BOOT_SYSCTLS);
   /** The known large files, by SHA-256. */

@@ -32,6 +32,9 @@ export const nodeHandlers = {
         ...(m.files.has(KUBELET_CONFIG) ? ['kubelet=yes'] : []),
         ...(m.files.has(KUBELET_CERTIFICATE) ? ['kubeletCertificate=yes', ...kubeletCertificateText(m)] : []),
         ...args(c).flatMap((name) => (m.sysctls.has(name) ? [`sysctl=${name}=${m.sysctls.get(name)}`] : [])),
+        ...args(c)
+          .filter((name) => !name.includes('.'))
+          .map((name) => `module=${name}|${m.modules.get(name) ?? 'missing'}`),
         ...m.transients.flatMap((t) => (t.builder === 'kubeadm' && t.state === 'running' ? ['kubeadm=4242'] : [])),
         ...m.children('/etc/cni/net.d').map((path) => `cni=${path.slice('/etc/cni/net.d/'.length)}`),
         ...[...world.kube.componentsOn(m)].flatMap(([name, argv], n) => [
@@ -68,6 +71,7 @@ export const nodeHandlers = {
     const [modules = '', ...pairs] = args(c);
     if (modules.split(' ').includes('br_netfilter'))
       for (const [name, value] of bridgeSysctls) if (!m.sysctls.has(name)) m.sysctls.set(name, value);
+    for (const name of modules.split(' ')) if (m.modules.has(name)) m.modules.set(name, 'loaded');
     for (let n = 0; n + 1 < pairs.length; n += 2) {
       const [name = '', value = ''] = pairs.slice(n);
       if (m.sysctls.has(name)) m.sysctls.set(name, value);

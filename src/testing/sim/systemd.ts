@@ -157,7 +157,7 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
     loaded,
     state: runs ? 'active' : 'activating',
     pid: runs ? machine.nextPid() : 0,
-    argv: runs ? [program, ...rest] : [],
+    argv: runs ? [program, ...rest.flatMap((arg) => (arg === '$KUBELET_KUBEADM_ARGS' ? flagsOf(machine) : arg))] : [],
     startedAt: runs ? wallMs / 1000 + START_DELAY_S : 0,
     readAtStart: new Map(runs && config !== null && text !== undefined ? [[config.path, text]] : []),
     ...(runs && name === 'containerd.service' ? { version: machine.files.get(program)?.program?.version ?? '' } : {}),
@@ -179,6 +179,10 @@ function checkpointsOf(config: string): { path: string; content: string }[] {
     [paths.memoryCheckpoint, /^memoryManagerPolicy: (\w+)/m.exec(config)?.[1] ?? 'None'],
   ] as const;
   return policies.map(([path, policyName]) => ({ path, content: JSON.stringify({ policyName }) }));
+}
+
+function flagsOf(machine: SimMachine): string[] {
+  return machine.files.get(KUBELET_FLAGS)?.content.match(/--[^\s"]+/g) ?? [];
 }
 
 function nameAtStart(machine: SimMachine): string {

@@ -1,10 +1,12 @@
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
+import { nodeFactOf } from '../../../state/cluster-view.ts';
 import { workerJoin } from '../../../steps/kubernetes/kubeadm/kubeadm-join.ts';
 import { nodeRegistered } from '../../../steps/kubernetes/kubelet/node-registered.ts';
 import { nodeNetwork } from '../../../steps/kubernetes/node/node-network.ts';
 import { nodeSettings } from '../../../steps/kubernetes/node/node-settings.ts';
-import { nodesReady } from '../../../steps/kubernetes/node/nodes-ready.ts';
+import { nodesReady, UNINITIALIZED } from '../../../steps/kubernetes/node/nodes-ready.ts';
 import { podSubnet } from '../../../steps/kubernetes/node/pod-subnet.ts';
+import { cloudController } from '../../../steps/objects/cloud-controller.ts';
 import type { OpenCluster } from './cluster.ts';
 import type { JoinedControlPlanes } from './control-planes.ts';
 import { giveKeys } from './keys.ts';
@@ -56,7 +58,13 @@ export function joinNodes(
 export function seeNodes({ view, add }: Site, after: readonly string[]): { ready: string; reached: readonly string[] } {
   const { nodes, config } = view.desired;
   const waits = { within: config.spec.timeouts.nodeReady };
-  const ready = add(nodesReady, OPERATOR, after, 'the cluster may be used from here on', waits);
+  const awaitsController =
+    config.spec.cloudProvider !== undefined &&
+    nodes.some(({ name }) => nodeFactOf(view, name)?.taints.some(({ key }) => key === UNINITIALIZED) !== false);
+  const before = awaitsController
+    ? [add(cloudController, OPERATOR, after, 'new nodes take no pods without it')]
+    : after;
+  const ready = add(nodesReady, OPERATOR, before, 'the cluster may be used from here on', waits);
   // keelson does not test a pod network that the user installs.
   if (config.spec.network.cni.kind === 'none') return { ready, reached: [ready] };
   const why = 'a node can be Ready without reaching anything';

@@ -106,12 +106,13 @@ export function controlPlaneUpkeep(
   };
 }
 
-/** Updates the kubelets and kube-proxy to match cluster.yaml, one node after the other. */
+/** Updates the kubelets and kube-proxy to match cluster.yaml, one node after the other, and the workers group by group. */
 export function keepNodes(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   let previous = after;
+  const groups = Map.groupBy(desired.nodes, ({ role, group }) => (role === 'worker' ? (group ?? '') : null));
   // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
-  for (const { host } of desired.nodes.filter((node) => !workersBehind(view).has(node.host)))
+  for (const { host } of [...groups.values()].flat().filter((node) => !workersBehind(view).has(node.host)))
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
   if (desired.away.length > 0) return previous;

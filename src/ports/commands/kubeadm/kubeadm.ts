@@ -103,6 +103,7 @@ export function kubeadmCertificates(names: readonly string[], config: string, ch
  * - `kubeletCertificate=yes` if the kubelet's certificate file exists
  * - `kubeletCertificateText=BASE64|BASE64` with the lines of the first certificate in that file
  * - `sysctl=NAME=VALUE` for each setting in `sysctls` that the kernel has
+ * - `module=NAME|STATE` for each of `modules`, where STATE is `loaded`, `available` or `missing`
  * - `kubeadm=PID` for each running kubeadm
  * - `podSubnet=10.244.1.1/24` for flannel's subnet of the pod network, and for the subnet of flannel's bridge
  * - `cni=NAME` for each configuration file of a pod network
@@ -112,9 +113,9 @@ export function kubeadmCertificates(names: readonly string[], config: string, ch
  * - `process=FILE|NAME` and `arguments=FILE|SHA256` for each process of a control plane component
  * - `server=NOW|UPTIME|START` for the API server's process, where START is in clock ticks since boot
  */
-export function nodeState(sysctls: readonly string[]): ReadCommand {
+export function nodeState(sysctls: readonly string[], modules: readonly string[] = []): ReadCommand {
   const text = shellFile(import.meta.url, './node-state.sh');
-  return readCommand('node-state', script(text, sysctls));
+  return readCommand('node-state', script(text, [...sysctls, ...modules]));
 }
 
 /**

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Prints the files that kubeadm has placed on the machine, and the processes that run there (see nodeState in kubeadm.ts for the output).
-# Arguments: names of kernel settings.
+# Arguments: names of sysctls, which have dots, and names of kernel modules, which have none.
 . ../lib/but-absent.sh
 # The folders are listed first, because all files in an unreadable folder seem to be missing.
 but_absent ls -s /etc/kubernetes /etc/kubernetes/manifests /var/lib/kubelet /var/lib/kubelet/pki >/dev/null || exit
@@ -39,6 +39,21 @@ if [ -s "$certificate" ]; then
   certificate_text "$certificate"
 fi
 
+# A dry run of modprobe prints nothing for a module that is loaded or built in. Some of these have no directory in /sys/module.
+for name do
+  case $name in *.*) continue ;; esac
+  state=loaded
+  if [ ! -d "/sys/module/$(printf %s "$name" | tr - _)" ]; then
+    if steps=$(modprobe -n -v -- "$name" 2>/dev/null); then
+      [ -z "$steps" ] || state=available
+    else
+      [ $? -eq 1 ] || [ -z "$(command -v modprobe)" ] || exit 74
+      state=missing
+    fi
+  fi
+  echo "module=$name|$state"
+done
+
 # Replaces the arguments with the /proc/sys paths of the sysctls that the kernel has, and collects their names in `$names`.
 names=
 count=$#
@@ -49,7 +64,8 @@ for name do
     path=$path/${rest%%.*}
     rest=${rest#*.}
   done
-  [ -e "$path" ] || continue
+  # A sysctl that can only be written triggers an action, and holds no setting.
+  if [ ! -f "$path" ] || [ ! -r "$path" ]; then continue; fi
   names="$names $name"
   set -- "$@" "$path"
 done

@@ -27,6 +27,7 @@ import { noApiServer } from '../control-plane/api-server.ts';
 import { issueCertificates } from '../control-plane/api-server-certificate.ts';
 import { makeComponents, manifestFile } from '../control-plane/control-plane-component.ts';
 import { mark } from '../control-plane/mark-control-plane.ts';
+import { placeOwnSettings } from '../kubelet/own-settings.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
 import { joinRemains, removeJoinRemains } from './join-remains.ts';
@@ -84,6 +85,7 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const stacked = config.spec.etcd.topology === 'stacked';
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
+    await placeOwnSettings(world, view, on);
     // While the old CA cross-signs the new one, keelson issues the API server's certificate, and kubeadm keeps it. kubeadm's own would lack the chain.
     if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {

@@ -29,6 +29,7 @@ import { type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
 import { apiServerBack } from '../control-plane/api-server.ts';
+import { placeOwnSettings } from '../kubelet/own-settings.ts';
 import { runKubeadm, wordsOf } from './kubeadm.ts';
 import { leftByBootstrap, leftByInit } from './left-by-kubeadm.ts';
 
@@ -97,6 +98,7 @@ export const kubeadmInit = defineStep({
     if (begun && view.desired.cluster.seed !== null && serverLags(view, on))
       await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
     await recordTold(world, view);
+    await placeOwnSettings(world, view, on);
     world.note('kubeadm init');
     await runKubeadm(
       world,

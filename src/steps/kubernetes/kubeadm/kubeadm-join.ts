@@ -3,15 +3,19 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
+import { removePaths } from '../../../ports/commands/files/files.ts';
 import { kubeadmJoinConfig } from '../../../render/kubeadm-cluster.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
 import { isNodeGone } from '../../../state/known-machine.ts';
 import { needed } from '../../lib/compare.ts';
+import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 import { kubeconfigLost } from '../kubelet/node-kubeconfig.ts';
+import { checkpointsAgainst, kubeletFile } from '../kubelet/node-kubelet-config.ts';
+import { placeOwnSettings } from '../kubelet/own-settings.ts';
 import { withBootstrapToken } from './bootstrap-token.ts';
 import { awaitFormerKubelet } from './former-kubelet.ts';
 import { joinRemains, removeJoinRemains } from './join-remains.ts';
@@ -28,7 +32,7 @@ export const workerJoin = defineStep({
   settleMs: 60_000,
   parse: noParams,
   title: (_params, on) => `join the worker ${on}`,
-  reads: (_params, on) => [{ on, fact: 'node' }, 'kube', 'vault'],
+  reads: (_params, on) => [{ on, fact: 'node' }, { on, fact: 'files' }, 'kube', 'vault'],
   judge: (_params, view, on): Check => {
     if (joined(view, on)) return needed([...joinRemains(view, on), ...socketAnnotationChanges(view, on)]);
     const deleted = isNodeGone(view, on) ? ', which was deleted: its kubelet registers it when it starts' : '';
@@ -46,6 +50,10 @@ export const workerJoin = defineStep({
     const state = factOf(view, on, 'node');
     const begun = state !== null && (state.kubeletConfigured || state.kubeconfigs.size > 0);
     await awaitFormerKubelet(world, view, on);
+    await placeOwnSettings(world, view, on);
+    // A worker whose Node was deleted may have checkpoints of another policy. It has no pods, so it needs no drain.
+    const checkpoints = checkpointsAgainst(view, on, kubeletFile(view, on));
+    if (checkpoints.length > 0) await must(world, removePaths(checkpoints));
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async ({ token, secret }) => {
       world.note('kubeadm join');
       const text = kubeadmJoinConfig({

@@ -54,7 +54,7 @@ export function concernPatches(view: View, on: HostId): boolean {
 
 /** Returns the files in the patches folder that are not configured patches. They must be removed, because kubeadm would apply them too. */
 function stale(view: View, on: HostId): string[] {
-  const wanted = new Set(patchFiles(view, on).map(({ path }) => path));
+  const wanted = new Set([...patchFiles(view, on).map(({ path }) => path), paths.ownKubelet]);
   return factOf(view, on, 'files')
     .entries.map((entry) => entry.path)
     .filter((path) => inFolder(path) && !wanted.has(path));

@@ -1,10 +1,13 @@
 import { isLeftOut } from '../../../config/fields/kubelet-fields.ts';
 import { nodeKubeletSettings } from '../../../desired/hardening.ts';
+import { kubeletOf } from '../../../desired/kubelet.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Fields } from '../../../model/fields.ts';
-import { type FieldPath, fieldDifferences, withFields } from '../../../render/fields.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { at, type FieldPath, fieldDifferences, parsedFields, sameValue, withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { perhapsTold, wasApplied } from '../../../state/last-applied.ts';
+import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { needed } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
@@ -48,22 +51,30 @@ export const kubeletConfig = defineStep({
 });
 
 /**
- * Returns the KubeletConfiguration with the settings of spec.kubelet applied. Fields in `patched` stay unchanged, and so do values that kubeadm or the machine
- * determines.
+ * Returns the KubeletConfiguration with the settings of cluster.yaml applied: those of the node `on`, or without it those of all nodes. Fields in `patched` stay
+ * unchanged, and so do values that kubeadm or the machine determines.
  */
 export function withKubeletSettings(
   view: View,
   text: string,
+  on?: HostId,
   patched: Pick<ReadonlySet<string>, 'has'> = new Set(),
 ): string {
-  const wanted = nodeKubeletSettings(view.desired.config);
+  const wanted = on === undefined ? nodeKubeletSettings(view.desired.config) : kubeletOf(view.desired, on);
+  const [told, own] = [perhapsTold(view).kubelet, on === undefined ? {} : recordedKubelet(view, on).fields];
   const leftOut = (path: FieldPath, value: unknown) =>
-    isLeftOut(path, value) && wasApplied(view, 'kubelet', path, value);
-  const differences = fieldDifferences(text, wanted, perhapsTold(view).kubelet, leftOut, KUBEADM_GIVES);
+    isLeftOut(path, value) && (wasApplied(view, 'kubelet', path, value) || sameValue(at(own, path), value));
+  // A field that only this node had gets the value with which a new node would join.
+  const common = Object.keys(own).length === 0 ? null : parsedFields(clusterOf(view)?.kubeletConfig ?? '');
+  const formerOwn = fieldDifferences(text, wanted, own, leftOut, common ?? KUBEADM_GIVES).filter(
+    ({ path }) => at(wanted, path) === undefined && at(told, path) === undefined,
+  );
+  const differences = [...fieldDifferences(text, wanted, told, leftOut, KUBEADM_GIVES), ...formerOwn];
+  const isKnown = (field: string): boolean => !workedOut.has(field) || (common !== null && told[field] === undefined);
   return withFields(
     text,
     differences.filter(
-      ({ path: [field = ''], wanted: value }) => !patched.has(field) && (value !== undefined || !workedOut.has(field)),
+      ({ path: [field = ''], wanted: value }) => !patched.has(field) && (value !== undefined || isKnown(field)),
     ),
   );
 }

@@ -1,4 +1,5 @@
 import { patchedKubeletFields } from '../../../config/fields/kubeadm-patches.ts';
+import { kubeletOf } from '../../../desired/kubelet.ts';
 import type { Node } from '../../../desired/nodes.ts';
 import { paths } from '../../../desired/paths.ts';
 import { KUBELET } from '../../../desired/units.ts';
@@ -6,28 +7,39 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { removePaths } from '../../../ports/commands/files/files.ts';
+import { systemctl } from '../../../ports/commands/services.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
+import { parsedFields, sameValue } from '../../../render/fields.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
+import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
+import { flagsAsConfigured, runsOtherFlags } from '../../../state/kubelet-flags.ts';
+import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
-import { fileChanges } from '../../lib/compare.ts';
+import { drainNode, returnNode } from '../../drain/drain-node.ts';
+import { fileChanges, needed } from '../../lib/compare.ts';
+import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { POLL_MS, STARTS_MS } from '../../lib/service.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
+import { movingNode } from '../../reboot/leave-machine.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
+import { ownSettingsChanges, placeOwnSettings } from './own-settings.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
 /**
- * Runs a node's kubelet with the settings of spec.kubelet, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
+ * Runs a node's kubelet with the settings and flags of cluster.yaml, one node at a time. kubeadm has created the kubelet's configuration from the cluster's
  * KubeletConfiguration. The step changes only the fields that cluster.yaml sets, because some other fields are specific to the machine. Containers keep running
- * during the kubelet's restart, unless the new configuration changes the cgroups of the pods.
+ * during the kubelet's restart, unless the new configuration changes the cgroups of the pods. The node is drained only if a checkpoint has to be removed:
+ * https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/#changing-the-cpu-manager-policy
  */
 export const nodeKubeletConfig = defineStep({
   kind: 'node-kubelet-config',
@@ -43,27 +55,77 @@ export const nodeKubeletConfig = defineStep({
   judge: (_params, view, on): Check => {
     const file = wantedFile(view, on);
     if (file === null) return { is: 'satisfied' };
-    const files = factOf(view, on, 'files');
-    const changes: Change[] = fileChanges(files, file);
-    const unit = factOf(view, on, 'units').get(KUBELET);
-    const old = unit?.active === 'active' && newerThan(files, file.path, unit.startedAt);
-    if (changes.length === 0 && !old) return { is: 'satisfied' };
-    changes.push({
-      summary: restartReplacesPods(view, on, file.content)
-        ? `restart ${KUBELET}, which replaces the containers of its pods`
-        : `restart ${KUBELET} (containers keep running)`,
-    });
-    return { is: 'needed', changes, risk: isBootstrapped(view.desired.cluster.phase) ? 'disruptive' : 'safe' };
+    const recorded = ownSettingsChanges(view, on);
+    if (!needsRestart(view, on, file)) return needed(recorded, 'safe');
+    const changes: Change[] = [
+      ...(drainsForKubelet(view, on) ? [{ summary: 'drain the node, and uncordon it afterwards' }] : []),
+      ...filesOf(view, on, file).flatMap((one) => fileChanges(factOf(view, on, 'files'), one)),
+      ...recorded.map(({ summary }) => ({ summary })),
+      ...checkpointsAgainst(view, on, file).map((path) => ({ summary: `remove ${path}, which has the former policy` })),
+      {
+        summary: restartReplacesPods(view, on, file.content)
+          ? `restart ${KUBELET}, which replaces the containers of its pods`
+          : `restart ${KUBELET} (containers keep running)`,
+      },
+    ];
+    const isInUse = isBootstrapped(view.desired.cluster.phase) || drainsForKubelet(view, on);
+    return { is: 'needed', changes, risk: isInUse ? 'disruptive' : 'safe' };
   },
   apply: async (_params, world, view, on) => {
     const file = wantedFile(view, on);
     if (file === null) return;
-    await othersStay(world, view, on);
-    await recordTold(world, view);
-    await placeFiles(world, view, on, [file]);
-    await restartKubelet(world, view, on, file.content, [file]);
+    if (needsRestart(view, on, file)) {
+      await othersStay(world, view, on);
+      await recordTold(world, view);
+      await placeOwnSettings(world, view, on, recordedKubelet(view, on));
+      await restartWith(world, view, on, file);
+    }
+    await placeOwnSettings(world, view, on);
   },
 });
+
+function filesOf(view: View, on: HostId, config: TextFile): readonly FileSpec[] {
+  const flags = flagsAsConfigured(view, on);
+  return flags === null ? [config] : [config, flags];
+}
+
+function needsRestart(view: View, on: HostId, config: TextFile): boolean {
+  const files = factOf(view, on, 'files');
+  const unit = factOf(view, on, 'units').get(KUBELET);
+  if (filesOf(view, on, config).some((one) => fileChanges(files, one).length > 0)) return true;
+  return unit?.active === 'active' && (newerThan(files, config.path, unit.startedAt) || runsOtherFlags(view, on));
+}
+
+/** Returns the checkpoints of the CPU and memory managers with which the kubelet would exit, given this configuration. */
+export function checkpointsAgainst(view: View, on: HostId, config: TextFile | null): readonly string[] {
+  if (config === null) return [];
+  return contradictedCheckpoints(factOf(view, on, 'files'), config.path, parsedFields(config.content));
+}
+
+/** Whether the step drains the node. The only node of a cluster is not drained, because its pods could run nowhere else. */
+export function drainsForKubelet(view: View, on: HostId): boolean {
+  return checkpointsAgainst(view, on, wantedFile(view, on)).length > 0 && movingNode(view, on) !== undefined;
+}
+
+async function restartWith(world: World, view: View, on: HostId, config: TextFile): Promise<void> {
+  const [files, checkpoints] = [filesOf(view, on, config), checkpointsAgainst(view, on, config)];
+  const evicts = drainsForKubelet(view, on);
+  if (evicts) await drainNode(world, view, on, { purpose: 'kubelet', evicts });
+  if (checkpoints.length > 0) {
+    // The kubelet is stopped first, because it would write the checkpoints again.
+    await must(world, systemctl('stop', [KUBELET]));
+    await must(world, removePaths(checkpoints));
+  }
+  await placeFiles(world, view, on, files);
+  // A rollback also restores the checkpoints, because the new kubelet may have written its own before it exited.
+  const written = [...files, ...checkpoints.map((path) => ({ path, mode: '600', content: '' }))];
+  await restartKubelet(world, view, on, config.content, written).catch(async (error: unknown) => {
+    const isRolledBack = error instanceof KeelsonError && error.code === 'kubelet.ends';
+    if (evicts && isRolledBack) await returnNode(world, view, on).catch(() => undefined);
+    throw error;
+  });
+  if (evicts) await returnNode(world, view, on);
+}
 
 /** Whether this step would replace the containers of the machine's pods. */
 function nodeRestartReplacesPods(view: View, on: HostId): boolean {
@@ -93,7 +155,7 @@ export function kubeletFile(view: View, on: HostId): TextFile | null {
   const fact = files.at.get(paths.nodeKubeletConfig);
   if (text === undefined || fact?.is !== 'file') return null;
   const patched = patchedKubeletFields(view.desired.files.patches[on] ?? []);
-  return { path: paths.nodeKubeletConfig, content: withKubeletSettings(view, text, patched), mode: fact.mode };
+  return { path: paths.nodeKubeletConfig, content: withKubeletSettings(view, text, on, patched), mode: fact.mode };
 }
 
 /**
@@ -102,7 +164,8 @@ export function kubeletFile(view: View, on: HostId): TextFile | null {
  */
 async function othersStay(world: World, view: View, on: HostId): Promise<void> {
   const cluster = clusterOf(view);
-  const down = view.desired.nodes.filter((node) => node.host !== on && isDownWithIt(view, node));
+  const isAlike = ({ host }: Node): boolean => sameValue(kubeletOf(view.desired, host), kubeletOf(view.desired, on));
+  const down = view.desired.nodes.filter((node) => node.host !== on && isDownWithIt(view, node) && isAlike(node));
   if (cluster === null) return;
   const call = { on: cluster.through, signal: world.signal };
   // The wait may be interrupted, because nothing has changed yet.

@@ -7,6 +7,8 @@ import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
 import { kubeadmDropIn, kubeletWithoutProxy } from '../../../render/systemd.ts';
 import { factOf, isThere } from '../../../state/fact.ts';
+import { flagsAsConfigured } from '../../../state/kubelet-flags.ts';
+import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { restartReplacesPods } from '../../../state/pod-cgroup.ts';
 import { hasOldKubelet } from '../../../state/workers-behind.ts';
 import { fileChanges, needed, restartRisk } from '../../lib/compare.ts';
@@ -16,7 +18,8 @@ import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { recordTold } from '../../vault/last-applied-settings.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
-import { kubeletFile } from './node-kubelet-config.ts';
+import { checkpointsAgainst, kubeletFile } from './node-kubelet-config.ts';
+import { placeOwnSettings } from './own-settings.ts';
 import { restartKubelet } from './restart-kubelet.ts';
 
 /**
@@ -44,6 +47,7 @@ export const nodeKubelet = defineStep({
   },
   apply: async (_params, world, view, on) => {
     await recordTold(world, view);
+    if (isStopped(view, on)) await placeOwnSettings(world, view, on, recordedKubelet(view, on));
     await placeFiles(world, view, on, filesOf(view, on));
     if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await must(world, systemctl('enable', [KUBELET]));
     await must(world, systemctl('daemon-reload'));
@@ -72,10 +76,13 @@ function isStopped(view: View, on: HostId): boolean {
 /**
  * Returns the kubelet's files to write. A stopped kubelet also gets its new configuration before it starts, because the current configuration may have a
  * setting that makes the kubelet exit at each start. The kubelet of a worker that still has an older version may not understand the new configuration.
+ * A configuration that contradicts a checkpoint waits for the step that drains the node.
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
   const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;
-  return [...nodeKubeletFiles(view, on), ...(config === null ? [] : [config])];
+  if (config === null || checkpointsAgainst(view, on, config).length > 0) return nodeKubeletFiles(view, on);
+  const flags = flagsAsConfigured(view, on);
+  return [...nodeKubeletFiles(view, on), config, ...(flags === null ? [] : [flags])];
 }
 
 /**

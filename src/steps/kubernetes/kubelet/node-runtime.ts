@@ -8,6 +8,7 @@ import { systemctl } from '../../../ports/commands/services.ts';
 import { toldSetting } from '../../../render/cluster-configuration.ts';
 import { packagedContainerdConfig } from '../../../render/containerd-config.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { withAdditions } from '../../../state/containerd-additions.ts';
 import { containerdLacks, unfitContainerd } from '../../../state/containerd-needs.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from '../../../state/containerd-owner.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
@@ -93,7 +94,7 @@ function ourConfig(view: View, on: HostId, driver: 'systemd' | 'cgroupfs'): stri
   const { mayLowerOomScore } = factOf(view, on, 'machine');
   const text = factOf(view, on, 'files').text.get(paths.containerdConfig) ?? '';
   const readsDropIns = readContainerdConfig(text)?.readsDropIns === true;
-  return packagedContainerdConfig({ cgroupDriver: driver, mayLowerOomScore, readsDropIns });
+  return withAdditions(view, on, packagedContainerdConfig({ cgroupDriver: driver, mayLowerOomScore, readsDropIns }));
 }
 
 /**

@@ -23,6 +23,9 @@ import { OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
 const OUR_TAINTS = 'keelson.dev/taints';
 const OUR_LABELS = 'keelson.dev/labels';
 
+/** kubeadm gives control planes this label. It would keep Services of the type LoadBalancer away from one that is also a worker. */
+const NO_LOAD_BALANCERS = 'node.kubernetes.io/exclude-from-external-load-balancers';
+
 /**
  * Sets the configured labels and taints on a node. kubeadm sets most of them when the node registers. This step is still needed, because a kubelet is not
  * allowed to set some labels, and the configuration may change later. Labels and taints that keelson has not set are left alone.
@@ -105,6 +108,7 @@ function given(node: Node): string[] {
   return [
     ...[...node.labels].map(([name, value]) => `label ${name}=${value}`),
     ...node.taints.map((taint) => `taint ${textOf(taint)}`),
+    ...(node.isAlsoWorker && !node.labels.has(NO_LOAD_BALANCERS) ? [`take away the label ${NO_LOAD_BALANCERS}`] : []),
   ];
 }
 
@@ -159,7 +163,8 @@ function labelChanges(node: Node, fact: KubeNodeFact): Change[] {
 }
 
 function formerLabels(node: Node, fact: KubeNodeFact): string[] {
-  return givenLabels(fact).filter((name) => !node.labels.has(name) && fact.labels[name] !== undefined);
+  const names = [...givenLabels(fact), ...(node.isAlsoWorker ? [NO_LOAD_BALANCERS] : [])];
+  return [...new Set(names)].filter((name) => !node.labels.has(name) && fact.labels[name] !== undefined);
 }
 
 function taintChanges(node: Node, fact: KubeNodeFact): Change[] {

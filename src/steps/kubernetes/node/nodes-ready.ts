@@ -16,6 +16,8 @@ import { watchPods } from './pod-watch.ts';
 
 const POLL_MS = 250;
 const NOT_READY = 'node.kubernetes.io/not-ready';
+/** A kubelet with `--cloud-provider=external` registers its node with this taint. The cloud controller manager removes it. */
+export const UNINITIALIZED = 'node.cloudprovider.kubernetes.io/uninitialized';
 
 /**
  * Waits until every configured node is Ready. After this step the cluster may be used, and pods can move to these nodes. If the user installs the pod network,
@@ -94,10 +96,9 @@ export function waitingIn(view: View): Waiting[] {
       return [
         { node: name, why: `${name} is not Ready: ${node.why === '' ? 'its kubelet does not say why' : node.why}` },
       ];
-    // The node controller removes this taint a moment after the kubelet has reported Ready. Only then are pods scheduled to the node.
-    return node.taints.some(({ key }) => key === NOT_READY)
-      ? [{ node: name, why: `${name} still has the taint ${NOT_READY}` }]
-      : [];
+    // The node controller removes `NOT_READY` a moment after the kubelet has reported Ready. Only then are pods scheduled to the node.
+    const taint = node.taints.find(({ key }) => key === NOT_READY || key === UNINITIALIZED);
+    return taint === undefined ? [] : [{ node: name, why: `${name} still has the taint ${taint.key}` }];
   });
 }
 
@@ -125,6 +126,9 @@ function sentences(waiting: readonly Waiting[], troubles: readonly PodTrouble[])
 const OWN_NETWORK =
   'You manage the pod network yourself (spec.network.cni.kind is none): check that it runs on this node, then run the same command again. A node is drained only when all others are Ready.';
 
+const CLOUD_CONTROLLER =
+  'Only a cloud controller manager removes that taint. List yours first in spec.addons, or name its entry in spec.cloudProvider.addon. If it runs, read its log. Then run the same command again.';
+
 function notReady(view: View, waiting: readonly Waiting[], troubles: readonly PodTrouble[]): KeelsonError {
   // Persistent problems are reported first, because a missing image or a crash-looping container usually causes the other problems.
   const [first] = [...troubles].sort((a, b) => Number(b.lasting) - Number(a.lasting));
@@ -137,6 +141,7 @@ function notReady(view: View, waiting: readonly Waiting[], troubles: readonly Po
       output: sentences(waiting, troubles).join('\n'),
       ...(host === undefined ? {} : { host }),
       ...(first !== undefined ? { action: first.action } : isOthersNetwork(view) ? { action: OWN_NETWORK } : {}),
+      ...(nodes.includes(UNINITIALIZED) && first?.certain !== true ? { action: CLOUD_CONTROLLER } : {}),
     },
   );
 }

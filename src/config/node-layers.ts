@@ -1,0 +1,37 @@
+import type { Fields } from '../model/fields.ts';
+import type { NodeSettings } from './fields/node-settings.ts';
+import { patched } from './kubelet/settings.ts';
+import type { ClusterConfig } from './schema.ts';
+import type { Path } from './yaml/path.ts';
+
+/** A place in cluster.yaml with settings of nodes: `spec`, a group or a host. */
+export interface NodeLayer {
+  path: Path;
+  fields: NodeSettings;
+}
+
+/** Returns the places that configure a node: `spec`, its group and its own entry. Later ones take precedence. Empty for a machine that is no node. */
+export function layersOf({ spec }: ClusterConfig, name: string): readonly NodeLayer[] {
+  const index = spec.hosts.findIndex((host) => host.name === name);
+  const host = spec.hosts[index];
+  if (host === undefined || !host.roles.some((role) => role === 'control-plane' || role === 'worker')) return [];
+  const { group } = host;
+  return [
+    { path: ['spec'], fields: spec },
+    ...(group === undefined ? [] : [{ path: ['spec', 'groups', group], fields: spec.groups?.[group] ?? {} }]),
+    { path: ['spec', 'hosts', index], fields: host },
+  ];
+}
+
+/** Returns the fields of KubeletConfiguration that a node's group and its own entry set. */
+export function ownKubeletFields(config: ClusterConfig, name: string): Fields {
+  const [, ...own] = layersOf(config, name);
+  return own.reduce<Fields>((all, { fields }) => patched(all, fields.kubelet ?? {}), {});
+}
+
+/** Returns a node's containerd drop-ins, in the order in which they are merged. */
+export function dropInsOf(config: ClusterConfig, name: string): readonly { file: string; path: Path }[] {
+  return layersOf(config, name).flatMap(({ path, fields: { containerd } }) =>
+    containerd === undefined ? [] : [{ file: containerd, path: [...path, 'containerd'] }],
+  );
+}

@@ -1,0 +1,63 @@
+import { paths } from '../desired/paths.ts';
+import type { View } from '../facts/types.ts';
+import { isMap } from '../model/fields.ts';
+import type { HostId } from '../model/ids.ts';
+import {
+  CRI_PLUGINS,
+  isSameToml,
+  parsedToml,
+  pathIn,
+  settingsIn,
+  type TomlSetting,
+  tomlText,
+  withSettings,
+} from '../render/containerd-merge.ts';
+import { at, parsedFields } from '../render/fields.ts';
+import { isContainerdDefault } from './containerd-defaults.ts';
+import { isKeelsonsToWrite, isSomebodysConfig } from './containerd-owner.ts';
+
+function textOf({ facts }: View, on: HostId, path: string): string | undefined {
+  const files = facts.hosts.get(on)?.files;
+  return files?.is === 'known' ? files.value.text.get(path) : undefined;
+}
+
+/** Returns the settings that drop-ins have replaced on a machine. A setting has no value if a drop-in has added it. */
+export function replacedSettings(view: View, on: HostId): readonly TomlSetting[] {
+  const { replaced } = parsedFields(textOf(view, on, paths.containerdReplaced) ?? '') ?? {};
+  return Array.isArray(replaced) ? replaced.filter((one) => isMap(one) && Array.isArray(one.path)) : [];
+}
+
+/** Whether toolkits such as nvidia-ctk, gVisor or Kata write this setting when they add a runtime. */
+function isOfToolkit({ path: [top, plugin, key, table, runtime] }: TomlSetting): boolean {
+  if (top !== 'plugins' || !CRI_PLUGINS.includes(plugin)) return false;
+  if (key !== 'containerd') return key === 'enable_cdi' || key === 'cdi_spec_dirs';
+  return table === 'default_runtime_name' || (table === 'runtimes' && runtime !== 'runc');
+}
+
+/**
+ * Returns keelson's configuration of containerd, `base`, with what toolkits and drop-ins have added to the machine's file.
+ * A file that has these settings stays as it is, so that containerd is not restarted after a toolkit has rewritten it.
+ */
+export function withAdditions(view: View, on: HostId, base: string): string {
+  const text = textOf(view, on, paths.containerdConfig) ?? '';
+  if (text === base || text === '') return base;
+  const [present, ours] = [parsedToml(text), parsedToml(base)];
+  if (present === null || ours === null) return base;
+  const { imports, version = 1 } = present;
+  const isDefault = ({ path, value }: TomlSetting): boolean =>
+    [value].flat().every((one) => isContainerdDefault(path.at(-1) ?? '', one, Number(version)));
+  const isEdited = isKeelsonsToWrite(text) || isSomebodysConfig(text);
+  const hasImports = isEdited && Array.isArray(imports) && imports.length > 0;
+  const toolkits = isEdited ? settingsIn(present).filter(isOfToolkit) : [];
+  const added = [
+    ...(hasImports ? [{ path: ['imports'], value: imports }] : []),
+    // An imported file must not have a newer format than config.toml. The formats from 3 on have the same CRI settings.
+    ...(hasImports && Number(ours.version) >= 3 && Number(version) > 3 ? [{ path: ['version'], value: version }] : []),
+    ...(toolkits.every(isDefault) && !hasImports ? [] : toolkits),
+    ...replacedSettings(view, on).map(({ path }) => ({ path, value: at(present, pathIn(present, path)) })),
+  ].filter(({ value }) => value !== undefined);
+  const wanted = withSettings(ours, added);
+  // A file from which the last drop-in was removed has the settings of `base` in another layout.
+  if (isSameToml(wanted, present) && (added.length > 0 || text === tomlText(present, text))) return text;
+  return isSameToml(wanted, ours) ? base : tomlText(wanted, base);
+}

@@ -1,0 +1,42 @@
+import { ownKubeletFields } from '../config/node-layers.ts';
+import { kubeletFlagsOf } from '../desired/kubelet.ts';
+import { paths } from '../desired/paths.ts';
+import type { View } from '../facts/types.ts';
+import type { Fields } from '../model/fields.ts';
+import type { FileSpec } from '../model/file.ts';
+import type { HostId } from '../model/ids.ts';
+import { parsedFields } from '../render/fields.ts';
+import { merge } from '../render/merge.ts';
+import { yamlText } from '../render/yaml.ts';
+
+// A node with kubelet settings or flags of its own has them in one file, `paths.ownKubelet`. kubeadm applies that file as
+// a patch at the join. Later the file tells keelson what to remove, also after the node was down or the vault was lost.
+
+export interface OwnKubelet {
+  fields: Fields;
+  /** The names of the flags. */
+  flags: readonly string[];
+}
+
+const FLAGS = '# Flags of the kubelet:';
+
+/** Returns the settings that keelson may have given to this node's kubelet, beyond those of all nodes. */
+export function recordedKubelet({ facts }: View, on: HostId): OwnKubelet {
+  const files = facts.hosts.get(on)?.files;
+  const text = (files?.is === 'known' ? files.value.text.get(paths.ownKubelet) : undefined) ?? '';
+  const flags = text.split('\n').find((line) => line.startsWith(FLAGS)) ?? '';
+  return { fields: parsedFields(text) ?? {}, flags: flags.slice(FLAGS.length).match(/\S+/g) ?? [] };
+}
+
+/** Returns the file with the node's own settings, if it has any. The settings in `former` stay listed, until the kubelet has lost them. */
+export function ownKubeletFiles(
+  { desired }: View,
+  on: HostId,
+  former?: OwnKubelet,
+): (FileSpec & { content: string })[] {
+  const fields = merge(former?.fields ?? {}, ownKubeletFields(desired.config, on));
+  const flags = [...new Set([...(former?.flags ?? []), ...kubeletFlagsOf(desired, on).keys()])].toSorted();
+  if (Object.keys(fields).length + flags.length === 0) return [];
+  const header = ['# Written by keelson.', ...(flags.length === 0 ? [] : [[FLAGS, ...flags].join(' ')])];
+  return [{ path: paths.ownKubelet, mode: '600', content: `${header.join('\n')}\n${yamlText(fields)}` }];
+}

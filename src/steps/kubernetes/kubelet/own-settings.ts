@@ -1,0 +1,28 @@
+import { paths } from '../../../desired/paths.ts';
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { makeDirectory, removePaths } from '../../../ports/commands/files/files.ts';
+import type { World } from '../../../ports/world.ts';
+import { factOf, isThere } from '../../../state/fact.ts';
+import { type OwnKubelet, ownKubeletFiles } from '../../../state/own-kubelet.ts';
+import { fileChanges } from '../../lib/compare.ts';
+import { must } from '../../lib/must.ts';
+import { placeFiles } from '../../lib/place-files.ts';
+import type { Change } from '../../lib/types.ts';
+
+/** Returns the changes to the file with a node's own kubelet settings. */
+export function ownSettingsChanges(view: View, on: HostId): readonly Change[] {
+  const files = factOf(view, on, 'files');
+  const [file] = ownKubeletFiles(view, on);
+  if (file !== undefined) return fileChanges(files, file);
+  return isThere(files, paths.ownKubelet) ? [{ summary: `remove ${paths.ownKubelet}` }] : [];
+}
+
+/** Writes or removes the file with a node's own kubelet settings. The settings in `former` stay listed. */
+export async function placeOwnSettings(world: World, view: View, on: HostId, former?: OwnKubelet): Promise<void> {
+  const files = ownKubeletFiles(view, on, former);
+  if (files.length > 0) {
+    await must(world, makeDirectory(paths.patchDirectory, '700'));
+    await placeFiles(world, view, on, files);
+  } else if (isThere(factOf(view, on, 'files'), paths.ownKubelet)) await must(world, removePaths([paths.ownKubelet]));
+}

@@ -1,0 +1,142 @@
+import { dropInsOf } from '../../config/node-layers.ts';
+import { paths, socketPath } from '../../desired/paths.ts';
+import type { Desired } from '../../desired/types.ts';
+import { CONTAINERD } from '../../desired/units.ts';
+import type { View } from '../../facts/types.ts';
+import type { FileSpec } from '../../model/file.ts';
+import { finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { removePaths } from '../../ports/commands/files/files.ts';
+import { criPlugins } from '../../ports/commands/machine.ts';
+import type { World } from '../../ports/world.ts';
+import {
+  parsedToml,
+  pathIn,
+  settingsIn,
+  type TomlSetting,
+  tomlText,
+  withSettings,
+} from '../../render/containerd-merge.ts';
+import { at, sameValue } from '../../render/fields.ts';
+import { yamlText } from '../../render/yaml.ts';
+import { replacedSettings } from '../../state/containerd-additions.ts';
+import { factOf, isThere, newerThan } from '../../state/fact.ts';
+import { isKnownMachine } from '../../state/known-machine.ts';
+import { needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { containerdService, previousFiles, restartService, type Service } from '../lib/service.ts';
+import { defineStep } from '../lib/types.ts';
+
+const PATH = paths.containerdConfig;
+
+/**
+ * Merges a node's drop-ins into containerd's configuration, whoever has written that file. A record on the machine lists
+ * the values that the drop-ins have replaced, so that a removed setting gets its previous value again.
+ */
+export const containerdSettings = defineStep({
+  kind: 'containerd-settings',
+  traits: { sparesEtcd: true },
+  risk: 'disruptive',
+  attempts: 1,
+  settleMs: 10_000,
+  parse: noParams,
+  stops: () => [],
+  title: (_params, on) => `merge the drop-ins into containerd’s configuration on ${on}`,
+  reads: (_params, on) => [{ on, fact: 'machine' }, { on, fact: 'files' }, { on, fact: 'units' }, 'vault'],
+  judge: (_params, view, on) => {
+    const files = factOf(view, on, 'files');
+    const merged = mergedOn(view, on, dropInSettings(view.desired, on));
+    if (merged === null) {
+      const message = `${PATH} on ${on} is not TOML, so no drop-in can be merged into it`;
+      return { is: 'blocked', finding: finding('check.runtime', 'error', message, { host: on }) };
+    }
+    const lines = [...merged.lines];
+    const restarts = lines.length > 0 || isUnread(view, on);
+    if (restarts) lines.push(`restart ${CONTAINERD} (containers keep running)`);
+    else if (files.text.get(paths.containerdReplaced) !== recordOf(merged.replaced)?.content)
+      lines.push(`update ${paths.containerdReplaced}`);
+    const changes = lines.map((summary) => ({ summary }));
+    return needed(changes, restarts && isKnownMachine(view, on) ? 'disruptive' : 'safe');
+  },
+  apply: (_params, world, view, on) => mergeSettings(world, view, on, dropInSettings(view.desired, on)),
+});
+
+/** Whether a node has drop-ins in cluster.yaml, or still has the settings of former ones. */
+export function concernsDropIns({ desired, facts }: View, on: HostId): boolean {
+  const files = facts.hosts.get(on)?.files;
+  return (
+    dropInsOf(desired.config, on).length > 0 ||
+    (files?.is === 'known' && isThere(files.value, paths.containerdReplaced))
+  );
+}
+
+export function dropInSettings({ config, files }: Desired, on: HostId): readonly TomlSetting[] {
+  return dropInsOf(config, on)
+    .flatMap(({ file }) => settingsIn(parsedToml(files.containerd?.[file] ?? '') ?? {}))
+    .filter(({ path }) => path[0] !== 'version');
+}
+
+/** Replaces the settings of former drop-ins with `settings`, and restarts containerd if that changes its configuration. */
+export async function mergeSettings(world: World, view: View, on: HostId, settings: readonly TomlSetting[]) {
+  const merged = mergedOn(view, on, settings);
+  if (merged === null) return;
+  const { lines, file, replaced } = merged;
+  if (lines.length > 0) {
+    // The record lists both the former and the new settings until containerd runs with the new file.
+    const both = recordOf([...replacedSettings(view, on), ...replaced]);
+    await placeFiles(world, view, on, [...(both === undefined ? [] : [both]), file]);
+  }
+  if (lines.length > 0 || isUnread(view, on))
+    await restartService(world, view, withCri, { previous: lines.length > 0 ? previousFiles(view, on, [file]) : [] });
+  const record = recordOf(replaced);
+  if (record === undefined) await must(world, removePaths([paths.containerdReplaced]));
+  else await placeFiles(world, view, on, [record]);
+}
+
+/** containerd stays up when its CRI plug-in refuses a setting, and the kubelet then cannot start any pod. */
+const withCri: Service = {
+  ...containerdService,
+  serves: async (world, view) => {
+    const { stdout } = await ask(world.host, criPlugins(socketPath(view.desired.criSocket)), world.signal);
+    return !/^failed\|/m.test(stdout);
+  },
+};
+
+function isUnread(view: View, on: HostId): boolean {
+  return newerThan(factOf(view, on, 'files'), PATH, factOf(view, on, 'units').get(CONTAINERD)?.startedAt ?? 0);
+}
+
+function recordOf(replaced: readonly TomlSetting[]): (FileSpec & { content: string }) | undefined {
+  if (replaced.length === 0) return undefined;
+  return { path: paths.containerdReplaced, mode: '600', content: `# Written by keelson.\n${yamlText({ replaced })}` };
+}
+
+/** Returns the machine's configuration with `settings` in place of the former drop-ins; null when the file is not TOML. */
+function mergedOn(view: View, on: HostId, settings: readonly TomlSetting[]) {
+  const files = factOf(view, on, 'files');
+  const text = files.text.get(PATH) ?? '# Written by keelson.\n';
+  const found = parsedToml(text);
+  if (found === null) return null;
+  // containerd 1 and 2 both read format 2.
+  const present = Object.keys(found).length === 0 ? { version: 2 } : found;
+  const former = replacedSettings(view, on);
+  const without = withSettings(present, former);
+  const wanted = withSettings(without, settings);
+  const valueIn = (config: typeof present, path: readonly string[]): unknown => at(config, pathIn(present, path));
+  const replaced = settings.map(({ path }): TomlSetting => {
+    const value = valueIn(without, path);
+    return { path: [...path], ...(value === undefined ? {} : { value }) };
+  });
+  // The plan lists single settings and no diff, because the rest of the file may contain passwords.
+  const lines = [...former, ...settings].flatMap(({ path }) => {
+    const [name, value] = [pathIn(present, path).join('.'), valueIn(wanted, path)];
+    if (sameValue(valueIn(present, path), value)) return [];
+    return [value === undefined ? `remove ${name} from ${PATH}` : `set ${name} = ${JSON.stringify(value)} in ${PATH}`];
+  });
+  const fact = files.at.get(PATH);
+  const file = { path: PATH, mode: fact?.is === 'file' ? fact.mode : '644', content: tomlText(wanted, text) };
+  return { lines: [...new Set(lines)], file, replaced };
+}

@@ -1,0 +1,26 @@
+import type { View } from '../../facts/types.ts';
+import { OPERATOR } from '../../model/ids.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+import { addonsApplied } from './addons-applied.ts';
+
+const addons = addonsApplied.bind({}, OPERATOR);
+
+/** Applies the add-ons up to that of the cloud controller manager. Until the controller has initialised a node, a taint keeps CoreDNS and other pods away. */
+export const cloudController = defineStep({
+  kind: 'cloud-controller',
+  traits: { changesCluster: true, seenByApi: true, besideEtcd: true, appliesManifests: true },
+  risk: 'safe',
+  attempts: addons.attempts,
+  settleMs: addons.settleMs,
+  parse: noParams,
+  title: () => 'install the cloud controller manager',
+  reads: () => addons.reads,
+  judge: (_params, view) => addons.judge(upToController(view)),
+  apply: (_params, world, view) => addons.apply(world, upToController(view)),
+});
+
+function upToController({ desired, facts }: View): View {
+  const last = desired.addons.findIndex(({ entry }) => entry === desired.config.spec.cloudProvider?.addon);
+  return { facts, desired: { ...desired, addons: desired.addons.slice(0, Math.max(0, last) + 1) } };
+}
