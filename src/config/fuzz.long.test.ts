@@ -40,6 +40,14 @@ const ofNodes = new Set([
   'taints',
   'zone',
   'patches',
+  'groups',
+  'group',
+  'secondaryAddress',
+  'cloudProvider',
+  'kubeletFlags',
+  'sysctls',
+  'modules',
+  'containerd',
 ]);
 
 type Path = readonly (string | number)[];
@@ -73,6 +81,11 @@ const mappings: readonly { path: Path; name: string; value: unknown }[] = [
   { path: ['spec', 'controlPlane', 'featureGates'], name: 'NodeLocalCRISocket', value: true },
   { path: ['spec', 'kubelet'], name: 'maxPods', value: 20 },
   { path: ['spec', 'kubeProxy'], name: 'mode', value: 'nftables' },
+  { path: ['spec', 'groups'], name: 'gpu-0', value: {} },
+  { path: ['spec', 'groups', 'gpu', 'labels'], name: 'example.com/room', value: 'a' },
+  { path: ['spec', 'groups', 'gpu', 'kubelet'], name: 'maxPods', value: 20 },
+  { path: ['spec', 'groups', 'gpu', 'kubeletFlags'], name: 'vmodule', value: 'a=1' },
+  { path: ['spec', 'groups', 'gpu', 'sysctls'], name: 'vm.max_map_count', value: 1 },
 ];
 const LABEL: Path = ['spec', 'hosts', 0, 'labels', 'room'];
 /** These fields hold the user's own shell commands, which may have several lines. */
@@ -102,6 +115,10 @@ function withValue(path: Path, value: unknown): string {
     spec.controlPlane = { endpoint: 'api.example.com:8443', loadBalancer };
   }
   if (path.includes('access')) spec.access = { login: { issuer: 'https://login.example.com', client: 'kubernetes' } };
+  if (path.includes('group')) spec.groups = { gpu: {} };
+  if (path.includes('cloudProvider')) spec.cloudProvider = { external: true };
+  if (path.includes('secondaryAddress'))
+    spec.network = { podSubnet: '10.244.0.0/16,fd00:10:244::/56', serviceSubnet: '10.96.0.0/12,fd00:10:96::/112' };
   if (path.includes('audit')) spec.audit = { space: '5Gi' };
   if (path.includes('proxy')) spec.proxy = { url: 'http://proxy.example.com:3128' };
   if (path.includes('manifests')) spec.network = { cni: { kind: 'manifest' } };
@@ -217,7 +234,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|containerdFrom|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
+  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;
@@ -267,6 +284,15 @@ describe('hostile strings', () => {
       expect(taken).toEqual([]);
     },
   );
+
+  it.each([
+    ['kubeletFlags', 'vmodule', /[\s"'\\$`%\p{C}]/u],
+    ['sysctls', 'kernel.core_pattern', /[\p{C}\p{Zl}]|^\s|\s$/u],
+  ])('the values of %s cannot break out of their line', (field, name, breaks) => {
+    const accepts = (value: string): boolean => isAccepted(withValue(['spec', 'groups', 'gpu', field, name], value));
+    expect(accepts('core')).toBe(true);
+    expect(hostile.flatMap((h) => [h, `a${h}`]).filter((value) => breaks.test(value) && accepts(value))).toEqual([]);
+  });
 
   it('whatever they are made of', () => {
     const piece = fc.oneof(

@@ -45,6 +45,7 @@ export function withAdditions(view: View, on: HostId, base: string): string {
   if (present === null || ours === null) return base;
   const { imports, version = 1 } = present;
   const isDefault = ({ path, value }: TomlSetting): boolean =>
+    !path.includes('runtimes') &&
     [value].flat().every((one) => isContainerdDefault(path.at(-1) ?? '', one, Number(version)));
   const isEdited = isKeelsonsToWrite(text) || isSomebodysConfig(text);
   const hasImports = isEdited && Array.isArray(imports) && imports.length > 0;

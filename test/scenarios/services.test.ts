@@ -72,23 +72,29 @@ describe('the checkpoints of the kubelet', () => {
     return 'plan' in shown ? '' : JSON.stringify(shown.refusals);
   }
 
-  it('refuse another policy until each node has been changed by hand', async () => {
+  async function drained(sim: SimCluster, { shape, subject }: ClusterFile): Promise<unknown> {
+    const shown = await planOf(sim, shape, undefined, subject);
+    if (!('plan' in shown)) return shown.refusals;
+    const steps = shown.plan.steps.filter(({ changes }) => changes.some(({ summary }) => summary.startsWith('drain')));
+    return steps.map(({ on }) => on);
+  }
+
+  it('make keelson drain each node that gets another policy', async () => {
     const file = withKubelet(STATIC);
     const sim = await runningCluster(file.shape, 1);
-    expect(await refusals(sim, file)).toContain('the kubelet on cp-0, worker-0 would exit');
+    expect(await drained(sim, file)).toEqual(['cp-0', 'worker-0']);
     changeByHand(sim, 'worker-0', STATIC);
-    expect(await refusals(sim, file)).toContain('the kubelet on cp-0 would exit');
-    changeByHand(sim, 'cp-0', STATIC);
+    expect(await drained(sim, file)).toEqual(['cp-0']);
     expect(await applyFile(sim, file)).toBe('done');
     expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
 
-    expect(await refusals(sim, withKubelet({}))).toContain('delete cpuManagerPolicy, delete reservedSystemCPUs');
+    expect(await drained(sim, withKubelet({}))).toEqual(['cp-0', 'worker-0']);
     const strict = { ...STATIC, cpuManagerPolicyOptions: { 'strict-cpu-reservation': 'true' } };
-    expect(await refusals(sim, withKubelet(strict))).toContain('spec.kubelet.cpuManagerPolicyOptions');
+    expect(await drained(sim, withKubelet(strict))).toEqual(['cp-0', 'worker-0']);
     const moved = withKubelet({ ...STATIC, reservedSystemCPUs: '1' });
-    expect(await refusals(sim, moved)).toBe('');
+    expect(await drained(sim, moved)).toEqual([]);
     editFile(sim, 'worker-0', paths.cpuCheckpoint, () => '{"policyName":"static","entries":{"uid":{"app":"1"}}}');
-    expect(await refusals(sim, moved)).toContain('the kubelet on worker-0 would exit');
+    expect(await drained(sim, moved)).toEqual(['worker-0']);
   });
 
   it('allow other reserved CPUs that no pod has', async () => {

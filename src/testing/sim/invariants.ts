@@ -194,8 +194,10 @@ function checkNodes(sim: SimCluster): string[] {
       const role = 'node-role.kubernetes.io/control-plane';
       const marked = node?.metadata.labels?.[role] !== undefined;
       if (marked !== controlPlanes.has(name)) found.push(`the node ${name} has the wrong role`);
-      const given = sim.options.config.spec.hosts.find((host) => host.name === name)?.taints;
-      const wanted = given?.some(({ key }) => key === role) ?? controlPlanes.has(name);
+      const { hosts, groups = {} } = sim.options.config.spec;
+      const { taints: own, group = '', roles = [] } = hosts.find((host) => host.name === name) ?? {};
+      const wanted =
+        (own ?? groups[group]?.taints)?.some(({ key }) => key === role) ?? roles.join() === 'control-plane';
       if (taints.some(({ key }) => key === role) !== wanted) found.push(`${name} has the wrong taints`);
     }
     for (const { metadata } of server.store.all('Node'))

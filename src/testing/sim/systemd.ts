@@ -198,7 +198,9 @@ function isStranger(machine: SimMachine, wallMs: number): boolean {
 
 /** Whether the kubelet refuses to start because of an unknown flag, which an older kubeadm or an administrator has set, or because of its configuration. */
 function isRefused(machine: SimMachine, version: string, config: string): boolean {
-  if (checkpointsOf(config).some(({ path, content }) => (machine.files.get(path)?.content ?? content) !== content))
+  if (
+    checkpointsOf(config).some(({ path, content }) => (machine.files.get(path)?.content.trim() ?? content) !== content)
+  )
     return true;
   const flags = `${machine.files.get(KUBELET_FLAGS)?.content ?? ''} ${extraFlags(machine)}`;
   return refusedByKubelet(version, flags) !== null || refusedKubeletConfig(version, config) !== null;

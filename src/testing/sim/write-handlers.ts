@@ -114,7 +114,7 @@ export function installPackage(m: SimMachine, tool: string, version: string, wal
   if (tool === 'kubelet') {
     m.putFile(
       '/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf',
-      `[Service]\nExecStart=\nExecStart=${path} $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS\n`,
+      `[Service]\nExecStart=\nExecStart=${path} $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS\n`,
       '644',
       now,
     );

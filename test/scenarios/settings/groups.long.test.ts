@@ -8,8 +8,11 @@ import { tomlText } from '../../../src/render/containerd-merge.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { control, unitOf } from '../../../src/testing/sim/systemd.ts';
+import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import { runningCluster } from '../sim/founded.ts';
-import { reset, wholeCluster } from '../sim/reset.ts';
+import { recover } from '../sim/recovering.ts';
+import { reset } from '../sim/reset.ts';
+import { rotate } from '../sim/rotation.ts';
 import {
   applyFile,
   type ClusterFile,
@@ -203,6 +206,18 @@ it('a group’s settings survive an upgrade, and reach a control plane', async (
   expect([stateOf(sim, 'cp-0'), stateOf(sim)]).toEqual([IN_GROUP, IN_GROUP]);
 });
 
+it('a group’s settings survive a rotation, and can be removed after the vault was lost', async () => {
+  const file = withGroup(GPU);
+  const sim = await running();
+  await converges(sim, file);
+  expect((await rotate(sim, file.shape, { subject: file.subject, keys: ['kubernetes-ca'] })).is).toBe('done');
+  sim.vault = emptyVault();
+  await recover(sim, file.shape, { subject: file.subject });
+  expect([(await planFile(sim, file)).lines, stateOf(sim)]).toEqual([[], IN_GROUP]);
+  await converges(sim, withGroup(null));
+  expect(stateOf(sim)).toEqual(PLAIN);
+});
+
 it('a kubelet that exits gets its configuration and its checkpoint back, and is uncordoned', async () => {
   const sim = await running();
   const bad = withGroup({ kubelet: { ...GPU.kubelet, imageGCHighThresholdPercent: 180 } });
@@ -264,7 +279,7 @@ it('a reset removes the drop-in from somebody else’s configuration, and restor
   const file = withGroup(GPU, { ...options, dropIn: `oom_score = -999\n${runtime('nvidia')}` });
   await converges(sim, file);
   expect(runningContainerd(sim)).toContain('oom_score = -999');
-  expect((await sim.clock.drive(reset(sim.process(), file.shape, wholeCluster))).is).toBe('done');
+  expect((await sim.clock.drive(reset(sim.process(), file.subject))).is).toBe('done');
   expect([runningContainerd(sim), machineOf(sim).sysctls.get(SWAPPINESS)]).toEqual([theirs, '60']);
   expect([...machineOf(sim).files.keys()].filter((path) => path.startsWith('/etc/keelson'))).toEqual([]);
 });

@@ -28,7 +28,11 @@ export async function onePass(
 }
 
 /** Runs the command to its end: pass by pass, until the vault knows one CA again. */
-export async function rotate(sim: SimCluster, shape: Shape, options: Wanted = {}): Promise<Applied> {
+export async function rotate(
+  sim: SimCluster,
+  shape: Shape,
+  options: Wanted & { subject?: Subject } = {},
+): Promise<Applied> {
   for (let pass = 0; pass < 6; pass += 1) {
     const applied = await onePass(sim, shape, options);
     if (applied.is !== 'done' || !(sim.vault.rotation || sim.vault.keyRotation)) return applied;
