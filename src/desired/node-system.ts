@@ -11,11 +11,13 @@ export function ownModules({ config }: Configured, on: HostId): readonly string[
 }
 
 /**
- * Returns all kernel modules of a node. Every node needs containerd's file system, and the module that makes bridged traffic visible to iptables. They are
- * built into the kernel, or loaded at each boot.
+ * The kernel modules that every node needs: containerd's file system, and the module that makes bridged traffic visible to iptables. They are built into the
+ * kernel, or loaded at each boot.
  */
+export const baseModules: readonly string[] = ['overlay', 'br_netfilter'];
+
 export function nodeModules(desired: Configured, on: HostId): readonly string[] {
-  return [...new Set(['overlay', 'br_netfilter', ...ownModules(desired, on)])];
+  return [...new Set([...baseModules, ...ownModules(desired, on)])];
 }
 
 /** Returns the sysctls that cluster.yaml sets for a node. */

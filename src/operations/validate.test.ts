@@ -51,6 +51,46 @@ async function refusal(file: string): Promise<string[]> {
   }
 }
 
+describe('groups of nodes', () => {
+  const inGroup = (fields: string, more = '') =>
+    cluster(`groups:\n  gpu: { ${fields} }\n${more}`, { worker: 'group: gpu' });
+
+  it('may have every kind of setting', async () => {
+    put('nvidia.toml', 'version = 2\n');
+    const fields = `labels: { gpu: "true" }, taints: [gpu=true:NoSchedule], containerd: ./nvidia.toml, modules: [iscsi_tcp],
+    kubelet: { maxPods: 60, cpuManagerPolicy: static, reservedSystemCPUs: "0" }, sysctls: { vm.max_map_count: "262144" }`;
+    expect(await refusal(inGroup(fields))).toEqual([]);
+  });
+
+  it('have their kubelet settings checked together with those of spec', async () => {
+    const group = 'kubelet: { cpuManagerPolicy: static }';
+    expect(await refusal(inGroup(group, 'kubelet: { reservedSystemCPUs: "0" }'))).toEqual([]);
+    expect((await refusal(inGroup(group))).join()).toContain(
+      'cluster.yaml:6:41: spec.groups.gpu.kubelet.cpuManagerPolicy: is static, but no CPU is reserved (on worker-0)',
+    );
+  });
+
+  it('cannot set a field of a patch', async () => {
+    put('patches/kubeletconfiguration.yaml', 'maxPods: 50\n');
+    expect((await refusal(inGroup('kubelet: { maxPods: 60 }', 'kubeadm: { patches: ./patches }'))).join()).toContain(
+      'spec.groups.gpu.kubelet.maxPods: is also set by a kubeadm patch (on worker-0)',
+    );
+  });
+
+  it.each([
+    ['version = 2\n[plugins\n', './nvidia.toml:2: is not TOML: '],
+    ['version = 2\nimports = ["a.toml"]\n', './nvidia.toml:2: imports other files'],
+    ['\n\n[plugins.cri.registry]\nconfig_path = "/a"\n', './nvidia.toml:3: configures registries'],
+    [
+      '[plugins.cri.containerd.runtimes.runc.options]\nSystemdCgroup = false\n',
+      './nvidia.toml:2: changes the cgroup driver',
+    ],
+  ])('cannot have the drop-in %j', async (text, message) => {
+    put('nvidia.toml', text);
+    await expect(validateCluster({ file: inGroup('containerd: ./nvidia.toml') })).rejects.toThrow(message);
+  });
+});
+
 describe('settings of the kubelet', () => {
   const STATIC = 'kubelet: { cpuManagerPolicy: static }';
   const PATCHES = 'kubeadm: { patches: ./patches }';

@@ -101,21 +101,21 @@ describe('the checkpoints of the kubelet', () => {
     const file = withKubelet(STATIC);
     const sim = await runningCluster(file.shape, 1);
     const state = '{"policyName":"static","defaultCpuSet":"0-2,5","entries":{"uid":{"app":"3-4"}}}';
-    const refusalsOf = (present: Fields, wanted: Fields) => {
+    const drainedBy = (present: Fields, wanted: Fields) => {
       for (const on of ['cp-0', 'worker-0']) {
         editKubelet(sim, on, { cpuManagerPolicy: 'static', reservedSystemCPUs: undefined, ...present });
         editFile(sim, on, paths.cpuCheckpoint, () => state);
       }
-      return refusals(sim, withKubelet({ cpuManagerPolicy: 'static', ...wanted }));
+      return drained(sim, withKubelet({ cpuManagerPolicy: 'static', ...wanted }));
     };
-    expect(await refusalsOf(STATIC, { reservedSystemCPUs: '0-1,5' })).toBe('');
-    expect(await refusalsOf(STATIC, { reservedSystemCPUs: '0-3' })).toContain('would exit');
+    expect(await drainedBy(STATIC, { reservedSystemCPUs: '0-1,5' })).toEqual([]);
+    expect(await drainedBy(STATIC, { reservedSystemCPUs: '0-3' })).toEqual(['cp-0', 'worker-0']);
     const reserving = (cpu: string) => ({ kubeReserved: { cpu } });
-    expect(await refusalsOf(reserving('2'), reserving('1'))).toBe('');
-    expect(await refusalsOf(reserving('2'), reserving('4'))).toContain('would exit');
+    expect(await drainedBy(reserving('2'), reserving('1'))).toEqual([]);
+    expect(await drainedBy(reserving('2'), reserving('4'))).toEqual(['cp-0', 'worker-0']);
   });
 
-  it('refuse it on the machines of an external etcd, too', async () => {
+  it('refuse another policy on the machines of an external etcd', async () => {
     const file = withKubelet(STATIC, '3');
     const refused = await refusals(await runningCluster(file.shape, 1), file);
     expect(refused).toContain('the kubelet on etcd-0, etcd-1, etcd-2 would exit');

@@ -7,7 +7,13 @@ export function dropInProblem(text: string): string | null {
   try {
     const { imports, plugins } = parse(text);
     if (imports !== undefined) return `${at(/^\s*imports\b/)}: imports other files; write their settings into this one`;
-    if (isMap(plugins) && Object.values(plugins).some((plugin) => isMap(plugin) && 'registry' in plugin))
+    const sets = (...path: readonly string[]): unknown[] =>
+      Object.values(isMap(plugins) ? plugins : {}).flatMap(
+        (plugin) => path.reduce<unknown>((table, key) => (isMap(table) ? table[key] : undefined), plugin) ?? [],
+      );
+    if (sets('containerd', 'runtimes', 'runc', 'options', 'SystemdCgroup').includes(false))
+      return `${at(/^[^#]*SystemdCgroup\s*=\s*false/)}: changes the cgroup driver; use spec.runtime.cgroupDriver`;
+    if (sets('registry').length > 0)
       return `${at(/^[^#]*\bregistry\s*[.=\]]/)}: configures registries; use spec.registries`;
     return null;
   } catch (error) {

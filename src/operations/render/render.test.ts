@@ -155,3 +155,33 @@ it('writes over nothing unless told to', async () => {
   await renderFiles({ ...options, force: true }, signal);
   expect(below(folder)).toContain('/mine');
 });
+
+it('shows the settings of a node’s group, and gives other nodes none', async () => {
+  const parsed = parseConfig(
+    `${text}    - { name: cp-0, address: 10.77.0.20, roles: [worker, control-plane] }
+    - { name: gpu-0.example.net, address: 10.77.0.30, roles: [worker], group: gpu, sysctls: { vm.swappiness: 1 } }
+  groups:
+    gpu: { kubelet: { maxPods: 60 }, kubeletFlags: { v: 2 }, sysctls: { vm.swappiness: 9 }, modules: [nbd], containerd: a.toml }
+`,
+    'cluster.yaml',
+  );
+  if (!parsed.ok) throw new Error('the configuration of this test is wrong');
+  const files = { manifests: [], patches: {}, containerd: { 'a.toml': 'oom_score = -9\n' } };
+  const wanted = desire(parsed.config, { is: 'absent' }, { source: 'preinstalled' }, null, files);
+  await renderFiles({ desired: wanted, bundleKubeadm: null, directory: folder, force: false }, signal);
+  const settingsOf = (host: string) =>
+    below(join(folder, 'hosts', host))
+      .flatMap((file) => readFileSync(join(folder, 'hosts', host, file), 'utf8').split('\n'))
+      .filter((line) => /maxPods|--v=|swappiness|^nbd|^oom_score/.test(line))
+      .toSorted();
+  expect(settingsOf('gpu-0.example.net')).toEqual([
+    '--v=2',
+    '-vm.swappiness = 1',
+    'maxPods: 60',
+    'nbd',
+    'oom_score = -9',
+  ]);
+  expect(settingsOf('cp-0')).toEqual([]);
+  expect(wanted.nodes[0]).toMatchObject({ name: 'cp-0', role: 'control-plane', taints: [] });
+  expect(wanted.nodes).toHaveLength(2);
+});
