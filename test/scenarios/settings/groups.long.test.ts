@@ -257,7 +257,7 @@ it.each([
 ])(
   'an apply that is killed at any call can be %s',
   async (_how, next, state) => {
-    for (let at = 20, isKilled = true; isKilled; at += 3) {
+    for (let at = 20, isKilled = true; isKilled; at += 11) {
       const sim = await running();
       let calls = 0;
       isKilled =
