@@ -50,10 +50,10 @@ const pods = ['render', 'facts', 'state', 'steps', 'plan'].map((name) => `src/et
 const adapters = ['host', 'pki', 'etcd', 'kube', 'vault'].map((name) => `src/${name}`);
 
 const purePackages: Readonly<Record<string, readonly string[]>> = {
-  'src/config': ['yaml', 'zod'],
+  'src/config': ['smol-toml', 'yaml', 'zod'],
   'src/desired': ['zod'],
-  'src/render': ['yaml'],
-  'src/facts': ['p-limit', 'smol-toml', 'yaml', 'zod'],
+  'src/render': ['smol-toml', 'yaml'],
+  'src/facts': ['p-limit', 'yaml', 'zod'],
   'src/state': ['yaml'],
   'src/steps': ['p-limit', 'yaml', 'zod'],
 };

@@ -11,7 +11,8 @@ const instead: Readonly<Record<string, string>> = {
 export const roleCombination: ConfigRule = (draft) =>
   (draft.spec?.hosts ?? []).flatMap((host, index) => {
     const roles = host?.roles ?? [];
-    if (roles.length < 2 || roles.toSorted().join() === 'control-plane,worker') return [];
+    const isAlsoWorker = roles.length === 2 && roles.includes('control-plane') && roles.includes('worker');
+    if (roles.length < 2 || isAlsoWorker) return [];
     const hasBoth = (['etcd', 'control-plane'] as const).every((role) => roles.includes(role));
     if (hasBoth)
       return [
