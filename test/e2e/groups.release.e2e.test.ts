@@ -7,6 +7,7 @@ import { createNodes, kubectl } from './nodes.ts';
 import { expectWorkload } from './workload.ts';
 
 const LONG = { timeout: 900_000 };
+const IMAGE = 'keelson.dev/lab/busybox:1.35.0';
 const GPU = 'gpu-0.dc1.example.net';
 
 /** A stand-in for a cloud controller manager. It only removes the taint of new nodes. */
@@ -23,7 +24,7 @@ spec:
   serviceAccountName: node-controller
   containers:
     - name: controller
-      image: keelson.dev/lab/busybox:1.35.0
+      image: ${IMAGE}
       volumeMounts: [{ name: kubectl, mountPath: /kubectl }]
       command: [sh, -c, "while sleep 4; do /kubectl taint nodes --all node.cloudprovider.kubernetes.io/uninitialized-; done"]
 `;
@@ -97,17 +98,29 @@ it('a node gets the settings of its group when it joins', LONG, async () => {
   expect(Object.keys(cp.metadata.labels)).not.toContain('node.kubernetes.io/exclude-from-external-load-balancers');
   expect(await kubelet(GPU)).toMatchObject({ maxPods: 50, cpuManagerPolicy: 'static' });
   expect(await kubelet('cp-0')).toMatchObject({ maxPods: 110, cpuManagerPolicy: 'none' });
-  expect(await onGpu('pgrep -ax kubelet')).toMatch(/--cloud-provider=external .*--v=1/);
+  expect((await onGpu('pgrep -ax kubelet')).split(' ')).toEqual(
+    expect.arrayContaining(['--cloud-provider=external', '--v=1']),
+  );
   expect(await onGpu(`${SYSCTL}; ls /run/iscsi_tcp`)).toBe('600\n/run/iscsi_tcp');
   expect(await handlers()).toContain('nvidia');
 });
 
 it('pods reach each other over IPv4 and IPv6', LONG, async () => {
   await expectWorkload(cluster.machine('cp-0'), 2);
-  const { items } = JSON.parse(await ctl('get', 'pods', '-l', 'app=web', '-o', 'json'));
-  const [from, to] = items;
-  const url = `http://[${to.status.podIPs[1].ip}]:8080/`;
-  expect(await ctl('exec', from.metadata.name, '--', 'curl', '-gsf', '-m', '10', url)).toBe(`${to.metadata.name}\n`);
+  const serve = 'hostname >/tmp/index.html; exec httpd -f -p 8080 -h /tmp';
+  for (const [name, nodeName] of Object.entries({ near: 'cp-0', far: GPU })) {
+    const overrides = JSON.stringify({ spec: { nodeName, terminationGracePeriodSeconds: 0 } });
+    await ctl('run', name, `--image=${IMAGE}`, `--overrides=${overrides}`, '--command', '--', 'sh', '-c', serve);
+  }
+  await ctl('wait', '--for=condition=Ready', 'pod/near', 'pod/far', '--timeout=60s');
+  await ctl('expose', 'pod', 'far', '--port=8080', '--overrides={"spec":{"ipFamilies":["IPv6"]}}');
+  const pod = await ctl('get', 'pod', 'far', '-o', 'jsonpath={.status.podIPs[1].ip}');
+  const service = await ctl('get', 'service', 'far', '-o', 'jsonpath={.spec.clusterIP}');
+  for (const address of [pod, service]) {
+    const curl = ['curl', '-gsf', '-m', '5', '--retry', '5', '--retry-all-errors', `http://[${address}]:8080/`];
+    expect(await ctl('exec', 'near', '--', ...curl)).toBe('far\n');
+  }
+  await ctl('delete', 'pod/near', 'pod/far', 'service/far');
 });
 
 it('a sysctl or a module that the kernel lacks is refused with its line', LONG, async () => {
@@ -149,4 +162,29 @@ it('a node that leaves its group loses the settings, and keeps the runtime of a 
   await expect.poll(handlers, { timeout: 30_000 }).toContain('toolkit');
   expect(await handlers()).not.toContain('nvidia');
   expect((await cluster.document(0, ['status'])).healthy).toBe(true);
+});
+
+it('a running node that enters a group gets its settings', LONG, async () => {
+  cluster.editConfig(({ spec }) => {
+    spec.groups.gpu.taints = [];
+    spec.hosts[1].group = 'gpu';
+  });
+  await apply();
+  await expectEmptyPlan();
+  expect(await kubelet(GPU)).toMatchObject({ maxPods: 60, cpuManagerPolicy: 'static' });
+  expect(await onGpu(SYSCTL)).toBe('600');
+  await expect.poll(handlers, { timeout: 30_000 }).toEqual(expect.arrayContaining(['nvidia', 'toolkit']));
+});
+
+it('a reset removes the settings', LONG, async () => {
+  await cluster.keelsonEnds(0, ['reset', '--confirm', 'lab'], { timeoutMs: 300_000 });
+  expect(await onGpu(SYSCTL)).toBe(keepalive);
+  const own = [
+    paths.ownKubelet,
+    paths.containerdReplaced,
+    paths.containerdConfig,
+    paths.nodeSysctls,
+    paths.nodeModules,
+  ];
+  expect(await onGpu(`ls ${own.join(' ')} 2>/dev/null; ls /etc/containerd/conf.d`)).toBe('99-toolkit.toml');
 });

@@ -104,6 +104,8 @@ export function checkpointsAgainst(view: View, on: HostId, config: TextFile | nu
 
 /** Whether the step drains the node. The only node of a cluster is not drained, because its pods could run nowhere else. */
 export function drainsForKubelet(view: View, on: HostId): boolean {
+  const { files, node } = view.facts.hosts.get(on) ?? {};
+  if (files?.is !== 'known' || node?.is !== 'known') return false;
   return checkpointsAgainst(view, on, wantedFile(view, on)).length > 0 && movingNode(view, on) !== undefined;
 }
 

@@ -1,5 +1,5 @@
 import { DNS, DNS_PLACED, readDns } from '../../../facts/kube-dns.ts';
-import type { KubeDnsFact, KubeNodeFact } from '../../../facts/types.ts';
+import type { KubeDnsFact, KubeNodeFact, View } from '../../../facts/types.ts';
 import type { KubeCall } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
@@ -7,7 +7,9 @@ import { noParams } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
+import { drainsForKubelet } from '../kubelet/node-kubelet-config.ts';
 import { joins } from './join-tokens-removed.ts';
+import { wantedTaints } from './node-settings.ts';
 import { waitingIn } from './nodes-ready.ts';
 
 const READY_MS = 60_000;
@@ -30,12 +32,15 @@ export const dnsSpread = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {
     const cluster = clusterOf(view);
-    if (joins(view)) return { is: 'needed', changes: [] };
+    // A drain in the same plan may move all pods to one node.
+    if (joins(view) || view.desired.nodes.some(({ host }) => drainsForKubelet(view, host)))
+      return { is: 'needed', changes: [] };
     if (cluster === null || cluster.dns === null || isSettled(cluster.dns)) return { is: 'satisfied' };
     // The decision is postponed while nodes are not Ready, because it is not yet known which nodes can run a pod. An earlier step waits for them.
     if (waitingIn(view).length > 0) return { is: 'needed', changes: [] };
     const node = onlyNodeOf(cluster.dns);
-    if (node === null || [...cluster.nodes.values()].filter(takesPods).length < 2) return { is: 'satisfied' };
+    if (node === null || [...cluster.nodes].filter(([name, fact]) => takesPods(view, name, fact)).length < 2)
+      return { is: 'satisfied' };
     return {
       is: 'needed',
       changes: [{ summary: `move one of CoreDNS’ pods away from ${node}, where all of them run` }],
@@ -93,7 +98,11 @@ function uidsOf({ pods }: KubeDnsFact): string {
     .join();
 }
 
-function takesPods({ ready, unschedulable, taints }: KubeNodeFact): boolean {
+/** Whether a node takes CoreDNS's pods once it has the taints of cluster.yaml. */
+function takesPods({ desired }: View, name: string, fact: KubeNodeFact): boolean {
+  const node = desired.nodes.find((one) => one.name === name);
+  const { ready, unschedulable } = fact;
+  const taints = node === undefined ? fact.taints : wantedTaints(node, fact);
   const open = taints.every(({ key, effect }) => effect === 'PreferNoSchedule' || TOLERATED.has(key));
   return ready && !unschedulable && open;
 }

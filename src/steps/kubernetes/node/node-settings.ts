@@ -177,7 +177,10 @@ function taintChanges(node: Node, fact: KubeNodeFact): Change[] {
 }
 
 /** Returns keelson's taints as configured, and all other taints unchanged. A node can have only one taint with the same key and effect. */
-function wantedTaints(node: Node, fact: KubeNodeFact): readonly { key: string; value: string; effect: string }[] {
+export function wantedTaints(
+  node: Node,
+  fact: KubeNodeFact,
+): readonly { key: string; value: string; effect: string }[] {
   const given = new Set(givenTaints(node, fact));
   if (leavingMarks(fact.annotations).includes('out-of-service')) given.add(textOf(OUT_OF_SERVICE));
   const others = fact.taints.filter(
