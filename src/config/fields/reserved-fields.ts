@@ -13,6 +13,7 @@ export const reservedKubeletFields: ReadonlyMap<string, string> = new Map([
   ['cgroupDriver', `${runtime}.cgroupDriver`],
   ['clusterDomain', 'use spec.network.dnsDomain'],
   ['podCIDR', 'use spec.network.podSubnet'],
+  ['cloudProvider', 'use spec.cloudProvider'],
   ['registerNode', 'remove it; the role of the host decides whether the kubelet registers a node'],
   ['registerWithTaints', 'use taints in the entry of the host'],
 ]);
