@@ -66,15 +66,21 @@ function orFromFile(hosts: z.core.JSONSchema.BaseSchema): void {
 /** Returns the part of the schema for a path; undefined when the path does not exist. */
 export function schemaAt(root: JsonSchema, path: Path): JsonSchema | undefined {
   return path.reduce<JsonSchema | undefined>(
-    (schema, part) => (typeof part === 'number' ? itemsOf(schema) : own(schema?.properties, part)),
+    (schema, part) =>
+      typeof part === 'number' ? itemsOf(schema) : (own(schema?.properties, part) ?? entriesOf(schema)),
     root,
   );
 }
 
-/** Returns the schema of a list's items. If an item may be text or a mapping, the result has the mapping's fields. */
+/** Returns the schema of the entries of a map whose keys are free, if they have fields of their own. */
+function entriesOf({ additionalProperties: entry }: JsonSchema = {}): JsonSchema | undefined {
+  return typeof entry === 'object' && entry.properties !== undefined ? entry : undefined;
+}
+
+/** Returns the schema of a list's items. If an item may be text or a mapping, the result has the fields of all mappings. */
 function itemsOf(list: JsonSchema | undefined): JsonSchema | undefined {
-  const properties = list?.items?.anyOf?.find((one) => one.properties !== undefined)?.properties;
-  return properties === undefined ? list?.items : { ...list?.items, properties };
+  const fields = list?.items?.anyOf?.flatMap(({ properties = {} }) => Object.entries(properties)) ?? [];
+  return fields.length === 0 ? list?.items : { ...list?.items, properties: Object.fromEntries(fields) };
 }
 
 function own(properties: Readonly<Record<string, JsonSchema>> | undefined, key: string): JsonSchema | undefined {

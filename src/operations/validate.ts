@@ -3,7 +3,8 @@ import type { Finding } from '../model/finding.ts';
 import { settingWarnings } from '../plan/setting-warnings.ts';
 import { readEtcdCluster } from './etcd-cluster/read.ts';
 import { type OpenOptions, readConfig, readConfiguredCa } from './open/context.ts';
-import { chartWarnings, readForPlans } from './open/operator-files.ts';
+import { chartWarnings } from './open/manifest-checks.ts';
+import { readForPlans } from './open/operator-files.ts';
 import { resolvePath } from './open/paths.ts';
 
 export interface ValidationReport {

@@ -7,6 +7,7 @@ import { ensureBundle } from '../../lab/bundle/index.ts';
 import { ciliumImages, confineCilium, labValues } from '../../lab/ecosystem/cilium.ts';
 import { bundleWith, localPathImage, metallbImages, traefikImage } from '../../lab/ecosystem/images.ts';
 import { addValues, gatewayApi, packChart, useHelm } from './charts.ts';
+import { MODPROBE, runtime } from './gpu-stand-ins.ts';
 import { tell } from './ha-cluster.ts';
 import type { TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';
@@ -16,8 +17,18 @@ const EXAMPLE = join(import.meta.dirname, '../../examples/first-application');
 const LONG = { timeout: 1_800_000 };
 const PATIENT = { timeout: 300_000, interval: 2_000 };
 const BUSYBOX = { repository: 'keelson.dev/lab/busybox', tag: '1.35.0' };
+const GPU = 'gpu-0.dc1.example.net';
+/** Lab machines share a kernel, so the group has a sysctl of the network namespace. */
+const GPU_GROUP = {
+  labels: { gpu: 'true' },
+  taints: ['gpu=true:NoSchedule'],
+  kubelet: { maxPods: 60, cpuManagerPolicy: 'static', reservedSystemCPUs: '0' },
+  sysctls: { 'net.ipv4.tcp_keepalive_time': '600' },
+  modules: ['iscsi_tcp'],
+  containerd: './nvidia.toml',
+};
 
-// The example's files run as they stand. Only addresses and two image names differ, and Cilium gets the lab's values. The cases follow one another.
+// The example's files run as they stand, beside a node in a group. Only addresses and two image names differ, and Cilium gets the lab's values. The cases follow one another.
 describe('the example of a first application, on bare machines', () => {
   let cluster: TestCluster;
   let bundle = '';
@@ -77,7 +88,7 @@ describe('the example of a first application, on bare machines', () => {
     cluster = await createNodes({
       name: 'e2e-first-app',
       source: 'bundle',
-      machines: [{ name: 'cp-0' }, { name: 'worker-0' }],
+      machines: [{ name: 'cp-0' }, { name: 'worker-0' }, { name: 'gpu-0' }],
     });
     for (const machine of cluster.machines()) await confineCilium(machine);
     const registry = await publishCharts();
@@ -91,10 +102,14 @@ describe('the example of a first application, on bare machines', () => {
     writeFileSync(inFolder('gateway-api.yaml'), await gatewayApi());
     addValues(inFolder('cilium.yaml'), labValues);
     addValues(inFolder('local-path.yaml'), { helperImage: BUSYBOX });
+    writeFileSync(inFolder('nvidia.toml'), runtime('nvidia'));
+    await cluster.machine('gpu-0').writeFile('/usr/local/sbin/modprobe', MODPROBE, 0o755);
     const { network, addons } = parse(adapted('cluster.yaml')).spec;
     cluster.editConfig(({ spec }) => {
       Object.assign(spec, { network, addons, kubeProxy: undefined, timeouts: { nodeReady: '10m' } });
       spec.software.bundle = bundle;
+      spec.groups = { gpu: GPU_GROUP };
+      Object.assign(spec.hosts[2], { name: GPU, group: 'gpu' });
     });
   }, 2 * LONG.timeout);
   afterAll(async () => {
@@ -113,6 +128,8 @@ describe('the example of a first application, on bare machines', () => {
       warnings: expect.not.arrayContaining([expect.objectContaining({ code: 'kube.skipped' })]),
     });
     await keelson('status');
+    const facts = 'jsonpath={.metadata.labels.gpu} {.status.capacity.pods} {.status.runtimeHandlers[*].name}';
+    expect(await kubectl(cp(), 'get', 'node', GPU, '-o', facts)).toMatch(/^true 60 .*nvidia/);
   });
 
   it('keeps the page on its volume when the pod is replaced', LONG, async () => {

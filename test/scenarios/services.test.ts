@@ -72,44 +72,50 @@ describe('the checkpoints of the kubelet', () => {
     return 'plan' in shown ? '' : JSON.stringify(shown.refusals);
   }
 
-  it('refuse another policy until each node has been changed by hand', async () => {
+  async function drained(sim: SimCluster, { shape, subject }: ClusterFile): Promise<unknown> {
+    const shown = await planOf(sim, shape, undefined, subject);
+    if (!('plan' in shown)) return shown.refusals;
+    const steps = shown.plan.steps.filter(({ changes }) => changes.some(({ summary }) => summary.startsWith('drain')));
+    return steps.map(({ on }) => on);
+  }
+
+  it('make keelson drain each node that gets another policy', async () => {
     const file = withKubelet(STATIC);
     const sim = await runningCluster(file.shape, 1);
-    expect(await refusals(sim, file)).toContain('the kubelet on cp-0, worker-0 would exit');
+    expect(await drained(sim, file)).toEqual(['cp-0', 'worker-0']);
     changeByHand(sim, 'worker-0', STATIC);
-    expect(await refusals(sim, file)).toContain('the kubelet on cp-0 would exit');
-    changeByHand(sim, 'cp-0', STATIC);
+    expect(await drained(sim, file)).toEqual(['cp-0']);
     expect(await applyFile(sim, file)).toBe('done');
     expect([...sim.check(), ...checkMade(sim)]).toEqual([]);
 
-    expect(await refusals(sim, withKubelet({}))).toContain('delete cpuManagerPolicy, delete reservedSystemCPUs');
+    expect(await drained(sim, withKubelet({}))).toEqual(['cp-0', 'worker-0']);
     const strict = { ...STATIC, cpuManagerPolicyOptions: { 'strict-cpu-reservation': 'true' } };
-    expect(await refusals(sim, withKubelet(strict))).toContain('spec.kubelet.cpuManagerPolicyOptions');
+    expect(await drained(sim, withKubelet(strict))).toEqual(['cp-0', 'worker-0']);
     const moved = withKubelet({ ...STATIC, reservedSystemCPUs: '1' });
-    expect(await refusals(sim, moved)).toBe('');
+    expect(await drained(sim, moved)).toEqual([]);
     editFile(sim, 'worker-0', paths.cpuCheckpoint, () => '{"policyName":"static","entries":{"uid":{"app":"1"}}}');
-    expect(await refusals(sim, moved)).toContain('the kubelet on worker-0 would exit');
+    expect(await drained(sim, moved)).toEqual(['worker-0']);
   });
 
   it('allow other reserved CPUs that no pod has', async () => {
     const file = withKubelet(STATIC);
     const sim = await runningCluster(file.shape, 1);
     const state = '{"policyName":"static","defaultCpuSet":"0-2,5","entries":{"uid":{"app":"3-4"}}}';
-    const refusalsOf = (present: Fields, wanted: Fields) => {
+    const drainedBy = (present: Fields, wanted: Fields) => {
       for (const on of ['cp-0', 'worker-0']) {
         editKubelet(sim, on, { cpuManagerPolicy: 'static', reservedSystemCPUs: undefined, ...present });
         editFile(sim, on, paths.cpuCheckpoint, () => state);
       }
-      return refusals(sim, withKubelet({ cpuManagerPolicy: 'static', ...wanted }));
+      return drained(sim, withKubelet({ cpuManagerPolicy: 'static', ...wanted }));
     };
-    expect(await refusalsOf(STATIC, { reservedSystemCPUs: '0-1,5' })).toBe('');
-    expect(await refusalsOf(STATIC, { reservedSystemCPUs: '0-3' })).toContain('would exit');
+    expect(await drainedBy(STATIC, { reservedSystemCPUs: '0-1,5' })).toEqual([]);
+    expect(await drainedBy(STATIC, { reservedSystemCPUs: '0-3' })).toEqual(['cp-0', 'worker-0']);
     const reserving = (cpu: string) => ({ kubeReserved: { cpu } });
-    expect(await refusalsOf(reserving('2'), reserving('1'))).toBe('');
-    expect(await refusalsOf(reserving('2'), reserving('4'))).toContain('would exit');
+    expect(await drainedBy(reserving('2'), reserving('1'))).toEqual([]);
+    expect(await drainedBy(reserving('2'), reserving('4'))).toEqual(['cp-0', 'worker-0']);
   });
 
-  it('refuse it on the machines of an external etcd, too', async () => {
+  it('refuse another policy on the machines of an external etcd', async () => {
     const file = withKubelet(STATIC, '3');
     const refused = await refusals(await runningCluster(file.shape, 1), file);
     expect(refused).toContain('the kubelet on etcd-0, etcd-1, etcd-2 would exit');

@@ -182,8 +182,8 @@ export function podNetwork(draft: Draft, name: string, from?: Setting): void {
 }
 
 export const ADDON = why('installs an add-on; list its chart or its manifests in spec.addons');
-export const CLOUD = why('is for a cloud provider, whose controller and credentials keelson does not set up');
-export const DUAL_STACK = why('is for dual stack; cluster.yaml has one address family');
+export const CLOUD = why('is for a cloud provider; write spec.cloudProvider, and list its controller in spec.addons');
+export const DUAL_STACK = why('is for dual stack; write both subnets into spec.network, with a comma');
 export const LOGIN = why('configures OIDC; write spec.access.login');
-export const SOME_NODES_ONLY = 'applies to some nodes only; spec.kubelet applies to all';
+export const SOME_NODES_ONLY = 'applies to some nodes only; write it into a group in spec.groups';
 export const OF_SOME_NODES = why(SOME_NODES_ONLY);

@@ -8,6 +8,7 @@ import { componentArguments } from './component-arguments.ts';
 import { auditArguments, listedFiles, ownVolumes } from './component-files.ts';
 import { controlPlaneEndpoint, endpointLeadsSomewhere } from './control-plane-endpoint.ts';
 import { corruptCheck } from './corrupt-check.ts';
+import { dualStack } from './dual-stack.ts';
 import { duplicateAddresses, duplicateLogins } from './duplicate-addresses.ts';
 import { duplicateArguments } from './duplicate-arguments.ts';
 import { duplicateNames } from './duplicate-names.ts';
@@ -22,7 +23,7 @@ import { mountedFiles } from './mounted-files.ts';
 import { networkFamily, networkOverlap, networkSize } from './networks.ts';
 import { newerFields } from './newer-fields.ts';
 import { noMembers } from './no-members.ts';
-import { duplicateTaints, nodeFields, nodeLabels } from './node-fields.ts';
+import { duplicateTaints, knownGroups, nodeFields, nodeLabels } from './node-fields.ts';
 import { controlPlanePortConflict, portConflict } from './port-conflict.ts';
 import { registries } from './registries.ts';
 import { roleCombination } from './role-combination.ts';
@@ -62,6 +63,7 @@ export const rules: readonly ConfigRule[] = [
   loadBalancerPort,
   virtualIp,
   networkFamily,
+  dualStack,
   networkOverlap,
   networkSize,
   cniManifests,
@@ -72,6 +74,7 @@ export const rules: readonly ConfigRule[] = [
   backupPlaces,
   registries,
   nodeFields,
+  knownGroups,
   nodeLabels,
   duplicateTaints,
   encryptionArguments,

@@ -262,7 +262,7 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
     // The digest leaves out secret content. Changes to the components' files still count, because each file also has a SHA-256 field.
-    ...(some || files.forComponents !== undefined || files.addons !== undefined ? { files } : {}),
+    ...(some || (files.forComponents ?? files.addons ?? files.containerd) !== undefined ? { files } : {}),
     ...(software.source === 'bundle' ? { software: software.bundle.manifest } : {}),
     ...(software.source === 'packages' ? { software: software.repository } : {}),
     ...(software.source === 'packages' && software.runtime !== undefined ? { runtime: software.runtime.manifest } : {}),

@@ -1,25 +1,27 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { addonEntries, isAddonName } from '../../config/fields/addons.ts';
-import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
 import { subnetProblems } from '../../config/fields/cni-subnets.ts';
-import { identityOf, type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
+import { dropInProblem } from '../../config/fields/containerd-drop-in.ts';
+import { type KubeManifest, readKubeManifests } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
 import type { HostsFile } from '../../config/hosts-file.ts';
+import { dropInsOf, layersOf } from '../../config/node-layers.ts';
 import { placedProblems } from '../../config/parse.ts';
 import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
+import { formatPath } from '../../config/yaml/path.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
 import { releasesOf } from '../../desired/charts.ts';
-import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import { nodesOf } from '../../desired/nodes.ts';
 import { noFiles, type OperatorFiles } from '../../desired/operator-files.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
-import { type Finding, finding } from '../../model/finding.ts';
+import type { Finding } from '../../model/finding.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { readComponentFiles } from './component-files.ts';
+import { checkCharts, twice, withoutProxyProblems } from './manifest-checks.ts';
 import { readPatches } from './patch-files.ts';
 import { resolvePath } from './paths.ts';
 
@@ -61,7 +63,13 @@ export async function readForPlans(
   { config, folder, text, original, lenient = false }: ReadConfig,
   file: string,
 ): Promise<OperatorFiles> {
-  const files = await readOperatorFiles(config, folder, lenient);
+  // A plan needs the text to name the line of a sysctl or a module that a kernel lacks.
+  const layers = config.spec.hosts.flatMap(({ name }) => layersOf(config, name));
+  const hasKernel = layers.some(({ fields }) => (fields.sysctls ?? fields.modules) !== undefined);
+  const files = {
+    ...(await readOperatorFiles(config, folder, lenient)),
+    ...(hasKernel ? { configuration: text } : {}),
+  };
   if (lenient) return files;
   const read = releasesOf(config).length === 0 ? null : await (await import('./charts.ts')).readCharts(config, folder);
   const problems = [...plannedRules.flatMap((rule) => rule(config, files.patches)), ...(read?.problems ?? [])];
@@ -73,46 +81,6 @@ export async function readForPlans(
   if (read === null) return files;
   checkCharts(config, { ...files, charts: read.charts });
   return { ...files, charts: read.charts };
-}
-
-/** Refuses a chart that has an object of another entry, or a Cilium that cannot reach the API server. */
-function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
-  const others = addonEntries(config.spec.addons).flatMap((entry) => addonManifests(config, entry, files.addons));
-  const earlier = [...files.manifests, ...others].filter(({ object }) => object.kind !== 'Namespace');
-  for (const { id, entry, isPodNetwork, chart } of releasesOf(config, files.charts)) {
-    const manifests = chart?.manifests ?? [];
-    const problems = [...twice(manifests, earlier), ...(isPodNetwork ? withoutProxyProblems(manifests, config) : [])];
-    if (problems.length > 0)
-      throw new KeelsonError(
-        'kube.manifest',
-        `the objects of the release ${id} cannot be used:\n${problems.join('\n')}`,
-        {
-          where: entry.values ?? entry.chart,
-          action: `Correct the values${entry.values === undefined ? '' : ` in ${entry.values}`}, or cluster.yaml. helm show values ${entry.chart} lists them.`,
-        },
-      );
-    earlier.push(...manifests);
-  }
-}
-
-function withoutProxyProblems(manifests: readonly KubeManifest[], config: ClusterConfig): string[] {
-  return config.spec.network.withoutKubeProxy === true
-    ? apiAddressProblems(manifests, controlPlaneEndpoint(config))
-    : [];
-}
-
-/** Returns the problems of charts that only the cluster can confirm. A chart may choose its APIs by the cluster, and a running network keeps its subnet. */
-export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
-  return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>
-    [
-      ...(isPodNetwork ? subnetProblems(manifests, config.spec.network.podSubnet) : []),
-      ...apiProblems(manifests, config.spec.kubernetesVersion),
-    ].map((problem) =>
-      finding('kube.manifest', 'warning', `${id}: ${problem}`, {
-        action: 'Correct the chart’s values, unless the release already runs with them.',
-      }),
-    ),
-  );
 }
 
 /** Reads and validates the CAs, the manifests of the pod network and of add-ons, the kubeadm patches and the components' files. An error lists all problems, with file and line. */
@@ -128,13 +96,28 @@ export async function readOperatorFiles(
   const patches = await readPatches(config, folder, lenient);
   const forComponents = await readComponentFiles(config, folder, lenient);
   const addons = await readAddons(config, folder, manifests);
+  const containerd = await readDropIns(config, folder);
   return {
     manifests,
     patches,
+    ...(Object.keys(containerd).length === 0 ? {} : { containerd }),
     ...trusted,
     ...(forComponents.length === 0 ? {} : { forComponents }),
     ...(Object.keys(addons).length === 0 ? {} : { addons }),
   };
+}
+
+async function readDropIns(config: ClusterConfig, folder: string): Promise<Record<string, string>> {
+  const found: Record<string, string> = {};
+  for (const { file, path } of config.spec.hosts.flatMap(({ name }) => dropInsOf(config, name))) {
+    if (Object.hasOwn(found, file)) continue;
+    found[file] = await readNamedFile(resolvePath(file, folder), formatPath(path));
+    const problem = dropInProblem(found[file]);
+    if (problem === null) continue;
+    const action = `Correct that file, which ${formatPath(path)} names.`;
+    throw new KeelsonError('config.unreadable', `${file}:${problem}`, { where: file, action });
+  }
+  return found;
 }
 
 /** Reads the CA certificates of the registries and the OIDC provider. Throws if a file contains no certificate, because containerd would silently ignore it. */
@@ -205,17 +188,6 @@ async function readManifestFile(file: string, folder: string, field: string): Pr
   const read = readKubeManifests(bytes.toString(), file);
   if (read.length === 0) throw new KeelsonError('kube.manifest', `${file} holds no object`, { where: file });
   return read;
-}
-
-/** Returns a problem for each object that is defined twice, or also in `earlier`. */
-function twice(manifests: readonly KubeManifest[], earlier: readonly KubeManifest[] = []): string[] {
-  const seen = new Map(earlier.map(({ object, where }) => [identityOf(object), where]));
-  return manifests.flatMap(({ object, where }) => {
-    const key = identityOf(object);
-    const first = seen.get(key);
-    if (first === undefined) seen.set(key, where);
-    return first === undefined ? [] : [`${where}: ${object.kind} ${object.metadata.name}: is also at ${first}`];
-  });
 }
 
 /** Reads a file that cluster.yaml refers to. If that fails, the error tells the user to correct `field`. */

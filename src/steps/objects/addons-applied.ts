@@ -41,7 +41,7 @@ export const addonsApplied = defineStep({
     const left = clusterOf(view)?.addons?.left ?? [];
     if (left.some(isCache) && podsAskCache(view.desired.config)) return { is: 'blocked', finding: cacheInUse(view) };
     const manifests = view.desired.addons.flatMap((addon) => missing(view, addon));
-    const releases = view.desired.releases.filter(({ isPodNetwork }) => !isPodNetwork);
+    const releases = view.desired.addons.flatMap((addon) => releaseOf(view, addon) ?? []);
     const [refusal = foreignObjects(view, manifests) ?? chartRefusal(view, releases)] = view.desired.addons.flatMap(
       (addon) => needsNamespace(view, addon),
     );

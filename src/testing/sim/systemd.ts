@@ -157,7 +157,7 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
     loaded,
     state: runs ? 'active' : 'activating',
     pid: runs ? machine.nextPid() : 0,
-    argv: runs ? [program, ...rest] : [],
+    argv: runs ? [program, ...rest.flatMap((arg) => (arg === '$KUBELET_KUBEADM_ARGS' ? flagsOf(machine) : arg))] : [],
     startedAt: runs ? wallMs / 1000 + START_DELAY_S : 0,
     readAtStart: new Map(runs && config !== null && text !== undefined ? [[config.path, text]] : []),
     ...(runs && name === 'containerd.service' ? { version: machine.files.get(program)?.program?.version ?? '' } : {}),
@@ -181,6 +181,10 @@ function checkpointsOf(config: string): { path: string; content: string }[] {
   return policies.map(([path, policyName]) => ({ path, content: JSON.stringify({ policyName }) }));
 }
 
+function flagsOf(machine: SimMachine): string[] {
+  return machine.files.get(KUBELET_FLAGS)?.content.match(/--[^\s"]+/g) ?? [];
+}
+
 function nameAtStart(machine: SimMachine): string {
   const flags = machine.files.get(KUBELET_FLAGS)?.content ?? '';
   return /--hostname-override=([^\s"]+)/.exec(flags)?.[1] ?? machine.hostname ?? machine.id;
@@ -194,7 +198,9 @@ function isStranger(machine: SimMachine, wallMs: number): boolean {
 
 /** Whether the kubelet refuses to start because of an unknown flag, which an older kubeadm or an administrator has set, or because of its configuration. */
 function isRefused(machine: SimMachine, version: string, config: string): boolean {
-  if (checkpointsOf(config).some(({ path, content }) => (machine.files.get(path)?.content ?? content) !== content))
+  if (
+    checkpointsOf(config).some(({ path, content }) => (machine.files.get(path)?.content.trim() ?? content) !== content)
+  )
     return true;
   const flags = `${machine.files.get(KUBELET_FLAGS)?.content ?? ''} ${extraFlags(machine)}`;
   return refusedByKubelet(version, flags) !== null || refusedKubeletConfig(version, config) !== null;

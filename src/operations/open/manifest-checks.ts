@@ -1,0 +1,63 @@
+import { addonEntries } from '../../config/fields/addons.ts';
+import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
+import { subnetProblems } from '../../config/fields/cni-subnets.ts';
+import { identityOf, type KubeManifest } from '../../config/fields/kube-manifests.ts';
+import { apiProblems } from '../../config/fields/served-apis.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import { addonManifests } from '../../desired/addons.ts';
+import { releasesOf } from '../../desired/charts.ts';
+import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
+import type { OperatorFiles } from '../../desired/operator-files.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+
+/** Refuses a chart that has an object of another entry, or a Cilium that cannot reach the API server. */
+export function checkCharts(config: ClusterConfig, files: OperatorFiles): void {
+  const others = addonEntries(config.spec.addons).flatMap((entry) => addonManifests(config, entry, files.addons));
+  const earlier = [...files.manifests, ...others].filter(({ object }) => object.kind !== 'Namespace');
+  for (const { id, entry, isPodNetwork, chart } of releasesOf(config, files.charts)) {
+    const manifests = chart?.manifests ?? [];
+    const problems = [...twice(manifests, earlier), ...(isPodNetwork ? withoutProxyProblems(manifests, config) : [])];
+    if (problems.length > 0)
+      throw new KeelsonError(
+        'kube.manifest',
+        `the objects of the release ${id} cannot be used:\n${problems.join('\n')}`,
+        {
+          where: entry.values ?? entry.chart,
+          action: `Correct the values${entry.values === undefined ? '' : ` in ${entry.values}`}, or cluster.yaml. helm show values ${entry.chart} lists them.`,
+        },
+      );
+    earlier.push(...manifests);
+  }
+}
+
+export function withoutProxyProblems(manifests: readonly KubeManifest[], config: ClusterConfig): string[] {
+  return config.spec.network.withoutKubeProxy === true
+    ? apiAddressProblems(manifests, controlPlaneEndpoint(config))
+    : [];
+}
+
+/** Returns the problems of charts that only the cluster can confirm. A chart may choose its APIs by the cluster, and a running network keeps its subnet. */
+export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
+  return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>
+    [
+      ...(isPodNetwork ? subnetProblems(manifests, config.spec.network.podSubnet) : []),
+      ...apiProblems(manifests, config.spec.kubernetesVersion),
+    ].map((problem) =>
+      finding('kube.manifest', 'warning', `${id}: ${problem}`, {
+        action: 'Correct the chart’s values, unless the release already runs with them.',
+      }),
+    ),
+  );
+}
+
+/** Returns a problem for each object that is defined twice, or also in `earlier`. */
+export function twice(manifests: readonly KubeManifest[], earlier: readonly KubeManifest[] = []): string[] {
+  const seen = new Map(earlier.map(({ object, where }) => [identityOf(object), where]));
+  return manifests.flatMap(({ object, where }) => {
+    const key = identityOf(object);
+    const first = seen.get(key);
+    if (first === undefined) seen.set(key, where);
+    return first === undefined ? [] : [`${where}: ${object.kind} ${object.metadata.name}: is also at ${first}`];
+  });
+}
