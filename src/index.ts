@@ -112,6 +112,7 @@ export {
   openContext,
   readConfig,
 } from './operations/open/context.ts';
+export { type PodTestReport, type TestedNode, testPods } from './operations/pod-test/operation.ts';
 export {
   previewReboot,
   type RebootRequest,
@@ -161,7 +162,6 @@ export { readSavedPlan, writeSavedPlan } from './operations/run/saved-plan.ts';
 export { type ResetTargetRequest, reset } from './operations/run-reset.ts';
 export { listRuns, openRuns, type RunRecord, readRun } from './operations/runs.ts';
 export { type SealedAgain, sealVaultAgain } from './operations/seal-again.ts';
-export { type PodTestReport, type TestedNode, testPods } from './operations/status/pod-test.ts';
 export { type Demand, type ProductionReport, readProduction } from './operations/status/production.ts';
 export { type RotationReport, readRotation } from './operations/status/rotation-status.ts';
 export { readStatus } from './operations/status/status.ts';

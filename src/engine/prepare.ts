@@ -125,7 +125,7 @@ function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
   if (check.is === 'satisfied') return { is: 'satisfied' };
   if (check.is === 'blocked') return { is: 'refused', by: 'judge', error: fromFindings([check.finding]) };
   const risk = check.risk ?? bound.risk;
-  if (isRiskier(risk, planned.risk) && !foundingRun(ctx, view) && !precedesCluster(step, ctx)) {
+  if (isRiskier(risk, planned.risk) && !isBootstrapRun(ctx, view) && !precedesCluster(step, ctx)) {
     return { is: 'refused', by: 'judge', error: riskier(planned, risk, remaining(check)) };
   }
   if (planned.risk !== 'safe') {
@@ -150,7 +150,7 @@ function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: firs
 }
 
 /** Whether this run bootstraps the cluster, and the cluster is not released for use yet. If so, the run may restart etcd members without disturbing anybody. */
-function foundingRun<V>(ctx: RunContext<V>, view: V): boolean {
+function isBootstrapRun<V>(ctx: RunContext<V>, view: V): boolean {
   return ctx.deps.views.isBootstrapping(ctx.deps.view, view);
 }
 

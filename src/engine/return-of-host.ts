@@ -72,7 +72,7 @@ export async function awaitReturn<V>(
       clock,
       signal,
     });
-    if (waited.is === 'late') return stayedAway([...away.keys()], limits.hostReturnMs, waited.state);
+    if (waited.is === 'late') return stayedUnreachable([...away.keys()], limits.hostReturnMs, waited.state);
     if (away.size === 0) absence.note(`${names} is back`);
     return waited.value;
   } catch (error) {
@@ -96,7 +96,7 @@ function isStillStarting(error: unknown): error is KeelsonError {
   return error instanceof KeelsonError && STARTING.includes(error.code);
 }
 
-function stayedAway(hosts: readonly HostId[], hostReturnMs: number, output: string): KeelsonError {
+function stayedUnreachable(hosts: readonly HostId[], hostReturnMs: number, output: string): KeelsonError {
   const seconds = Math.round(hostReturnMs / 1000);
   return new KeelsonError('step.host-lost', `${hosts.join(', ')} did not return within ${seconds} s`, {
     ...hostDetail(hosts),

@@ -36,8 +36,8 @@ export async function stealLock(
   const seen = await reach(ordered, (host) => host.state(signal));
   signal.throwIfAborted();
   const counting = countingOf(ordered).map(({ id }) => id);
-  const mayBeAway = (host: HostId): boolean => options.except.includes(host) || !counting.includes(host);
-  const missing = seen.unreachable.filter((u) => !mayBeAway(u.host));
+  const mayBeUnreachable = (host: HostId): boolean => options.except.includes(host) || !counting.includes(host);
+  const missing = seen.unreachable.filter((u) => !mayBeUnreachable(u.host));
   if (missing.length > 0) throw unreachableHosts(missing.map((u) => u.host));
 
   const from = holderWith(lockId, seen.results);
@@ -73,7 +73,7 @@ export async function stealLock(
     else if (answer !== undefined)
       report.push({ host: id, is: 'raised', fence: answer === 'raised' ? fence : answer.fence });
   }
-  const complete = report.every((r) => r.is !== 'unreachable' || mayBeAway(r.host));
+  const complete = report.every((r) => r.is !== 'unreachable' || mayBeUnreachable(r.host));
   return { from, hosts: report, complete };
 }
 

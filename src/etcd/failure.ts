@@ -57,7 +57,15 @@ export function refusalFailure(code: number, text: string): Failed {
 }
 
 const nobodyThere = new Set(['ECONNRESET', 'EPIPE', 'ERR_STREAM_PREMATURE_CLOSE']);
-const noWay = new Set(['EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN', 'ENETDOWN', 'ETIMEDOUT', 'ECONNABORTED', 'EACCES']);
+const noRoute = new Set([
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'EHOSTDOWN',
+  'ENETDOWN',
+  'ETIMEDOUT',
+  'ECONNABORTED',
+  'EACCES',
+]);
 
 function nothingListens(place: string): string {
   return `nothing listens at ${place}`;
@@ -84,7 +92,7 @@ export function handshakeFailure(place: string, error: unknown): Failed {
   const code = errorCode(error);
   if (code === 'ECONNREFUSED') return failed('refused', nothingListens(place));
   if (nobodyThere.has(code)) return failed('refused', endsAtOnce(place));
-  if (noWay.has(code)) return failed('unreachable', `${place} cannot be reached: ${errorText(error)}`);
+  if (noRoute.has(code)) return failed('unreachable', `${place} cannot be reached: ${errorText(error)}`);
   return failed('tls', `no trusted connection to ${place}: ${errorText(error)}`);
 }
 

@@ -111,8 +111,8 @@ function podUse(object: KubeObject) {
     node: spec?.nodeName,
     ended: status?.phase === 'Succeeded' || status?.phase === 'Failed',
     isDns: metadata.namespace === 'kube-system' && metadata.labels?.['k8s-app'] === 'kube-dns',
-    asked: total(containers.map(({ resources }) => roomOf(resources?.requests))),
-    charged: total([...all, ofPod?.requests, overhead].map(roomOf)),
+    asked: total(containers.map(({ resources }) => resourcesOf(resources?.requests))),
+    charged: total([...all, ofPod?.requests, overhead].map(resourcesOf)),
   };
 }
 
@@ -126,7 +126,7 @@ function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]):
   const { ready, pressures, troubles, cores } = nodeFact(object);
   return {
     name: object.metadata.name,
-    room: roomOf(status?.allocatable),
+    room: resourcesOf(status?.allocatable),
     asked: total(own.map(({ asked }) => asked)),
     takesPods: spec.unschedulable !== true && !(spec.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule'),
     pods: own.length,
@@ -135,10 +135,10 @@ function nodeUse(object: KubeObject, own: readonly ReturnType<typeof podUse>[]):
   };
 }
 
-function roomOf({ cpu = '0', memory = '0' }: Requests = {}): Room {
+function resourcesOf({ cpu = '0', memory = '0' }: Requests = {}): Room {
   return { cpu: readQuantity(cpu), memory: readQuantity(memory) };
 }
 
 function total(rooms: readonly Room[]): Room {
-  return rooms.reduce((all, { cpu, memory }) => ({ cpu: all.cpu + cpu, memory: all.memory + memory }), roomOf());
+  return rooms.reduce((all, { cpu, memory }) => ({ cpu: all.cpu + cpu, memory: all.memory + memory }), resourcesOf());
 }

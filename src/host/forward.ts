@@ -52,7 +52,7 @@ export function createForwards(
         socket.destroy();
         throw signal.reason;
       }
-      return toldWhenRefused(socket, `${address}:${port}`, master, lost);
+      return explainingRefusal(socket, `${address}:${port}`, master, lost);
     },
   };
 }
@@ -72,7 +72,7 @@ const REASON_MS = 100;
  * Wraps a forwarded socket, so that a refused connection fails with the same error code as a direct connection. ssh accepts the local connection before it
  * knows whether the remote side accepts. If the remote side refuses, ssh only closes the socket without any data.
  */
-function toldWhenRefused(socket: Socket, place: string, master: Master, lost: () => KeelsonError): Duplex {
+function explainingRefusal(socket: Socket, place: string, master: Master, lost: () => KeelsonError): Duplex {
   const stream = new Duplex({
     allowHalfOpen: false,
     read: () => socket.resume(),

@@ -24,7 +24,15 @@ function notListening(host: HostId, cause: unknown): KeelsonError {
 }
 
 const nobodyThere = new Set(['ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ERR_STREAM_PREMATURE_CLOSE']);
-const noWay = new Set(['EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN', 'ENETDOWN', 'ETIMEDOUT', 'ECONNABORTED', 'EACCES']);
+const noRoute = new Set([
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'EHOSTDOWN',
+  'ENETDOWN',
+  'ETIMEDOUT',
+  'ECONNABORTED',
+  'EACCES',
+]);
 
 /** Returns the error for a stream to the API server's port that cannot be opened. */
 export function dialFault(host: HostId, error: unknown): KeelsonError {
@@ -36,7 +44,7 @@ export function dialFault(host: HostId, error: unknown): KeelsonError {
 export function handshakeFault(host: HostId, error: unknown): KeelsonError {
   const code = errorCode(error);
   if (nobodyThere.has(code)) return notListening(host, error);
-  if (noWay.has(code)) return unreachable(host, errorText(error), error);
+  if (noRoute.has(code)) return unreachable(host, errorText(error), error);
   return tlsFault(host, error);
 }
 

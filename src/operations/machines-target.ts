@@ -7,7 +7,6 @@ import { NO_HISTORY } from '../ports/history.ts';
 import { theftWork } from '../state/history.ts';
 import { revokedGrants } from '../state/revoked-rights.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
-import { findAuditSpace } from './audit-space.ts';
 import { needsBackup } from './backup/before-upgrade.ts';
 import { unfitFindings } from './check.ts';
 import { findBeforeDrains } from './findings/drain-findings.ts';
@@ -15,6 +14,7 @@ import { findLeftBehind } from './findings/left-behind.ts';
 import { findOtherBindings, rightsKept } from './findings/revocation-findings.ts';
 import { checkUpgrade, errorsIn, withFindings } from './findings/upgrade-findings.ts';
 import { mustBeHeldOnce } from './findings/virtual-ip-unique.ts';
+import { findAuditSpace } from './machines/audit-space.ts';
 import { heldBy, idleChoice } from './machines/machine-choice.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
@@ -124,8 +124,9 @@ async function planIntent(
   const { result, found } = await checkUpgrade(made, intent, ports, signal, policy);
   const { held = [] } = 'held' in intent ? intent : {};
   // A machine that the user has excluded is not reported as unreachable.
-  const isAway = ({ code, host }: Finding): boolean => code.startsWith('host.') && !held.some((one) => one === host);
-  let away: readonly Finding[] = result.warnings.filter(isAway);
+  const isUnreachable = ({ code, host }: Finding): boolean =>
+    code.startsWith('host.') && !held.some((one) => one === host);
+  let away: readonly Finding[] = result.warnings.filter(isUnreachable);
   let kept = intent.kind === 'apply' || intent.kind === 'revoke' ? revokedGrants(view) : [];
   const revocation = {
     left: () => kept,
@@ -158,7 +159,7 @@ async function planIntent(
     ...(result.ok && needsBackup(result.plan, view) ? { saveFirst } : {}),
     run: (approved, maxGap, lastControlPlane) => (operating, request) => {
       const leftOut = (more: readonly Finding[]): void => {
-        away = oneOfEach([...away, ...more.filter(isAway)]);
+        away = oneOfEach([...away, ...more.filter(isUnreachable)]);
       };
       const plan = result.ok ? result.plan : approved;
       const run = (signals: typeof request.signals) =>

@@ -3,8 +3,8 @@ import { lastSaved, saveBefore } from './backup/before-restore.ts';
 import { saveBeforeUpgrade } from './backup/before-upgrade.ts';
 import { backupFromMember } from './backup/from-member.ts';
 import { restoreIntent } from './backup/restore.ts';
+import { testAfterRun } from './pod-test/operation.ts';
 import { probedRun } from './run/probed-run.ts';
-import { testAfterRun } from './status/pod-test.ts';
 
 /**
  * The functions that a simulation replaces, besides the ports. The simulation injects faults through the policy. It keeps backups in memory,

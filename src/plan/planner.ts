@@ -9,7 +9,6 @@ import { quorumMargin } from '../state/quorum.ts';
 import { etcdCertificates } from '../steps/etcd/etcd-certificates.ts';
 import type { BoundStep, Step } from '../steps/lib/types.ts';
 import { traitsOf } from '../steps/registry.ts';
-import { awayFinding, plannedView } from './away.ts';
 import { budgetOf } from './budget.ts';
 import type { Candidate } from './candidate.ts';
 import { factProblem } from './facts.ts';
@@ -19,6 +18,7 @@ import type { Policy } from './policy.ts';
 import { endsMember } from './rules/ends-member.ts';
 import { forgottenIn, leavingHostOf } from './rules/leaving.ts';
 import type { Intent, LeavingMachine, PlannedStep, PlanResult } from './types.ts';
+import { awayFinding, plannedView } from './unreachable.ts';
 import { untestedVersion } from './untested-version.ts';
 import { workflowOf } from './workflows/index.ts';
 

@@ -40,7 +40,7 @@ export async function askAll(
 }
 
 /** Returns the result of `look`, or null if its command has failed on the machine. This is for callers that poll, and can try again later. */
-export async function ifTold<T>(look: Promise<T>): Promise<T | null> {
+export async function ifAnswered<T>(look: Promise<T>): Promise<T | null> {
   try {
     return await look;
   } catch (error) {

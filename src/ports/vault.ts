@@ -125,7 +125,7 @@ export interface RebootRequest {
 }
 
 /** The settings that nodes may have received since the inventory was written, including those of an interrupted apply. */
-export type ToldSettings = Pick<InventorySettings, 'kubelet' | 'kubeProxy'>;
+export type AppliedSettings = Pick<InventorySettings, 'kubelet' | 'kubeProxy'>;
 
 /**
  * The last apply's settings, unencrypted and without secrets. keelson compares the configuration with them to recognise changes that it does not support yet.
@@ -195,7 +195,7 @@ export type VaultState =
       hasCaKey: boolean;
       /** The public parts of the cluster's keys. A key is listed only if its private part exists too. */
       clusterKeys: ReadonlyMap<ClusterKeyName, string>;
-      told?: ToldSettings;
+      told?: AppliedSettings;
       /** All recipients who can decrypt the vault and backups at present. */
       recipients?: readonly string[];
       /** A digest of each key or password that {@link Vault.backupAccess} returns, by name. */
@@ -302,7 +302,7 @@ export interface Vault {
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;
   /** Saves the settings that nodes may have received since the inventory was written. Pass null to delete this record, once the inventory has all settings. */
-  readonly saveTold: (told: ToldSettings | null) => Promise<void>;
+  readonly saveTold: (told: AppliedSettings | null) => Promise<void>;
   /** Removes the host keys of these addresses, for every port, from the vault's known_hosts. */
   readonly forgetHostKeys: (addresses: readonly string[]) => Promise<void>;
   /** Encrypts all files again for the wanted recipients. A file is replaced only after the new file was read back and decrypted. */

@@ -65,7 +65,7 @@ export function withSettings(text: string, cluster: KubeadmCluster): string {
 }
 
 /** Returns the value of one field in a configuration of kubeadm or of the kubelet. undefined when the field is missing. */
-export function toldSetting(text: string, path: FieldPath): unknown {
+export function settingIn(text: string, path: FieldPath): unknown {
   return at(parsedFields(text), path);
 }
 

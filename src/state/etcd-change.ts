@@ -74,7 +74,7 @@ export function etcdObstacle(view: View, on: HostId, to: string, planned: string
   const stop = stopBeforeNext(version);
   const { etcd, kubernetesVersion } = view.desired.config.spec;
   if (lastStop(version) === null && etcd.imageTag === undefined && isUnknown(kubernetesVersion))
-    return unknownWay(version, to, kubernetesVersion);
+    return unknownUpgradePath(version, to, kubernetesVersion);
   if (stop !== null && stop !== planned)
     return goesFirst(
       stop,
@@ -104,7 +104,7 @@ function goesFirst(first: string, message: string): EtcdObstacle {
   return { message, action, first };
 }
 
-function unknownWay(version: string, to: string, kubernetesVersion: string): EtcdObstacle {
+function unknownUpgradePath(version: string, to: string, kubernetesVersion: string): EtcdObstacle {
   const message = `kubeadm ${kubernetesVersion} installs etcd ${to}, and this keelson does not know which version of 3.${minorOf(version)} may be upgraded to it`;
   return { message, action: `Keep the current etcd with spec.etcd.imageTag: v${version}, or install a newer keelson.` };
 }

@@ -1,25 +1,25 @@
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import type { InventorySettings, ToldSettings } from '../ports/vault.ts';
+import type { AppliedSettings, InventorySettings } from '../ports/vault.ts';
 import { at, type FieldPath, sameValue } from '../render/fields.ts';
 import { merge } from '../render/merge.ts';
 
 /** Returns the settings that an interrupted apply may have written to nodes since the inventory was last saved; null when there are none. */
-export function toldSince({ facts }: View): ToldSettings | null {
+export function appliedSince({ facts }: View): AppliedSettings | null {
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
   return vault?.told ?? null;
 }
 
 /** Returns the node settings of the last finished apply; null when they were not recorded. */
-export function toldBefore({ facts }: View): InventorySettings | null {
+export function lastApplied({ facts }: View): InventorySettings | null {
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : null;
   return vault?.inventory?.settings ?? null;
 }
 
 /** Returns all settings that nodes may have from an earlier cluster.yaml, whether its apply finished or not. */
-export function perhapsTold(view: View): ToldSettings {
-  const [before, since] = [toldBefore(view), toldSince(view)];
+export function possiblyApplied(view: View): AppliedSettings {
+  const [before, since] = [lastApplied(view), appliedSince(view)];
   return {
     kubelet: merge(before?.kubelet ?? {}, since?.kubelet ?? {}),
     kubeProxy: merge(before?.kubeProxy ?? {}, since?.kubeProxy ?? {}),
@@ -27,8 +27,8 @@ export function perhapsTold(view: View): ToldSettings {
 }
 
 /** Whether the last finished apply used this value. Also true when its settings were not recorded. If a node lacks a field that was applied, kubeadm has omitted it. */
-export function wasApplied(view: View, of: keyof ToldSettings, path: FieldPath, value: unknown): boolean {
-  const before = toldBefore(view);
+export function wasApplied(view: View, of: keyof AppliedSettings, path: FieldPath, value: unknown): boolean {
+  const before = lastApplied(view);
   return before === null || sameValue(at(before[of], path), value);
 }
 

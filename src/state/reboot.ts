@@ -12,7 +12,7 @@ import { memberHealth } from './member-health.ts';
 const DAY_MS = 86_400_000;
 
 /** Returns the reboot request that has started but not finished; null when there is none. */
-export function rebootUnderWay(view: View): RebootRequest | null {
+export function rebootInProgress(view: View): RebootRequest | null {
   return inventoryIn(view)?.reboot ?? null;
 }
 
@@ -35,12 +35,12 @@ export function unknownReboots(view: View, severity: Severity): readonly Finding
 
 /** Whether the machine is part of an unfinished reboot request, which may explain why it is unreachable. */
 export function isInReboot(view: View, host: HostId): boolean {
-  return rebootUnderWay(view)?.boots[host] !== undefined;
+  return rebootInProgress(view)?.boots[host] !== undefined;
 }
 
 /** Whether the machine has booted since an unfinished reboot request recorded it. */
 export function hasRebooted(view: View, host: HostId): boolean {
-  return isInReboot(view, host) && rebootUnderWay(view)?.boots[host] !== machineFacts(view, host)?.bootId;
+  return isInReboot(view, host) && rebootInProgress(view)?.boots[host] !== machineFacts(view, host)?.bootId;
 }
 
 export function machineFacts({ facts }: View, host: HostId): MachineFacts | null {

@@ -60,7 +60,7 @@ export function versionsOfServers(view: View): readonly string[] {
  * Returns the intermediate minor versions between the oldest control plane and the wanted version. Control planes must pass through each of them. Workers may
  * skip versions, so the list is empty when only workers are behind.
  */
-export function minorsOnTheWay(view: View, { to }: Pick<VersionChange, 'to'>): readonly number[] {
+export function intermediateMinors(view: View, { to }: Pick<VersionChange, 'to'>): readonly number[] {
   const recorded = inventoryIn(view)?.kubernetesVersion ?? to;
   const oldest = Math.min(...[recorded, ...versionsOfServers(view)].map(minorOf));
   return Array.from({ length: Math.max(0, minorOf(to) - oldest - 1) }, (_, n) => oldest + 1 + n);

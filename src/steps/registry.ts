@@ -14,9 +14,9 @@ import {
   encryptionRotated,
 } from './encryption/encryption-moved.ts';
 import { formerValuesCleared, objectsRewritten } from './encryption/objects-rewritten.ts';
-import { clusterIdentity, foundingBegins } from './etcd/cluster-identity.ts';
+import { bootstrapBegins, clusterIdentity } from './etcd/cluster-identity.ts';
 import { etcdCertificates } from './etcd/etcd-certificates.ts';
-import { etcdFounded, etcdHandover } from './etcd/etcd-cluster.ts';
+import { etcdBootstrapped, etcdHandover } from './etcd/etcd-cluster.ts';
 import { etcdCorrupt } from './etcd/etcd-corrupt.ts';
 import { etcdMemberFound, etcdMemberRun } from './etcd/etcd-member.ts';
 import { etcdMemberAddress } from './etcd/etcd-member-address.ts';
@@ -25,7 +25,7 @@ import { etcdMemberRemove } from './etcd/etcd-member-remove.ts';
 import { etcdDefragment, etcdSpace } from './etcd/etcd-space.ts';
 import { kubeletService } from './etcd/kubelet-service.ts';
 import { oldDataBack, oldDataRemoved } from './etcd/old-data.ts';
-import { foundingClear, foundingRestart, foundingStop } from './etcd/restart-founding.ts';
+import { bootstrapClear, bootstrapRestart, bootstrapStop } from './etcd/restart-founding.ts';
 import { etcdRestored, restoreStop } from './etcd/restore.ts';
 import { etcdDataBrought } from './etcd/restored-data.ts';
 import { etcdSurvivor } from './etcd/survivor.ts';
@@ -119,11 +119,11 @@ import { vaultRetire } from './vault/vault-retire.ts';
 
 /** Every kind of step. To add a kind, write a file and add a line here. */
 export const stepKinds: readonly Step[] = [
-  foundingStop,
-  foundingClear,
-  foundingRestart,
+  bootstrapStop,
+  bootstrapClear,
+  bootstrapRestart,
   clusterIdentity,
-  foundingBegins,
+  bootstrapBegins,
   vaultReseal,
   hostRecord,
   machineProxy,
@@ -138,7 +138,7 @@ export const stepKinds: readonly Step[] = [
   kubeletService,
   etcdCertificates,
   etcdMemberFound,
-  etcdFounded,
+  etcdBootstrapped,
   etcdMemberRun,
   etcdHandover,
   inventory,

@@ -10,18 +10,19 @@ import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, otherIn, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
+  type AppliedSettings,
   type ClusterIdentity,
   type ClusterKey,
   type ClusterKeyName,
   clusterKeyNames,
   type Inventory,
   type InventoryHost,
-  type ToldSettings,
 } from '../ports/vault.ts';
 import { type FileSystem, readOptional } from './files.ts';
 import { type AgeIdentity, readIdentity } from './identity.ts';
 import {
   damaged,
+  decodeAppliedSettings,
   decodeBackupAccess,
   decodeCaKey,
   decodeEncryption,
@@ -31,7 +32,6 @@ import {
   decodeKeyRotation,
   decodeRecipients,
   decodeRotation,
-  decodeTold,
 } from './records.ts';
 import { unseal } from './seal.ts';
 
@@ -88,7 +88,7 @@ export interface OpenVault extends InClear {
   backupAccess: ReadonlyMap<string, Secret>;
   /** The recipients for which the files are encrypted, as recorded in recipients.txt. */
   sealedTo: readonly string[];
-  told: ToldSettings | null;
+  told: AppliedSettings | null;
   /** The record of a rotation of etcd's CA; null when none is in progress. During a rotation, `caCertificate` and `caKey` come from this record. */
   rotation: RotationRecord | null;
   /** The record of a rotation of Kubernetes' keys; null when none is in progress. The pairs in `clusterKeys` that are being replaced come from it. */
@@ -123,7 +123,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
   // read first, because the end of a rotation removes it only after writing etcd-ca.crt and etcd-ca.key.age.
   const rotationText = await readOptional(fs, paths.rotation);
   const keyRotationText = await readOptional(fs, paths.keyRotation);
-  const toldText = await readOptional(fs, paths.told);
+  const appliedSettingsText = await readOptional(fs, paths.told);
   const inventoryText = await readOptional(fs, paths.inventory);
   const joiningText = await readOptional(fs, paths.joining);
   const caCertificate = await readOptional(fs, paths.caCertificate);
@@ -134,7 +134,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
     const left = [
       rotationText,
       keyRotationText,
-      toldText,
+      appliedSettingsText,
       inventoryText,
       joiningText,
       caCertificate,
@@ -205,7 +205,7 @@ async function readFiles(fs: FileSystem, folder: string, identityFile: string): 
       clusterKeys.set(name, { public: half, key: await openKey(key, half, files.key) });
   }
   const backupAccess = await openBackupAccess(fs, paths.backupAccess, age);
-  const told = toldText === null ? null : decodeTold(toldText, paths.told);
+  const told = appliedSettingsText === null ? null : decodeAppliedSettings(appliedSettingsText, paths.told);
 
   const signs = rotation === null ? null : authoritiesIn(rotation).signs;
   const authority = signs === null ? { caKey } : signedBy(signs, inventory);

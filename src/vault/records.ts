@@ -10,12 +10,12 @@ import type { CertificatePair } from '../ports/issuer.ts';
 import type { KeyRotationRecord } from '../ports/key-rotation.ts';
 import { type RotationRecord, rotationPasses } from '../ports/rotation.ts';
 import {
+  type AppliedSettings,
   type ClusterIdentity,
   type ClusterKey,
   clusterKeyNames,
   type Inventory,
   type InventoryHost,
-  type ToldSettings,
 } from '../ports/vault.ts';
 
 // The formats of the vault's files, and their validation. Unknown fields are refused, because every new field must come with a higher version.
@@ -96,7 +96,7 @@ const loginSchema = z.strictObject({
   proxyJump: z.string().exactOptional(),
 });
 
-const toldSchema = z.strictObject({
+const appliedSettingsSchema = z.strictObject({
   kubelet: z.record(z.string(), z.unknown()),
   kubeProxy: z.record(z.string(), z.unknown()),
 });
@@ -123,7 +123,7 @@ const inventorySchema = z.strictObject({
   dataDir: z.string(),
   algorithm: z.enum(['ecdsa-p256', 'rsa-2048']),
   caFingerprint256: z.string().regex(/^[0-9a-f]{64}$/),
-  settings: toldSchema
+  settings: appliedSettingsSchema
     .extend({
       certSANs: z.array(z.string()),
       cni: z.string(),
@@ -161,12 +161,12 @@ export function decodeJoining(text: string, where: string): readonly InventoryHo
   return decode('joining', joiningSchema, text, where).hosts;
 }
 
-export function encodeTold(told: ToldSettings): string {
-  return encode('told', toldSchema.parse(told));
+export function encodeAppliedSettings(told: AppliedSettings): string {
+  return encode('told', appliedSettingsSchema.parse(told));
 }
 
-export function decodeTold(text: string, where: string): ToldSettings {
-  return decode('told', toldSchema, text, where);
+export function decodeAppliedSettings(text: string, where: string): AppliedSettings {
+  return decode('told', appliedSettingsSchema, text, where);
 }
 
 const accessSchema = z.strictObject({ access: z.record(z.string(), z.string()) });

@@ -7,13 +7,13 @@ import type { CertificatePair } from '../ports/issuer.ts';
 import { type KeyRotationRecord, signersIn } from '../ports/key-rotation.ts';
 import { authoritiesIn, type RotationRecord } from '../ports/rotation.ts';
 import {
+  type AppliedSettings,
   type ClusterIdentity,
   type ClusterKey,
   type ClusterKeyName,
   clusterKeyNames,
   type Inventory,
   type InventoryHost,
-  type ToldSettings,
 } from '../ports/vault.ts';
 import {
   ensureFolder,
@@ -30,6 +30,7 @@ import { isPair, vaultPaths } from './open.ts';
 import { vaultReadme } from './readme.ts';
 import { wantedRecipients } from './recipients.ts';
 import {
+  decodeAppliedSettings,
   decodeBackupAccess,
   decodeCaKey,
   decodeEncryption,
@@ -37,7 +38,7 @@ import {
   decodeInventory,
   decodeJoining,
   decodeRotation,
-  decodeTold,
+  encodeAppliedSettings,
   encodeBackupAccess,
   encodeCaKey,
   encodeEncryption,
@@ -47,14 +48,13 @@ import {
   encodeKeyRotation,
   encodeRecipients,
   encodeRotation,
-  encodeTold,
 } from './records.ts';
 import { checkRecipients, seal, unseal } from './seal.ts';
 import type { VaultOptions } from './vault.ts';
 
 interface Records {
   joining: readonly InventoryHost[];
-  told: ToldSettings | null;
+  told: AppliedSettings | null;
   backupAccess: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;
 }
@@ -119,7 +119,7 @@ export async function readRemains({
     ...(rotated.length === 0 ? {} : { rotated }),
     ...(encryption === undefined ? {} : { encryption }),
     joining: (await clear(paths.joining, decodeJoining)) ?? [],
-    told: await clear(paths.told, decodeTold),
+    told: await clear(paths.told, decodeAppliedSettings),
     backupAccess: (await sealed(paths.backupAccess, decodeBackupAccess)) ?? new Map(),
   };
 }
@@ -214,7 +214,7 @@ async function contentsOf(
     files.set(paths.encryption, await seal(encodeEncryption(encryption, identity.clusterUid), recipients));
   files.set(paths.inventory, encodeInventory(inventory));
   if (joining.length > 0) files.set(paths.joining, encodeJoining(joining));
-  if (told !== null) files.set(paths.told, encodeTold(told));
+  if (told !== null) files.set(paths.told, encodeAppliedSettings(told));
   return files.set(paths.cluster, await seal(encodeIdentity(identity), recipients));
 }
 

@@ -47,6 +47,7 @@ import { isPair, type KeyFiles, type OpenVault, openVault, type VaultContent, va
 import { vaultReadme } from './readme.ts';
 import { resealOf, wantedRecipients } from './recipients.ts';
 import {
+  encodeAppliedSettings,
   encodeBackupAccess,
   encodeCaKey,
   encodeEncryption,
@@ -56,7 +57,6 @@ import {
   encodeKeyRotation,
   encodeRecipients,
   encodeRotation,
-  encodeTold,
 } from './records.ts';
 import { beginRotation, endRotation, moveRotation, recordRotation, writeHistory } from './rotation.ts';
 import { checkRecipients, seal, unseal } from './seal.ts';
@@ -235,7 +235,7 @@ export function createVault(options: VaultOptions): Vault {
       ),
     saveTold: (told) =>
       change(async ({ told: before }) => {
-        if (told !== null) await writeAtomic(fs, paths.told, encodeTold(told));
+        if (told !== null) await writeAtomic(fs, paths.told, encodeAppliedSettings(told));
         else if (before !== null) await failingAs(paths.told, () => fs.unlink(paths.told));
       }),
     forgetHostKeys: (addresses) =>

@@ -36,12 +36,12 @@ export const etcdLayout: Layout = {
 
 /** Two of the three control planes are in room-1. The workers fill three rooms, one after the other. */
 export function layoutWith(workers: number): Layout {
-  const roomOf = (n: number): string => `room-${1 + Math.floor((3 * n) / workers)}`;
+  const resourcesOf = (n: number): string => `room-${1 + Math.floor((3 * n) / workers)}`;
   return {
     kubernetesVersion,
     machines: [
       ...range(3).map((n) => placed(`cp-${n}`, `10.77.0.2${n}`, 'control-plane', n < 2 ? 'room-1' : 'room-2')),
-      ...range(workers).map((n) => placed(worker(n), addressOf(n), 'worker', roomOf(n))),
+      ...range(workers).map((n) => placed(worker(n), addressOf(n), 'worker', resourcesOf(n))),
     ],
   };
 }

@@ -56,7 +56,7 @@ export const networks = ofEachHost('check.networks', (subject, say) => {
   ].flatMap(({ field, text }) =>
     text.split(',').flatMap((one) => {
       const wanted = parsePrefix(one.trim());
-      const hits = wanted === null ? [] : taken.filter((way) => isInTheWay(wanted, way));
+      const hits = wanted === null ? [] : taken.filter((way) => conflictsWith(wanted, way));
       if (hits.length === 0) return [];
       return [
         say('error', `spec.network.${field} ${one} overlaps ${list(hits.map((hit) => said(hit.text)))} of ${id}`),
@@ -69,7 +69,7 @@ export const networks = ofEachHost('check.networks', (subject, say) => {
  * Whether an address or a route of the machine conflicts with a network of the cluster. A wider route, such as the default route, does not conflict: the pod
  * routes are more specific, and kube-proxy redirects connections to Services before they leave the node.
  */
-function isInTheWay(wanted: Prefix, { prefix, isRoute }: Taken): boolean {
+function conflictsWith(wanted: Prefix, { prefix, isRoute }: Taken): boolean {
   return overlap(wanted, prefix) && !(isRoute && prefix.bits < wanted.bits);
 }
 

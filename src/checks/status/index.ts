@@ -7,6 +7,7 @@ import { backups } from './backups.ts';
 import { behind } from './behind.ts';
 import { authorityEndsFirst, certificateAges, certificatesDamaged, certificatesServed } from './certificates.ts';
 import { databaseSize, uncompacted } from './database.ts';
+import { room } from './disk-space.ts';
 import { clusterId, founding, refusals, replaceable, unopened, vault } from './identity.ts';
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
@@ -28,7 +29,6 @@ import {
 import { podReach } from './pod-reach.ts';
 import { proxies } from './proxies.ts';
 import { reboots } from './reboots.ts';
-import { room } from './room.ts';
 import { rotations } from './rotations.ts';
 import { administrators, networkPolicies } from './security.ts';
 import { selfUpkeep } from './self-upkeep.ts';

@@ -218,7 +218,7 @@ export const nodes = ofCluster((input, kubernetes) => {
     const why = said(problem ?? '') || 'its kubelet does not say why';
     const [stopped] = stoppedServices(input, host);
     // If the kubelet has stopped reporting, the API's data about its pods is outdated.
-    const pod = node?.silent === false && stopped === undefined ? podInTheWay(input, name) : undefined;
+    const pod = node?.silent === false && stopped === undefined ? blockingPod(input, name) : undefined;
     const because = pod === undefined ? '' : `. The pod ${said(pod.pod)}: ${pod.why}`;
     const action = stopped?.action ?? (pod && podAdvice(pod));
     const message = `node ${name} is not Ready: ${why}${because}`;
@@ -230,7 +230,7 @@ export const nodes = ofCluster((input, kubernetes) => {
  * Returns a failing pod on the node that belongs to a controller. That pod may explain why the node is not Ready, because a node needs the pod network's pod to
  * become Ready.
  */
-function podInTheWay({ troubles }: StatusInput, node: string): PodTrouble | undefined {
+function blockingPod({ troubles }: StatusInput, node: string): PodTrouble | undefined {
   const own = troubles.filter((trouble) => trouble.node === node && trouble.owned);
   return own.find(({ lasting }) => lasting) ?? own[0];
 }

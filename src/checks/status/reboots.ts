@@ -1,6 +1,6 @@
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
-import { machineFacts, rebootUnderWay, requestAge, unknownReboots } from '../../state/reboot.ts';
+import { machineFacts, rebootInProgress, requestAge, unknownReboots } from '../../state/reboot.ts';
 import { list, said } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
@@ -13,7 +13,7 @@ export const reboots: StatusCheck = ({ view, locks }) => {
     return [finding('status.reboot-asked', 'info', `${host} asks for a reboot${why}`, { host })];
   });
   asking.push(...unknownReboots(view, 'info'));
-  const request = rebootUnderWay(view);
+  const request = rebootInProgress(view);
   // The reboot does not count as interrupted while a run holds the cluster lock, because that run may be performing it.
   if (request === null || locks.some(({ isDead }) => !isDead)) return asking;
   const { of, boots } = request;

@@ -28,7 +28,7 @@ export const standbys = ofCluster((input, kubernetes) => {
   return desired.nodes.flatMap((node): Finding[] => {
     const { host, name } = node;
     const state = nodeStateOf(input.view, host);
-    if (state === null || state.kubeadmPids.length > 0 || isToldOf(input, kubernetes, node)) return [];
+    if (state === null || state.kubeadmPids.length > 0 || isReported(input, kubernetes, node)) return [];
     return pods.flatMap((pod): Finding[] => {
       const problem = state.manifests.has(pod) ? problemOf(input, node, pod) : null;
       if (problem === null) return [];
@@ -44,7 +44,7 @@ export const standbys = ofCluster((input, kubernetes) => {
 });
 
 /** Whether the machine's API server, node or services have a problem that another finding reports. Pods cannot work on such a machine. */
-function isToldOf(input: StatusInput, { servers, nodes }: KubernetesReport, { host }: Node): boolean {
+function isReported(input: StatusInput, { servers, nodes }: KubernetesReport, { host }: Node): boolean {
   const ill = [...servers, ...nodes].some((one) => one.host === host && one.ready === false);
   return ill || stoppedServices(input, host).length > 0;
 }

@@ -9,7 +9,7 @@ export const test: Handler = async (session, [hosts]) =>
   withCluster(
     session,
     async (context) => {
-      const { testPods } = await import('../../operations/status/pod-test.ts');
+      const { testPods } = await import('../../operations/pod-test/operation.ts');
       const request = { hosts: hosts as readonly string[], signal: session.interruption.cancel };
       const report = await session.during(context.machines.asked, testPods(context, request));
       await session.print(document('PodTest', report), () => podTestLines(report, session.out, session.columns));

@@ -3,7 +3,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { KubeKind, KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
-import { foundedObject } from '../render/bootstrap.ts';
+import { bootstrappedObject } from '../render/bootstrap.ts';
 import { secretObjects, trustObject } from '../render/certificates.ts';
 import { backupEgress } from '../render/guards.ts';
 import { etcdSetObjects } from '../render/index.ts';
@@ -104,7 +104,7 @@ export async function othersThan(
     { ...config, spec: { ...config.spec, access: { type: 'ClusterIP' } } },
     { replicas: 1, tls: everywhere, isEgressClosed: true },
   );
-  const records = isReset ? [trustObject(config, ''), foundedObject(config, 'none')] : [];
+  const records = isReset ? [trustObject(config, ''), bootstrappedObject(config, 'none')] : [];
   const used = new Set([...objects, ...(isReset ? [] : secretObjects(config, tls))].map(keyOf));
   const found = await Promise.all(
     [...everything, ...secretObjects(config, everywhere), backupEgress(config), ...records]

@@ -8,7 +8,7 @@ import type { EtcdAdmin, EtcdMember } from '../../ports/etcd-admin.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
 import { listAll } from '../../ports/kube-list.ts';
 import type { Vault, VaultState } from '../../ports/vault.ts';
-import { foundedObject, foundingObject, type Halt, haltOf } from '../render/bootstrap.ts';
+import { bootstrappedObject, bootstrappingObject, type Halt, haltOf } from '../render/bootstrap.ts';
 import { etcdSetObjects } from '../render/index.ts';
 import { claimsOf, podNames, selector } from '../render/names.ts';
 import { VERSION } from '../render/stateful-set.ts';
@@ -123,7 +123,7 @@ export async function readSet(
     const { pods, claims, nodes, set, secrets, founding } = there;
     const ready = pods.filter(isReady).map(({ metadata }) => metadata.name);
     const storage = await readStorageGaps(api, call, config, claims, (pod) => ready.includes(pod));
-    const isMadeAnew = makesOthers(config, set);
+    const isRecreated = makesOthers(config, set);
     const founded = there.founded !== null;
     const replicasNow = replicasOf(config, set, pods);
     // The member list is read unless everything is as configured. An extra volume may belong to a removed member, or to a voter whose pod is missing, and only
@@ -132,7 +132,7 @@ export async function readSet(
     const members = isWhole ? null : await membersOf(etcd, config, ready, call.signal);
     const standing = standingMembers(config, { replicas: replicasNow, founded, members, claims });
     // Only one change is made at a time: a TLS change is postponed while members move to new volumes.
-    const isHeld = isMadeAnew || storage.length > 0;
+    const isHeld = isRecreated || storage.length > 0;
     const late = await lateIn(etcd, config, { set, ready, secrets }, call.signal);
     const tls = given ?? formAfter(config, { set, pods, secrets, isHeld, isLate: late.length > 0 });
     const everything = etcdSetObjects(config, { replicas: standing, tls, isEgressClosed: there.isEgressClosed });
@@ -145,7 +145,7 @@ export async function readSet(
       await Promise.all([
         Promise.all(
           objects.map(async (object) => {
-            const isSet = isMadeAnew && object.kind === 'StatefulSet';
+            const isSet = isRecreated && object.kind === 'StatefulSet';
             return [keyOf(object), await (isSet ? factOfNewSet : factOf)(api, call, object)] as const;
           }),
         ),
@@ -190,8 +190,8 @@ async function readThere(api: Api, call: KubeCall, config: EtcdClusterConfig) {
   const [pods, volumes, founded, founding, set, secrets, nodes, isEgressClosed] = await Promise.all([
     readPods(api, call, config),
     list(api, call, claimKind, { namespace }),
-    live(api, call, foundedObject(config, 'none')),
-    live(api, call, foundingObject(config, { peers: 'plain' })),
+    live(api, call, bootstrappedObject(config, 'none')),
+    live(api, call, bootstrappingObject(config, { peers: 'plain' })),
     live(api, call, { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name, namespace } }),
     readSecrets(api, call, config),
     listAll(api, call, { apiVersion: 'v1', kind: 'Node' }),

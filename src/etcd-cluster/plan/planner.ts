@@ -4,14 +4,14 @@ import type { SetView } from '../facts/view.ts';
 import type { SetLeaf } from '../render/certificates.ts';
 import { podNames } from '../render/names.ts';
 import { sameForm, wantedForm } from '../render/tls-form.ts';
+import { afterBootstrap, bootstrapEndsNow, failedBootstrap } from '../state/bootstrap.ts';
 import { haveFormerCa, isTrustCut, outdatedLeaves, ownLeaves, replacedLeaves } from '../state/certificates.ts';
-import { afterBootstrap, failedBootstrap, foundingEndsNow } from '../state/founding.ts';
 import {
   areTakenAway,
   hasNewSettings,
   isCurrent,
-  isMadeAnew,
   isMissed,
+  isRecreated,
   keyOf,
   lacksController,
   lossOf,
@@ -23,12 +23,11 @@ import {
 } from '../state/set.ts';
 import { stoppedByOldSettings } from '../state/settings.ts';
 import { setBackup } from '../steps/backup.ts';
-import { setBegunAnew } from '../steps/begun-anew.ts';
+import { setBootstrapped } from '../steps/bootstrapped.ts';
 import { setCertificate } from '../steps/certificate.ts';
 import { setCertificateReissued } from '../steps/certificate-reissued.ts';
 import { setCertificatesReady } from '../steps/certificates-ready.ts';
 import { setCertificatesShown } from '../steps/certificates-shown.ts';
-import { setFounded } from '../steps/founded.ts';
 import { setMemberJoins } from '../steps/member-joins.ts';
 import { setMemberLeaves } from '../steps/member-leaves.ts';
 import { setMemberMoves } from '../steps/member-moves.ts';
@@ -38,6 +37,7 @@ import { setMembersReady } from '../steps/members-ready.ts';
 import { setMembersRestarted } from '../steps/members-restarted.ts';
 import { ordinalOf } from '../steps/membership.ts';
 import { setObject } from '../steps/object.ts';
+import { setRebuilt } from '../steps/rebuilt.ts';
 import { setRemoved } from '../steps/removed.ts';
 import { setTrust } from '../steps/trust.ts';
 import { setTrustRenewed } from '../steps/trust-renewed.ts';
@@ -47,8 +47,8 @@ import { type Candidate, sealed } from './candidates.ts';
 import { setRefusals, setWarnings } from './refusals.ts';
 
 const trust: Candidate = { step: setTrust, params: {}, why: 'members read it when they start' };
-const foundingEnds: Candidate = {
-  step: setFounded,
+const bootstrapEnds: Candidate = {
+  step: setBootstrapped,
   params: {},
   why: 'a member with a lost volume must never bootstrap a second cluster',
 };
@@ -60,7 +60,7 @@ function candidates(view: SetView): Candidate[] {
     ...objectSteps(view),
     ...(founded
       ? memberSteps(view)
-      : [{ step: setMembersReady, params: {}, why: 'the members then form one cluster' }, foundingEnds]),
+      : [{ step: setMembersReady, params: {}, why: 'the members then form one cluster' }, bootstrapEnds]),
     ...(config.spec.backup === undefined
       ? []
       : [{ step: setBackup, params: {}, why: 'data without a backup can be lost' }]),
@@ -83,7 +83,7 @@ function objectSteps(view: SetView): Candidate[] {
       : []),
     ...ownLeaves(view).map(issued),
     trust,
-    { step: setBegunAnew, params: {}, why: 'the bootstrap has failed, and etcd.yaml was changed since' },
+    { step: setRebuilt, params: {}, why: 'the bootstrap has failed, and etcd.yaml was changed since' },
     // After a failed bootstrap the previous step deletes the StatefulSet, so this step must create it again, even if it is up to date now.
     {
       ...object(set, 'it creates the pods of the members'),
@@ -99,7 +99,7 @@ function memberSteps(view: SetView): Candidate[] {
   const standing = statefulSetIn(view).live === null ? 0 : desired.standing;
   // Whether a pod that is recreated for new volumes also gets the new settings. It does not if the StatefulSet's template is updated in place: in that case the
   // pod is recreated with the previous settings.
-  const getsSettings = isMadeAnew(view) || !hasNewSettings(view);
+  const getsSettings = isRecreated(view) || !hasNewSettings(view);
   const joins = (pod: string): Candidate => ({ step: setMemberJoins, params: { pod }, why: 'one member at a time' });
   const moves = (pod: string): Candidate => ({ step: setMemberMoves, params: { pod }, why: 'one member at a time' });
   const learners = pods.filter((pod) => memberOf(view, pod)?.isLearner === true);
@@ -216,7 +216,7 @@ export function neededFirst(view: SetView): readonly Candidate[] {
 export function planSet(view: SetView, config: Digest, now: string): PlanResult {
   const refusals = setRefusals(view);
   if (refusals.length > 0) return { ok: false, refusals, warnings: [] };
-  const ending = foundingEndsNow(view) ? [{ ...foundingEnds, view }] : [];
+  const ending = bootstrapEndsNow(view) ? [{ ...bootstrapEnds, view }] : [];
   const then = ending.length > 0 ? afterBootstrap(view) : view;
   const first = neededFirst(then);
   const isLast =

@@ -27,7 +27,7 @@ export const bootstrapKeys = {
   token: 'INITIAL_CLUSTER_TOKEN',
 } as const;
 
-export function foundingObject(config: EtcdClusterConfig, { peers }: Pick<TlsForm, 'peers'>): KubeObject {
+export function bootstrappingObject(config: EtcdClusterConfig, { peers }: Pick<TlsForm, 'peers'>): KubeObject {
   const { name, namespace } = config.metadata;
   const members = podNames(config).map((pod) => `${pod}=${peerUrl(config, pod, peers)}`);
   return {
@@ -42,7 +42,7 @@ export function foundingObject(config: EtcdClusterConfig, { peers }: Pick<TlsFor
   };
 }
 
-export function foundedObject(config: EtcdClusterConfig, newcomers: Newcomers): KubeObject {
+export function bootstrappedObject(config: EtcdClusterConfig, newcomers: Newcomers): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -57,7 +57,7 @@ export function foundedObject(config: EtcdClusterConfig, newcomers: Newcomers): 
  * and as an argument. The second way still works if somebody re-applies older manifests.
  */
 export function haltedObject(config: EtcdClusterConfig, halt: Halt): KubeObject {
-  const object = foundedObject(config, 'none');
+  const object = bootstrappedObject(config, 'none');
   return { ...object, data: { ...(object.data as object), [bootstrapKeys.state]: halt, [HALT]: halt } };
 }
 

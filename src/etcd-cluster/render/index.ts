@@ -1,7 +1,7 @@
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { backupObjects } from './backup.ts';
-import { foundingObject } from './bootstrap.ts';
+import { bootstrappingObject } from './bootstrap.ts';
 import { certificateObjects } from './certificates.ts';
 import { egressObjects, guardObjects } from './guards.ts';
 import { owned } from './names.ts';
@@ -16,7 +16,7 @@ export function etcdSetObjects(
 ): KubeObject[] {
   return [
     ...serviceObjects(config),
-    foundingObject(config, tls),
+    bootstrappingObject(config, tls),
     ...certificateObjects(config, tls),
     ...guardObjects(config),
     ...(isEgressClosed ? egressObjects(config) : []),

@@ -3,7 +3,7 @@ import { laggingIn, type PortFact } from '../facts/rotation.ts';
 import type { SetView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
 import { ownLeaves } from './certificates.ts';
-import { isReady, podIn, setFacts, whyAway } from './set.ts';
+import { isReady, podIn, setFacts, whyMissing } from './set.ts';
 
 /** Returns what remains to be done in the CA rotation's current pass. Empty when all Secrets are written and the pass is verified on every member. */
 export function passLacks(view: SetView): readonly string[] {
@@ -14,7 +14,7 @@ export function passLacks(view: SetView): readonly string[] {
   const lag = rotation.pass === 'drop' ? 'still accepts certificates of the dropped CA' : 'does not trust both CAs yet';
   return [
     ...unwritten.map(({ secret }) => `Secret ${secret} does not have the CAs of this pass`),
-    ...away.map((pod) => `${pod} is not ready: ${whyAway(view, pod)}`),
+    ...away.map((pod) => `${pod} is not ready: ${whyMissing(view, pod)}`),
     ...laggingIn(rotation, rotation.ports).map(({ pod }) => `${pod} ${lag}`),
     ...rotation.ports.flatMap((port) => unproved(port, ca)),
   ];

@@ -120,7 +120,7 @@ export function hasNewSettings(view: SetView): boolean {
 }
 
 /** Whether the StatefulSet has to be deleted and created again, because its volume templates must change. */
-export function isMadeAnew(view: SetView): boolean {
+export function isRecreated(view: SetView): boolean {
   const fact = objectFact(view, `StatefulSet ${view.desired.config.metadata.name}`);
   return fact?.is === 'known' && fact.anew === true;
 }
@@ -221,7 +221,7 @@ export function whyNotReady(pod: KubeObject | undefined): string {
 }
 
 /** Returns why a member is not ready, or why the controller cannot create its pod. */
-export function whyAway(view: SetView, pod: string): string {
+export function whyMissing(view: SetView, pod: string): string {
   const there = podIn(view, pod);
   return (there === undefined ? setFacts(view).noPod : null) ?? whyNotReady(there);
 }

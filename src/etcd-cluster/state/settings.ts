@@ -30,11 +30,11 @@ export function stoppedByOldSettings(view: SetView): readonly string[] {
   const old = members.filter((name) => !isCurrent(view, name));
   const isRolled = (name: string) =>
     down.length === 1 && name === old.at(-1) && memberOf(view, name)?.isLearner !== true;
-  return old.filter((name) => lossOf(view, name) === null && !isRolled(name) && mayStartAnew(view, podIn(view, name)));
+  return old.filter((name) => lossOf(view, name) === null && !isRolled(name) && mayRestart(view, podIn(view, name)));
 }
 
 /** Whether new settings might let the pod's member start. A member that only waits for its node is left alone, because its settings are known to work. */
-function mayStartAnew(view: SetView, pod: KubeObject | undefined): boolean {
+function mayRestart(view: SetView, pod: KubeObject | undefined): boolean {
   if (pod === undefined || isReady(pod)) return false;
   const ready = setFacts(view).pods.filter(isReady);
   // New settings cannot help if they change the member's peer URL while no member is ready, because that change requires a quorum.

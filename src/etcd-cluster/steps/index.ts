@@ -1,12 +1,11 @@
 import type { Step, StoredParams } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
 import { setBackup } from './backup.ts';
-import { setBegunAnew } from './begun-anew.ts';
+import { setBootstrapped } from './bootstrapped.ts';
 import { setCertificate } from './certificate.ts';
 import { setCertificateReissued } from './certificate-reissued.ts';
 import { setCertificatesReady } from './certificates-ready.ts';
 import { setCertificatesShown } from './certificates-shown.ts';
-import { setFounded } from './founded.ts';
 import { setMemberJoins } from './member-joins.ts';
 import { setMemberLeaves } from './member-leaves.ts';
 import { setMemberMoves } from './member-moves.ts';
@@ -15,6 +14,7 @@ import { setMembersBack } from './members-back.ts';
 import { setMembersReady } from './members-ready.ts';
 import { setMembersRestarted } from './members-restarted.ts';
 import { setObject } from './object.ts';
+import { setRebuilt } from './rebuilt.ts';
 import { setRemoved } from './removed.ts';
 import { setRestored } from './restored.ts';
 import { setRotationEnded, setRotationMoved, setRotationProved } from './rotation.ts';
@@ -30,8 +30,8 @@ export const setStepKinds: readonly Step<StoredParams, SetView>[] = [
   setMembersReady,
   setMembersBack,
   setMembersRestarted,
-  setBegunAnew,
-  setFounded,
+  setRebuilt,
+  setBootstrapped,
   setMemberJoins,
   setMemberLeaves,
   setMemberRenewed,

@@ -2,7 +2,7 @@ import { nameParam, noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
 import { podNames } from '../render/names.ts';
-import { isReady, podIn, whyAway } from '../state/set.ts';
+import { isReady, podIn, whyMissing } from '../state/set.ts';
 import { checkVolumeOwners } from './volume-owner.ts';
 
 /**
@@ -25,7 +25,7 @@ export const setMembersReady = defineStep<{ members?: string }, { members?: stri
     if (waiting.length === 0) return { is: 'satisfied' };
     return {
       is: 'needed',
-      changes: waiting.map((name) => ({ summary: `${name} is not ready: ${whyAway(view, name)}` })),
+      changes: waiting.map((name) => ({ summary: `${name} is not ready: ${whyMissing(view, name)}` })),
     };
   },
   apply: (_params, world, view, on) => checkVolumeOwners(world, view, on),

@@ -18,11 +18,11 @@ import {
   podIn,
   setFacts,
   statefulSetIn,
-  whyAway,
+  whyMissing,
   whyNotReady,
 } from '../state/set.ts';
 import { findsItsLog } from '../state/settings.ts';
-import { makeAnew } from './object.ts';
+import { recreate } from './object.ts';
 import { removeObject } from './writes.ts';
 
 /**
@@ -54,7 +54,10 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
       };
     const waiting = pods.split(',').filter((pod) => !isReady(podIn(view, pod)) && !needsLaterPlan(view, pod));
     if (waiting.length === 0) return { is: 'satisfied' };
-    return { is: 'needed', changes: waiting.map((pod) => ({ summary: `${pod} is not ready: ${whyAway(view, pod)}` })) };
+    return {
+      is: 'needed',
+      changes: waiting.map((pod) => ({ summary: `${pod} is not ready: ${whyMissing(view, pod)}` })),
+    };
   },
   apply: async ({ pods }, world, view, on) => {
     const stopped = outdatedAmong(pods, view);
@@ -62,7 +65,7 @@ export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }
     const { live } = statefulSetIn(view);
     const wanted = view.desired.objects.find(({ kind }) => kind === 'StatefulSet');
     if (live === null || wanted === undefined) throw new KeelsonError('internal', 'there is no StatefulSet to change');
-    await makeAnew(world, on, live, wanted);
+    await recreate(world, on, live, wanted);
     for (const pod of stopped) {
       const { uid } = pod.metadata;
       await removeObject(world, on, pod, uid === undefined ? {} : { uid });

@@ -7,7 +7,7 @@ import { moveLead } from '../../steps/etcd/leadership.ts';
 import { whenConnected } from '../../steps/lib/when-connected.ts';
 import { memberEndpoint } from '../facts/members.ts';
 import type { SetView } from '../facts/view.ts';
-import { foundedObject, type Halt, haltedObject, type Newcomers } from '../render/bootstrap.ts';
+import { bootstrappedObject, type Halt, haltedObject, type Newcomers } from '../render/bootstrap.ts';
 import { claimsOf, isReachedBy, peerUrl, podNames } from '../render/names.ts';
 import { formOfPod } from '../render/tls-form.ts';
 import { isReady, podIn, setFacts, statefulSetIn } from '../state/set.ts';
@@ -47,7 +47,7 @@ export async function removeMember(world: World, through: EtcdEndpoint, pod: str
 
 /** Sets which members may start without data. */
 export async function admit(world: World, view: SetView, on: HostId, newcomers: Newcomers): Promise<void> {
-  await applyObject(world, on, foundedObject(view.desired.config, newcomers));
+  await applyObject(world, on, bootstrappedObject(view.desired.config, newcomers));
 }
 
 /** Keeps all members from starting, even those with data. Running members continue. */

@@ -50,7 +50,7 @@ export const setObject = defineStep<{ object: string }, { object: string }, SetV
     const wanted = view.desired.objects.find((one) => keyOf(one) === object);
     if (wanted === undefined) throw new KeelsonError('internal', `${object} is not an object of this etcd`);
     const fact = objectFact(view, object);
-    if (fact?.is === 'known' && fact.live !== null && fact.anew) return makeAnew(world, on, fact.live, wanted);
+    if (fact?.is === 'known' && fact.live !== null && fact.anew) return recreate(world, on, fact.live, wanted);
     await applyOver(world, view, on, wanted);
   },
 });
@@ -78,7 +78,7 @@ export function changeOf(fact: Extract<ObjectFact, { is: 'known' }>, object: str
 }
 
 /** Deletes an object and creates it again. The objects that it owned stay, and then belong to the new one. */
-export async function makeAnew(world: World, on: HostId, live: KubeObject, wanted: KubeObject): Promise<void> {
+export async function recreate(world: World, on: HostId, live: KubeObject, wanted: KubeObject): Promise<void> {
   const { apiVersion, kind, metadata } = live;
   const { name, uid, namespace = 'default' } = metadata;
   await removeObject(world, on, live, { propagation: 'Orphan', ...(uid === undefined ? {} : { uid }) });

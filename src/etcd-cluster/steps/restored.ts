@@ -146,7 +146,7 @@ async function untilEnded(world: World, view: SetView, on: HostId): Promise<void
     const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
     const names = pods.filter(isRunning).map(({ metadata }) => metadata.name);
     if (names.length === 0) return null;
-    await scaleAway(world, view, on);
+    await scaleToZero(world, view, on);
     return `${names.join(' and ')} still run`;
   });
   if (why !== null)
@@ -156,7 +156,7 @@ async function untilEnded(world: World, view: SetView, on: HostId): Promise<void
 }
 
 /** Scales the StatefulSet back to zero if somebody has scaled it up. Otherwise new member pods could mount the volumes on other nodes. */
-async function scaleAway(world: World, view: SetView, on: HostId): Promise<void> {
+async function scaleToZero(world: World, view: SetView, on: HostId): Promise<void> {
   const { apiVersion, kind, metadata } = statefulSetIn(view).live ?? {};
   if (apiVersion === undefined || kind === undefined || metadata === undefined) return;
   const { name, namespace = 'default' } = metadata;
@@ -206,7 +206,7 @@ async function replaceData(
   await makePod(world, on, object);
   await untilPod(world, on, object, { withinMs: PLACED_MS, mayStop: false }, async (found) => {
     if (isReceiving(found)) return null;
-    await scaleAway(world, view, on);
+    await scaleToZero(world, view, on);
     return `${pod} waits for its volumes`;
   });
   world.note(`sending the data to ${pod}`);

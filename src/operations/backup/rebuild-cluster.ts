@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import { theftWarnings } from '../../plan/refusals/backup.ts';
-import { beginAnewRefusals } from '../../plan/refusals/etcd/begin-anew.ts';
+import { rebuildRefusals } from '../../plan/refusals/etcd/rebuild.ts';
 import type { InventoryHost, Seed, VaultState } from '../../ports/vault.ts';
 import { returnsToOwnKeys, stolenAfter } from '../../state/backup-keys.ts';
 import { wasCleared } from '../../state/control-plane.ts';
@@ -49,7 +49,7 @@ export async function planRebirth(
   { view, intent }: Pick<PlannedRestore, 'view' | 'intent'>,
   signal: AbortSignal,
 ): Promise<Rebirth> {
-  const refusals = beginAnewRefusals.flatMap((refusal) => refusal(view, intent));
+  const refusals = rebuildRefusals.flatMap((refusal) => refusal(view, intent));
   if (refusals.length > 0) throw refused(refusals);
   const { backup } = intent;
   const path = backup.file;

@@ -6,7 +6,7 @@ import type { RestoreIntent } from '../../plan/workflows/restore.ts';
 import { restoreStop } from '../../steps/etcd/restore.ts';
 import { type MadePlan, makePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
-import { withRoom } from './room.ts';
+import { withDiskSpace } from './disk-space.ts';
 import { verifyBackup } from './verify.ts';
 
 export interface RestoreRequest {
@@ -53,5 +53,5 @@ export async function planRestore(
 ): Promise<PlannedRestore> {
   const intent = await restoreIntent(request, identityFile);
   const made = await makePlan(subject, ports, intent, signal);
-  return { ...(await withRoom(made, intent.backup.bytes, { ports }, signal)), intent };
+  return { ...(await withDiskSpace(made, intent.backup.bytes, { ports }, signal)), intent };
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { EtcdClusterConfig } from '../../config/etcd-cluster/schema.ts';
-import { foundedObject } from '../../etcd-cluster/render/bootstrap.ts';
+import { bootstrappedObject } from '../../etcd-cluster/render/bootstrap.ts';
 import { leavesOf } from '../../etcd-cluster/render/certificates.ts';
 import { etcdSetObjects } from '../../etcd-cluster/render/index.ts';
 import { namesOf, owned } from '../../etcd-cluster/render/names.ts';
@@ -48,7 +48,7 @@ export async function renderEtcdCluster({
 }: RenderEtcdClusterOptions): Promise<EtcdClusterRenderReport> {
   await checkFolder(directory, force);
   // The ConfigMap that marks the bootstrap as finished comes first, because it must exist before any member starts.
-  const all = [...(founded ? [owned(config, foundedObject(config, 'none'))] : []), ...etcdSetObjects(config)];
+  const all = [...(founded ? [owned(config, bootstrappedObject(config, 'none'))] : []), ...etcdSetObjects(config)];
   const made = all.map((object, index) => {
     const { kind, metadata } = object;
     // The file names are numbered, because kubectl applies the files of a directory in alphabetical order.

@@ -58,7 +58,7 @@ async function readSoftware(config: ClusterConfig, folder: string, offline: bool
       action: 'Create a bundle for whole clusters: keelson bundle create --content cluster.',
     });
   }
-  const way = await readWay(directory);
+  const way = await readIntermediateBundles(directory);
   return { source: 'bundle', bundle: { directory, manifest }, ...(way.length === 0 ? {} : { way }) };
 }
 
@@ -86,7 +86,7 @@ async function readManifest(file: string): Promise<BundleManifest> {
 }
 
 /** Reads the nested bundles for the intermediate versions of a multi-minor upgrade. A directory without `bundle.json` is incomplete, and is skipped. */
-async function readWay(directory: string): Promise<readonly Bundle[]> {
+async function readIntermediateBundles(directory: string): Promise<readonly Bundle[]> {
   const folder = join(directory, WAY);
   const names = await readdir(folder).catch((): string[] => []);
   const whole = names.sort().filter((name) => existsSync(join(folder, name, 'bundle.json')));

@@ -1,7 +1,7 @@
 import type { Intent } from '../../plan/types.ts';
+import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
 import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
-import { withRoom } from '../backup/room.ts';
 import type { Means } from '../means.ts';
 import type { Context } from '../open/context.ts';
 import { planReport } from '../reports/plan-report.ts';
@@ -23,7 +23,7 @@ export function machinesRestorer(context: Context, means: Means, reopen: () => P
     lastSaved: () => means.lastSaved(subject.config.metadata.name),
     plan: async (request, signal) => {
       const intent = await means.restoreIntent(request, identityFile);
-      const made = await withRoom(await make(intent, signal), intent.backup.bytes, context, signal);
+      const made = await withDiskSpace(await make(intent, signal), intent.backup.bytes, context, signal);
       const { view } = made;
       if (isGone(view)) {
         const { plan, ...rebuild } = await planRebirth(context, { view, intent }, signal);

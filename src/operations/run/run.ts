@@ -13,10 +13,10 @@ import type { RunEvent } from '../../model/events.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Digest, HostId, RunId } from '../../model/ids.ts';
 import { withoutWaiting } from '../../plan/approved.ts';
-import { awayWorkers, withoutAway } from '../../plan/away.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
+import { awayWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
 import { readWhole } from '../open/whole-view.ts';
@@ -162,7 +162,7 @@ export async function runPlan(
           locked,
           machines: withoutDead(ports, fresh.view, request.intent).machines,
           view,
-          readView: async (...asked) => withoutAway(await fresh.readView(...asked), away),
+          readView: async (...asked) => withoutUnreachable(await fresh.readView(...asked), away),
           views: machineViews,
           kinds: policy.kinds,
           rules: policy.rules,

@@ -11,7 +11,7 @@ import {
   balancerServices,
   hasRebooted,
   machineFacts,
-  rebootUnderWay,
+  rebootInProgress,
   requestAge,
   unknownReboots,
 } from '../../state/reboot.ts';
@@ -60,7 +60,7 @@ export function rebootCandidates(view: View, intent: RebootIntent): readonly Can
  */
 export function requestOf(view: View, intent: RebootIntent): RebootRequest {
   const of = wordsOf(intent);
-  const before = rebootUnderWay(view);
+  const before = rebootInProgress(view);
   const boots: Record<string, string> = before?.of === of ? { ...before.boots } : {};
   for (const host of wantedBy(view, intent)) {
     const machine = machineFacts(view, host);
@@ -85,7 +85,7 @@ export function requestOf(view: View, intent: RebootIntent): RebootRequest {
 export function rebootWarnings(view: View, intent: RebootIntent): readonly Finding[] {
   const unknown = intent.which === 'asked' ? unknownReboots(view, 'warning') : [];
   const { of, boots } = requestOf(view, intent);
-  const before = rebootUnderWay(view);
+  const before = rebootInProgress(view);
   if (before?.of !== of) return unknown;
   const done = view.desired.machines.flatMap(({ id }) => {
     const boot = machineFacts(view, id)?.bootId;

@@ -4,7 +4,7 @@ import type { Fact, FilesFact, HostFacts, ManifestFact, View } from '../../facts
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import type { VaultState } from '../../ports/vault.ts';
 import { givenUpBy, tokenInstead } from '../../state/given-up.ts';
-import { foundingClear, foundingRestart, foundingStop, traceOf } from '../../steps/etcd/restart-founding.ts';
+import { bootstrapClear, bootstrapRestart, bootstrapStop, traceOf } from '../../steps/etcd/restart-founding.ts';
 import { candidateList } from '../candidate.ts';
 import type { Policy } from '../policy.ts';
 import type { Stage } from '../stage.ts';
@@ -21,11 +21,11 @@ export function restartStages(view: View, desire: Policy['desire']): readonly St
     return [{ view, candidates: applyCandidates(view) }];
 
   const end = candidateList();
-  const stopped = hosts.map((on) => end.add(foundingStop, on, [], 'the members must not reach a quorum meanwhile'));
-  const emptied = hosts.map((on) => end.add(foundingClear, on, stopped, 'a bootstrap begins with empty members'));
+  const stopped = hosts.map((on) => end.add(bootstrapStop, on, [], 'the members must not reach a quorum meanwhile'));
+  const emptied = hosts.map((on) => end.add(bootstrapClear, on, stopped, 'a bootstrap begins with empty members'));
   const begin = candidateList();
   const why = 'members of two bootstraps can then never mix';
-  const restarts = begin.add(foundingRestart, OPERATOR, emptied, why, { hosts: hosts.join(',') });
+  const restarts = begin.add(bootstrapRestart, OPERATOR, emptied, why, { hosts: hosts.join(',') });
   const cleared = clearedView(view);
   const restarted = restartedView(cleared, token, desire);
   return [

@@ -3,8 +3,8 @@ import { returnsToOwnKeys } from '../../state/backup-keys.ts';
 import { switchedOff } from '../../state/encryption.ts';
 import { backupRefusals, retiredKeys } from '../refusals/backup.ts';
 import { allMoved } from '../refusals/etcd/all-moved.ts';
-import { founding } from '../refusals/etcd/founding.ts';
-import { foundingMembers } from '../refusals/etcd/founding-members.ts';
+import { founding } from '../refusals/etcd/bootstrap.ts';
+import { initialMembers } from '../refusals/etcd/initial-members.ts';
 import { lostData } from '../refusals/etcd/lost-data.ts';
 import { lostQuorum } from '../refusals/etcd/lost-quorum.ts';
 import { removedMembers } from '../refusals/etcd/removed-members.ts';
@@ -29,7 +29,7 @@ const CURED: readonly unknown[] = [
   unreached,
   foreignNodes,
   founding,
-  foundingMembers,
+  initialMembers,
   restartFounding,
   lostData,
   lostQuorum,

@@ -20,7 +20,7 @@ import { webhookTitle } from '../../state/pod-webhooks.ts';
 import { kubeletReports } from '../kubernetes/kubelet/kubelet-reports.ts';
 import { waitUntil } from '../lib/wait.ts';
 import type { AnyServer } from './any-server.ts';
-import { dnsGivesWay } from './dns-gives-way.ts';
+import { deleteBlockedDns } from './blocked-dns.ts';
 import { lastPods, ownWebhooks } from './own-webhooks.ts';
 
 const AT_A_TIME = 8;
@@ -83,7 +83,7 @@ export async function evictPods(world: World, view: View, { node, purpose, ask }
     const byBudget = left.filter(
       ({ uid }) => round.held.get(uid)?.code === 'drain.budget' || round.held.get(uid)?.code === 'drain.late',
     );
-    await ask((call) => dnsGivesWay(world, call, byBudget, clock.monotonicMs() >= dnsEnd));
+    await ask((call) => deleteBlockedDns(world, call, byBudget, clock.monotonicMs() >= dnsEnd));
     if (await isStuck(left)) return;
     const text = progressText(round);
     if (text !== said) world.note(text);

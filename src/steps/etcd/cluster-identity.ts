@@ -107,7 +107,7 @@ function isToChange(vault: VaultState, { caCertificate }: Desired): boolean {
  * Records in the vault that the bootstrap of etcd begins, so members may be running. After this step, keelson refuses a machine with etcd data, unless the data
  * belongs to this cluster.
  */
-export const foundingBegins = defineStep({
+export const bootstrapBegins = defineStep({
   kind: 'founding-begins',
   risk: 'safe',
   attempts: 1,

@@ -14,7 +14,7 @@ const POLL_MS = 200;
 export const MARKER_KEY = 'keelson/cluster';
 
 /** Waits until every member is a healthy voter of one cluster, and records that cluster's id in the vault. */
-export const etcdFounded = defineStep({
+export const etcdBootstrapped = defineStep({
   kind: 'etcd-founded',
   risk: 'safe',
   attempts: 1,

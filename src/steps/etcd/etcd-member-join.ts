@@ -5,7 +5,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { BEFORE_RESTORE, LET_GO } from '../../ports/commands/etcd/restore.ts';
 import type { World } from '../../ports/world.ts';
-import { lacksSpace } from '../../state/etcd-room.ts';
+import { lacksSpace } from '../../state/etcd-disk-space.ts';
 import { formerDataDir } from '../../state/former-data-dir.ts';
 import { damageOf, type Loss, lossOf } from '../../state/lost-member.ts';
 import { isLetGo, isToJoin } from '../../state/new-member.ts';
@@ -36,7 +36,7 @@ export const etcdMemberJoin = defineStep({
   title: (_params, on) => `add ${on} to the members of etcd`,
   reads: etcdMemberReads,
   judge: (_params, view, on) =>
-    withRoom(
+    withDiskSpace(
       view,
       on,
       isToJoin(view, on) ? [{ summary: `${on} is promoted from learner to voter when it has all data` }] : [],
@@ -82,13 +82,13 @@ export const etcdMemberReplace = defineStep({
     const member = view.desired.members.find(({ host }) => host === on);
     // The restore has moved this member's old data aside, so nothing is lost.
     if (loss === 'data' && member !== undefined && isLetGo(view, member))
-      return withRoom(view, on, [{ summary: 'add it as a new member, which copies the data of the others' }]);
+      return withDiskSpace(view, on, [{ summary: 'add it as a new member, which copies the data of the others' }]);
     const titles: Partial<Record<Loss, string>> = {
       elsewhere: `move etcd’s data on ${on} to ${dataDir}`,
       data: `replace the member of etcd on ${on}, whose data is gone`,
     };
     const title = titles[loss];
-    const check = withRoom(
+    const check = withDiskSpace(
       view,
       on,
       changes[loss].map((summary) => ({ summary })),
@@ -102,7 +102,7 @@ export const etcdMemberReplace = defineStep({
  * Returns the changes as needed, or blocks the step when the disk is full, because a member cannot start on a full disk. Moving the member's old data aside
  * would free no space, because the data stays on the same disk.
  */
-function withRoom(view: View, on: HostId, changes: readonly Change[]): Check {
+function withDiskSpace(view: View, on: HostId, changes: readonly Change[]): Check {
   const full = changes.length === 0 ? null : lacksSpace(view, on);
   return full === null ? needed(changes) : { is: 'blocked', finding: full };
 }

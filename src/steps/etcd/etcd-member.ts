@@ -19,7 +19,7 @@ import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
-import { lacksSpace } from '../../state/etcd-room.ts';
+import { lacksSpace } from '../../state/etcd-disk-space.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { formerKubelet } from '../../state/former-kubelet.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
@@ -345,7 +345,7 @@ function memberConfig({ desired }: View, on: HostId): FileSpec[] {
  * Restarts the kubelet and then the member, so that the member starts at once although earlier starts have failed. The kubelet's back-off grows after each
  * failure, and only a restart of the kubelet resets it. That restart does not affect running containers.
  */
-export async function exchangeAnew(world: World, view: View, on: HostId, made: MadeMember): Promise<void> {
+export async function exchangeAgain(world: World, view: View, on: HostId, made: MadeMember): Promise<void> {
   await must(world, systemctl('restart', [KUBELET]));
   await exchangeMember(world, view, on, made);
 }

@@ -6,7 +6,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
-import { foundingWords } from '../../ports/commands/etcd/etcd.ts';
+import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
 import { LET_GO, putAside } from '../../ports/commands/etcd/restore.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
@@ -23,7 +23,7 @@ import { must } from '../lib/must.ts';
 import { refuseEndedService } from '../lib/service.ts';
 import { waitUntil } from '../lib/wait.ts';
 import { whenConnected } from '../lib/when-connected.ts';
-import { exchangeAnew, exchangeMember, makeManifest, placeMember, startApart } from './etcd-member.ts';
+import { exchangeAgain, exchangeMember, makeManifest, placeMember, startApart } from './etcd-member.ts';
 
 const POLL_MS = 100;
 /** How often to check whether a member that does not answer still runs. */
@@ -141,13 +141,13 @@ async function begin(joining: Joining): Promise<string> {
     return leaderId === null || raftAppliedIndex === '0' ? 'it has heard of no leader' : null;
   });
   world.note('etcd: handing the member over to the kubelet');
-  await (lossOf(view, on) === null ? exchangeMember : exchangeAnew)(world, view, on, made);
+  await (lossOf(view, on) === null ? exchangeMember : exchangeAgain)(world, view, on, made);
   return id;
 }
 
 /** Rejects when the member's container has exited. A member that cannot reach the other members exits after a while, and nothing restarts it. */
 async function refuseEnded({ world, on }: Joining): Promise<void> {
-  const { stdout } = await ask(world.host, foundingWords(), world.signal);
+  const { stdout } = await ask(world.host, readInitialCluster(), world.signal);
   const said = lastWords(stdout.split('\n'));
   if (said === '') return;
   throw new KeelsonError('etcd.ends', `the new member of etcd on ${on} has ended: ${said}`, {

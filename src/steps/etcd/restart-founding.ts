@@ -38,7 +38,7 @@ export function traceOf(view: View, on: HostId): Trace | null {
 }
 
 /** Stops etcd on one machine before a failed bootstrap starts again. The data is kept. */
-export const foundingStop = defineStep({
+export const bootstrapStop = defineStep({
   kind: 'founding-stop',
   risk: 'disruptive',
   attempts: 2,
@@ -60,7 +60,7 @@ export const foundingStop = defineStep({
 });
 
 /** Empties etcd's data directory on one machine before a failed bootstrap starts again. etcd was stopped on all machines before. */
-export const foundingClear = defineStep({
+export const bootstrapClear = defineStep({
   kind: 'founding-clear',
   risk: 'destructive',
   attempts: 2,
@@ -88,7 +88,7 @@ export const foundingClear = defineStep({
 /**
  * Starts the bootstrap again with a new cluster token. Unreachable members of the previous attempt keep the old token, so they can never join the new cluster.
  */
-export const foundingRestart = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
+export const bootstrapRestart = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'founding-restart',
   risk: 'safe',
   attempts: 1,

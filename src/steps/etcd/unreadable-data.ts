@@ -4,14 +4,14 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { ask } from '../../ports/answer.ts';
-import { foundingWords } from '../../ports/commands/etcd/etcd.ts';
+import { readInitialCluster } from '../../ports/commands/etcd/etcd.ts';
 import { endStaticPod } from '../../ports/commands/reset/reset.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import { memberHealth } from '../../state/member-health.ts';
 import { must } from '../lib/must.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { exchangeAnew, makeManifest, startApart } from './etcd-member.ts';
+import { exchangeAgain, makeManifest, startApart } from './etcd-member.ts';
 import { memberDoes } from './member-does.ts';
 
 const POLL_MS = 200;
@@ -37,12 +37,12 @@ export async function startsAfterAll(world: World, view: View, on: HostId): Prom
     const status = await world.etcd.status(clientEndpoint(view.desired, member), world.signal);
     runs = status.is === 'ok' && status.value.leaderId !== null;
     if (runs) return null;
-    const { stdout } = await ask(world.host, foundingWords(), world.signal);
+    const { stdout } = await ask(world.host, readInitialCluster(), world.signal);
     return stdout === '' ? 'it says nothing yet' : null;
   });
   if (runs) {
     world.note(`etcd on ${on} reads its data again, and keeps it`);
-    await exchangeAnew(world, view, on, made);
+    await exchangeAgain(world, view, on, made);
   }
   return runs;
 }

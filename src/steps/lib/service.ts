@@ -8,7 +8,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
-import { ask, ifTold } from '../../ports/answer.ts';
+import { ask, ifAnswered } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { serviceLog, systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
@@ -45,7 +45,7 @@ export function serviceOf(unit: string): Service {
     code: 'service.ends',
     staysMs: ({ desired }) => (isBootstrapped(desired.cluster.phase) && unit.endsWith('.service') ? 2_000 : 0),
     log: async (world, seconds) => {
-      const answer = await ifTold(ask(world.host, serviceLog(unit, seconds), world.signal));
+      const answer = await ifAnswered(ask(world.host, serviceLog(unit, seconds), world.signal));
       const output = plainText(answer?.stdout.trim() ?? '', 16_000);
       return { reason: serviceError(output.split('\n')), ...(output === '' ? {} : { output }) };
     },
@@ -100,7 +100,7 @@ export async function restartService(
 /** Rejects if the service is known to be down, and does not come back. */
 export async function refuseEndedService(world: World, view: View, service: Service): Promise<void> {
   const begun = world.clock.monotonicMs();
-  const unit = await ifTold(unitOf(world, view, service));
+  const unit = await ifAnswered(unitOf(world, view, service));
   if (unit === null || unit === undefined || isUp(unit)) return;
   const problem = await problemOf(world, view, service, undefined);
   if (problem !== null) throw await failure(world, service, problem, begun);
@@ -143,7 +143,8 @@ async function unitOf(world: World, view: View, { unit }: Service): Promise<Unit
 
 /** Returns the unit's state before the restart. The step's facts may be outdated, because a package that the step has installed starts its service. */
 async function restart(world: World, view: View, service: Service): Promise<UnitFacts | undefined> {
-  const before = (await ifTold(unitOf(world, view, service))) ?? factOf(view, world.host.id, 'units').get(service.unit);
+  const before =
+    (await ifAnswered(unitOf(world, view, service))) ?? factOf(view, world.host.id, 'units').get(service.unit);
   // systemd refuses to start a unit that has reached its start limit.
   if (before?.active === 'failed') await must(world, systemctl('reset-failed', [service.unit]));
   await must(world, systemctl(service.reloads ? 'reload-or-restart' : 'restart', [service.unit]));
@@ -178,7 +179,7 @@ async function problemOf(
   world.note(`waiting for ${service.name}`);
   const wait = { withinMs: isReload ? RELOADS_MS : STARTS_MS, everyMs: { from: 100, to: POLL_MS }, mayStop: false };
   await waitUntil(world, wait, async () => {
-    const unit = await ifTold(unitOf(world, view, service));
+    const unit = await ifAnswered(unitOf(world, view, service));
     if (unit === null) return 'its state is unknown';
     const [instance, now] = [instanceOf(unit), world.clock.monotonicMs()];
     const isDown = unit?.sub === 'auto-restart';

@@ -6,7 +6,7 @@ import { digestOf } from '../../model/canonical-json.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
-import { ask, ifTold } from '../../ports/answer.ts';
+import { ask, ifAnswered } from '../../ports/answer.ts';
 import { makeDirectory } from '../../ports/commands/files/files.ts';
 import { probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { systemctl } from '../../ports/commands/services.ts';
@@ -134,7 +134,7 @@ async function seeThrough(world: World, view: View, on: HostId): Promise<void> {
   const { address } = nodeOf(view, on);
   await world.clock.sleep(OLD_POD_MS, world.signal);
   const leads = async (host: string): Promise<boolean> => {
-    const answer = await ifTold(ask(world.host, probeEndpoint(host, port, CA_FILE), world.signal));
+    const answer = await ifAnswered(ask(world.host, probeEndpoint(host, port, CA_FILE), world.signal));
     return answer !== null && endpointAnswer(answer.stdout).is === 'answers';
   };
   const atRest = (): Promise<boolean> =>

@@ -8,7 +8,7 @@ import type { FileSpec } from '../../model/file.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { plainText } from '../../model/text.ts';
-import { ask, ifTold } from '../../ports/answer.ts';
+import { ask, ifAnswered } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { checkLoadBalancer, disableServers, probeEndpoint } from '../../ports/commands/load-balancer/load-balancer.ts';
 import { systemctl } from '../../ports/commands/services.ts';
@@ -30,7 +30,7 @@ import { balancerFiles, balancerOf, groupOf } from './balancer-files.ts';
 import { nicOf } from './balancer-nic.ts';
 import { strangers } from './balancer-owner.ts';
 import { mustBeAlone } from './foreign-routers.ts';
-import { mustStayAway } from './stays-away.ts';
+import { mustStayDown } from './stays-down.ts';
 import { addressIsBack } from './virtual-ip.ts';
 
 const UNIT = { haproxy: HAPROXY, keepalived: KEEPALIVED } as const;
@@ -99,7 +99,7 @@ export const loadBalancer = defineStep<Params, { among?: string; dead?: string }
   apply: async ({ among, dead }, world, view, on) => {
     const nic = nicOf(view, on, balancerOf(view));
     if ('code' in nic) throw new KeelsonError(nic.code, nic.message, { host: on });
-    await mustStayAway(world, view, dead ?? []);
+    await mustStayDown(world, view, dead ?? []);
     const lacking = missing(view, on);
     if (lacking.length > 0) await addPackages(world, view, on, lacking);
     await endPods(world, view, on);
@@ -189,7 +189,7 @@ async function endPods(world: World, view: View, on: HostId): Promise<void> {
   if (there.length === 0) return;
   await must(world, removePaths(there));
   await waitUntil(world, { withinMs: PODS_END_MS, everyMs: PAUSE_MS, mayStop: false }, async () => {
-    const answer = await ifTold(ask(world.host, probeEndpoint(address, port, CA_FILE), world.signal));
+    const answer = await ifAnswered(ask(world.host, probeEndpoint(address, port, CA_FILE), world.signal));
     return answer !== null && endpointAnswer(answer.stdout).is === 'refused' ? null : 'the port is still taken';
   });
 }

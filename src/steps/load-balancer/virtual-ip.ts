@@ -1,7 +1,7 @@
 import { type LoadBalancer, takeoverMs } from '../../desired/load-balancer.ts';
 import { balancerIn } from '../../facts/load-balancer.ts';
 import type { View } from '../../facts/types.ts';
-import { ask, ifTold } from '../../ports/answer.ts';
+import { ask, ifAnswered } from '../../ports/answer.ts';
 import { loadBalancerState } from '../../ports/commands/load-balancer/load-balancer.ts';
 import type { World } from '../../ports/world.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
@@ -16,7 +16,7 @@ const PAUSE_MS = 250;
 
 /** Returns whether the machine has the virtual IP now; null when the machine cannot be asked. */
 export async function holdsAddress(world: World, virtualIp: string): Promise<boolean | null> {
-  const answer = await ifTold(ask(world.host, loadBalancerState(null), world.signal));
+  const answer = await ifAnswered(ask(world.host, loadBalancerState(null), world.signal));
   return answer === null ? null : hasAddress(balancerIn(answer), virtualIp);
 }
 

@@ -8,7 +8,7 @@ import {
   saidBy,
 } from '../../diagnosis/apt-words.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { ask, ifTold } from '../../ports/answer.ts';
+import { ask, ifAnswered } from '../../ports/answer.ts';
 import type { WriteCommand } from '../../ports/command.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { apt, packageLock } from '../../ports/commands/software/software.ts';
@@ -87,7 +87,7 @@ export async function runApt(
 async function othersEnd(world: World, end: number, said: string): Promise<boolean> {
   let told = '';
   for (;;) {
-    const answer = await ifTold(ask(world.host, packageLock(), world.signal));
+    const answer = await ifAnswered(ask(world.host, packageLock(), world.signal));
     const [pid = '', name = '', file = ''] = (answer?.stdout ?? '').trim().split('|');
     const who = pid === '' ? 'another program' : `${name} (process ${pid})`;
     if (world.clock.monotonicMs() >= end) throw keptAway(world, 'apt', who, pid, said);

@@ -2,7 +2,7 @@ import { inventoryIn } from '../../facts/inventory.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { RebootRequest } from '../../ports/vault.ts';
-import { machineFacts, rebootUnderWay } from '../../state/reboot.ts';
+import { machineFacts, rebootInProgress } from '../../state/reboot.ts';
 import { textParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
@@ -40,7 +40,7 @@ export const rebootBegun = defineStep<RebootRequest, StoredRequest>({
   title: () => 'record in the vault which machines are to reboot',
   reads: () => ['vault'],
   judge: ({ of, boots }, view) => {
-    const stored = rebootUnderWay(view);
+    const stored = rebootInProgress(view);
     return stored?.of === of && canonicalJson(stored.boots) === canonicalJson(boots)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: `record ${Object.keys(boots).length} machines` }] };
@@ -66,7 +66,7 @@ export const rebootEnded = defineStep<RebootRequest, StoredRequest>({
   judge: ({ boots }, view) => {
     // During planning, the request may not be in the vault yet. The step is still needed if a machine has not rebooted yet.
     const isToCome = Object.entries(boots).some(([host, boot]) => machineFacts(view, host as HostId)?.bootId === boot);
-    return rebootUnderWay(view) === null && !isToCome
+    return rebootInProgress(view) === null && !isToCome
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: 'mark this reboot as finished' }] };
   },

@@ -7,7 +7,7 @@ import { compareVersions, parseVersion } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { presentEtcd } from '../../state/etcd-change.ts';
-import { lacksSpace } from '../../state/etcd-room.ts';
+import { lacksSpace } from '../../state/etcd-disk-space.ts';
 import { factOf, isThere } from '../../state/fact.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { memberHealth } from '../../state/member-health.ts';

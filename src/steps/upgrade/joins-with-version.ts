@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { parseVersion } from '../../model/version.ts';
-import { toldSetting } from '../../render/cluster-configuration.ts';
+import { settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { hasReached, type VersionChange } from '../../state/upgrade.ts';
@@ -23,7 +23,7 @@ export const joinsWithVersion = defineStep<{ from: string; to: string }, StoredH
   title: ({ to }) => `let new control planes join with Kubernetes ${to}`,
   reads: () => ['kube'],
   judge: (hop, view) =>
-    isToldVersion(view, hop)
+    isRecordedVersion(view, hop)
       ? { is: 'satisfied' }
       : {
           is: 'needed',
@@ -40,8 +40,8 @@ export const joinsWithVersion = defineStep<{ from: string; to: string }, StoredH
 });
 
 /** Whether kubeadm's ConfigMap names the new version or a later one. Also true while no API server answers. */
-export function isToldVersion(view: View, hop: VersionChange): boolean {
+export function isRecordedVersion(view: View, hop: VersionChange): boolean {
   const text = clusterOf(view)?.kubeadmConfig ?? null;
-  const told = text === null ? null : toldSetting(text, ['kubernetesVersion']);
+  const told = text === null ? null : settingIn(text, ['kubernetesVersion']);
   return typeof told !== 'string' || parseVersion(told) === null || hasReached(told, hop);
 }

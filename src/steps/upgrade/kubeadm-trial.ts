@@ -3,7 +3,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
-import { toldSetting } from '../../render/cluster-configuration.ts';
+import { settingIn } from '../../render/cluster-configuration.ts';
 import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
@@ -44,7 +44,7 @@ function triesCluster(view: View, hop: VersionChange): boolean {
 }
 
 function canTry(view: View, { from, to }: VersionChange): boolean {
-  const told = toldSetting(clusterOf(view)?.kubeadmConfig ?? '', ['kubernetesVersion']);
+  const told = settingIn(clusterOf(view)?.kubeadmConfig ?? '', ['kubernetesVersion']);
   // kubeadm cannot read the configuration of a cluster that is more than one minor version behind.
   const canRead = typeof told === 'string' && parseVersion(told) !== null && minorOf(told) >= minorOf(to) - 1;
   return canRead && compareVersions(to, from) > 0 && components.every((name) => notAtWork(view, name).length === 0);

@@ -46,7 +46,7 @@ export function installedPrograms(view: View, version: string): readonly Artefac
 }
 
 /** Returns the bundle for an intermediate version of a multi-minor upgrade; undefined when there is no such bundle, or when `version` is the final version. */
-export function bundleOnTheWay({ desired: { software } }: View, version: string): Bundle | undefined {
+export function intermediateBundle({ desired: { software } }: View, version: string): Bundle | undefined {
   return software.source === 'bundle'
     ? software.way?.find(({ manifest }) => manifest.kubernetesVersion === version)
     : undefined;
@@ -55,7 +55,7 @@ export function bundleOnTheWay({ desired: { software } }: View, version: string)
 /**
  * Returns the newest version of this minor release that the software source offers as an intermediate version for an upgrade; undefined when it offers none.
  */
-export function versionOnTheWay({ desired: { software } }: View, minor: number): string | undefined {
+export function intermediateVersion({ desired: { software } }: View, minor: number): string | undefined {
   if (software.source === 'preinstalled') return undefined;
   const versions =
     software.source === 'bundle'
@@ -70,7 +70,7 @@ export function versionOnTheWay({ desired: { software } }: View, minor: number):
 function artefacts(view: View, version: string) {
   const { software } = view.desired;
   if (software.source !== 'bundle') return [];
-  const bundle = bundleOnTheWay(view, version) ?? software.bundle;
+  const bundle = intermediateBundle(view, version) ?? software.bundle;
   return PROGRAMS.flatMap((name) => {
     const file = programOf(bundle.manifest, name);
     return file === undefined ? [] : [{ name, artefact: artefactOf(bundle, file) }];

@@ -7,7 +7,7 @@ import { manifestImage } from '../../render/manifest.ts';
 import { must } from '../lib/must.ts';
 import { importImages, missingImages } from '../machine/software.ts';
 import { manifestFiles, type NewManifests } from './new-manifests.ts';
-import { bundleOnTheWay } from './new-programs.ts';
+import { intermediateBundle } from './new-programs.ts';
 import { proxyImage } from './proxy-upgraded.ts';
 
 /** Pulls the images of the new version in advance. Otherwise the new pods would have to wait for the registry after the old pods have stopped. */
@@ -31,6 +31,6 @@ export async function keepNewImages(
 ): Promise<void> {
   const { software } = now.desired;
   if (software.source !== 'bundle') return pullNewImages(world, now, made, to);
-  const bundle = bundleOnTheWay(now, to) ?? software.bundle;
+  const bundle = intermediateBundle(now, to) ?? software.bundle;
   if (missingImages(now, on, bundle).length > 0) await importImages(world, now, on, bundle);
 }

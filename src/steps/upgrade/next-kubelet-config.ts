@@ -17,7 +17,7 @@ import { placeOwnSettings } from '../kubernetes/kubelet/own-settings.ts';
 import { diffLines } from '../lib/diff.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import type { Change } from '../lib/types.ts';
-import { recordTold } from '../vault/last-applied-settings.ts';
+import { recordLastApplied } from '../vault/last-applied-settings.ts';
 
 // A node keeps its own config.yaml through an upgrade, with its patches and its edits by hand. Only the fields that decide
 // whether the new kubelet starts are changed first. Other edits of spec.kubelet wait for the next plan, because they may
@@ -50,7 +50,7 @@ export async function placeKubeletConfig(world: World, view: View, on: HostId, t
   const text = parseTexts((await ask(world.host, readFiles([PATH]), world.signal)).stdout).get(PATH);
   const file = factOf(view, on, 'files').at.get(PATH);
   if (text === undefined || file?.is !== 'file') return;
-  await recordTold(world, view);
+  await recordLastApplied(world, view);
   await placeOwnSettings(world, view, on, recordedKubelet(view, on));
   await placeFiles(world, view, on, [{ path: PATH, mode: file.mode, content: forVersion(view, on, to, text) }]);
 }

@@ -6,7 +6,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { toldSetting } from '../../render/cluster-configuration.ts';
+import { settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isDrained } from '../../state/upgrade.ts';
@@ -56,7 +56,7 @@ export async function disableProxy(world: World, view: View, { on }: KubeCall): 
 }
 
 function mustDisable(view: View): boolean {
-  const isDisabled = toldSetting(clusterOf(view)?.kubeadmConfig ?? '', ['proxy', 'disabled']) === true;
+  const isDisabled = settingIn(clusterOf(view)?.kubeadmConfig ?? '', ['proxy', 'disabled']) === true;
   return view.desired.config.spec.network.withoutKubeProxy === true && !isDisabled;
 }
 

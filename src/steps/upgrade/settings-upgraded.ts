@@ -10,7 +10,7 @@ import { type Change, defineStep } from '../lib/types.ts';
 import { dnsRolledOut } from './dns-rolled-out.ts';
 import { dnsChanges, dnsDeployment, dnsPatches, restoreDnsService } from './dns-settings-kept.ts';
 import { hopParams, type StoredHop } from './hop.ts';
-import { isToldVersion } from './joins-with-version.ts';
+import { isRecordedVersion } from './joins-with-version.ts';
 import { disableProxy, proxyChanges, upgradeProxy } from './proxy-upgraded.ts';
 import { kubeletFileChanges, upgradeWithKubeadm } from './run-kubeadm.ts';
 
@@ -35,7 +35,7 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
   title: ({ to }) => `update the cluster’s settings, CoreDNS and kube-proxy to Kubernetes ${to}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'kube'],
   judge: (hop, view, on) =>
-    isSettled(view, on, hop) && isToldVersion(view, hop)
+    isSettled(view, on, hop) && isRecordedVersion(view, hop)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: clusterChanges(view, on, hop.to) },
   apply: async ({ to }, world, view, on) => {

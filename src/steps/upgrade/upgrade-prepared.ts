@@ -11,7 +11,7 @@ import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
 import { etcdObstacle, etcdStop } from '../../state/etcd-change.ts';
 import { factOf, isThere } from '../../state/fact.ts';
-import { hasReached, isControlPlaneAt, kubeletVersion, minorsOnTheWay } from '../../state/upgrade.ts';
+import { hasReached, intermediateMinors, isControlPlaneAt, kubeletVersion } from '../../state/upgrade.ts';
 import { mustReadLog } from '../etcd/try-member.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { fileChanges } from '../lib/compare.ts';
@@ -22,7 +22,7 @@ import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
 import { folderOf, manifestFiles, newManifests, preparedText } from './new-manifests.ts';
-import { bundleOnTheWay, versionOnTheWay, waitingPrograms } from './new-programs.ts';
+import { intermediateBundle, intermediateVersion, waitingPrograms } from './new-programs.ts';
 import { pullNewImages } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
 
@@ -50,7 +50,7 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
     const isServer = view.desired.controlPlanes.has(on);
     const kubelet = kubeletVersion(view, on);
     const isThere = isServer ? isControlPlaneAt(view, on, hop) : kubelet !== null && hasReached(kubelet, hop);
-    const images = imagesOnTheWay(view, on, hop.to);
+    const images = intermediateImages(view, on, hop.to);
     const isPrepared = preparedIn(view, on).includes(preparedText(view, on, hop.to)) && images.length === 0;
     if (isThere || isPrepared) return { is: 'satisfied' };
     const tried = isServer ? 'kubelet, API server, controller manager and scheduler' : 'kubelet';
@@ -74,7 +74,7 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
     // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
     if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared))
       await world.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content: '' }], world.signal);
-    for (const bundle of bundlesOnTheWay(view, on, to)) await importImages(world, view, on, bundle);
+    for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
     if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
     for (const program of waitingPrograms(view, to)) {
       world.note(`copying ${program.path.split('/').at(-1)}`);
@@ -100,16 +100,16 @@ function preparedIn(view: View, on: HostId): string {
  * Returns the bundles of intermediate versions whose images this step imports. A separate step imports those of the final version. A worker is prepared only
  * once, but it runs the kube-proxy and CoreDNS of every intermediate version.
  */
-function bundlesOnTheWay(view: View, on: HostId, to: string): readonly Bundle[] {
+function intermediateBundles(view: View, on: HostId, to: string): readonly Bundle[] {
   const versions = view.desired.controlPlanes.has(on)
     ? [to]
-    : minorsOnTheWay(view, { to }).flatMap((minor) => versionOnTheWay(view, minor) ?? []);
-  return versions.flatMap((version) => bundleOnTheWay(view, version) ?? []);
+    : intermediateMinors(view, { to }).flatMap((minor) => intermediateVersion(view, minor) ?? []);
+  return versions.flatMap((version) => intermediateBundle(view, version) ?? []);
 }
 
 /** Returns the images of these bundles that the machine lacks, each once. */
-function imagesOnTheWay(view: View, on: HostId, to: string): Bundle['manifest']['images'] {
-  const images = bundlesOnTheWay(view, on, to).flatMap((bundle) => missingImages(view, on, bundle));
+function intermediateImages(view: View, on: HostId, to: string): Bundle['manifest']['images'] {
+  const images = intermediateBundles(view, on, to).flatMap((bundle) => missingImages(view, on, bundle));
   return [...new Map(images.map((image) => [image.name, image])).values()];
 }
 

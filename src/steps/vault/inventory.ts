@@ -8,8 +8,8 @@ import type { View } from '../../facts/types.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { HostId } from '../../model/ids.ts';
 import { parseCertificate } from '../../model/x509.ts';
-import type { Inventory, InventoryHost, InventorySettings, ToldSettings } from '../../ports/vault.ts';
-import { toldBefore, toldSince } from '../../state/last-applied.ts';
+import type { AppliedSettings, Inventory, InventoryHost, InventorySettings } from '../../ports/vault.ts';
+import { appliedSince, lastApplied } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/leaving-machine.ts';
 import { workersBehind } from '../../state/workers-behind.ts';
 import { needed } from '../lib/compare.ts';
@@ -72,7 +72,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     await world.vault.saveInventory({ ...wanted, ...settings }, view.desired.config);
     const joining = joiningBefore(view);
     if (joining.length > 0) await world.vault.saveJoining(stillJoining(joining, wanted, gone));
-    if (!keep && !skipsWorkers(view) && toldSince(view) !== null) await world.vault.saveTold(null);
+    if (!keep && !skipsWorkers(view) && appliedSince(view) !== null) await world.vault.saveTold(null);
     // The host keys are removed last, because keelson needs them to connect to machines that are still leaving.
     const recordedNow = addressesOf(wanted.hosts);
     const former = addressesOf(beforeOf(view)).filter((address) => !recordedNow.includes(address));
@@ -111,7 +111,7 @@ function isStillUsed({ desired }: View, address: string): boolean {
  * have settings that were removed from the other nodes, and keelson needs the record to remove them when the worker returns.
  */
 function wantedSettings(view: View, keep: boolean): InventorySettings | null {
-  const before = toldBefore(view);
+  const before = lastApplied(view);
   if (keep) return before;
   const now = settingsOf(view);
   if (!skipsWorkers(view)) return now;
@@ -201,7 +201,7 @@ function leavingOf({ desired }: View, forget: readonly HostId[]): readonly Leavi
 }
 
 function isRecorded(
-  { inventory, told }: { inventory?: Inventory; told?: ToldSettings },
+  { inventory, told }: { inventory?: Inventory; told?: AppliedSettings },
   view: View,
   keep: boolean,
 ): boolean {

@@ -27,7 +27,7 @@ const CONTROL_PLANE_KEYS = [
 /** Checks the invariants that must hold at every moment, and returns their violations. */
 export function checkState(sim: SimCluster): [Invariant, string][] {
   const found: Partial<Record<Invariant, readonly string[]>> = {
-    'one-founding': foundings(sim),
+    'one-founding': bootstraps(sim),
     'keys-in-place': keys(sim),
     'one-authority': authorities(sim),
     'one-virtual-ip': separateHolders(sim),
@@ -63,7 +63,7 @@ function withRole({ options }: SimCluster, ...roles: readonly string[]): Set<Hos
   return new Set(hosts.map(({ name }) => name as HostId));
 }
 
-function foundings({ etcd, refounding }: SimCluster): string[] {
+function bootstraps({ etcd, refounding }: SimCluster): string[] {
   const ids = [...(refounding ? etcd.raft.elected : etcd.clusterIds)];
   if (ids.length > 1) return [`${ids.length} etcd clusters were founded: ${ids.join(', ')}`];
   // A restore creates a new cluster. The old and the new cluster must never serve at the same time.

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { minorOf } from '../../model/version.ts';
 import type { CommandResult } from '../../ports/host.ts';
-import { toldSetting } from '../../render/cluster-configuration.ts';
+import { settingIn } from '../../render/cluster-configuration.ts';
 import { args, type Command, type HandlerWorld, ok, said, seconds, type Work } from './handler.ts';
 import type { KubeStore } from './kube-store.ts';
 import { clusterChecks, unknownDns, upgradeDns, upgradeProxy } from './kubeadm-addons.ts';
@@ -106,8 +106,7 @@ function dns({ m, store, flag }: Upgrade): CommandResult | null {
 
 function proxy({ store, version }: Upgrade): null {
   const { ClusterConfiguration = '' } = (store.find(KUBEADM_CONFIG)?.data ?? {}) as Readonly<Record<string, string>>;
-  if (version !== null && toldSetting(ClusterConfiguration, ['proxy', 'disabled']) !== true)
-    upgradeProxy(store, version);
+  if (version !== null && settingIn(ClusterConfiguration, ['proxy', 'disabled']) !== true) upgradeProxy(store, version);
   return null;
 }
 

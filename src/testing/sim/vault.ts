@@ -24,6 +24,7 @@ import {
   rotationIn,
 } from '../../ports/rotation.ts';
 import {
+  type AppliedSettings,
   type ClusterIdentity,
   type ClusterKey,
   type ClusterKeyName,
@@ -34,7 +35,6 @@ import {
   mayChangeCa,
   type Reseal,
   recordedHosts,
-  type ToldSettings,
   type Vault,
   type VaultState,
 } from '../../ports/vault.ts';
@@ -50,7 +50,7 @@ export interface VaultStore {
   clusterKeys: ReadonlyMap<ClusterKeyName, ClusterKey>;
   inventory: Inventory | null;
   joining: readonly InventoryHost[];
-  told: ToldSettings | null;
+  told: AppliedSettings | null;
   applied?: unknown;
   backupAccess?: ReadonlyMap<string, Secret>;
   encryption?: EncryptionRecord;

@@ -8,7 +8,7 @@ import { type Digest, type HostId, hostId, OPERATOR, type RunId, type StepId } f
 import type { Plan, PlannedStep, SafetyRule } from '../../plan/types.ts';
 import type { LockHolder, WriteHost } from '../../ports/host.ts';
 import type { Machine } from '../../ports/machine.ts';
-import type { EtcdPhase, ToldSettings } from '../../ports/vault.ts';
+import type { AppliedSettings, EtcdPhase } from '../../ports/vault.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { type Check, defineStep, type Risk, type Step } from '../../steps/lib/types.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
@@ -122,7 +122,7 @@ function doneIn({ facts }: View, on: HostId): ReadonlySet<string> {
   return new Set(fact.value.is === 'open' ? Object.keys(fact.value.told?.kubelet ?? {}) : []);
 }
 
-function toldOf(names: Iterable<string>): ToldSettings {
+function toldOf(names: Iterable<string>): AppliedSettings {
   return { kubelet: Object.fromEntries([...names].map((name) => [name, true])), kubeProxy: {} };
 }
 

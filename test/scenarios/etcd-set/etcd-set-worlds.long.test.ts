@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseEtcdCluster } from '../../../src/config/parse.ts';
-import { foundedObject } from '../../../src/etcd-cluster/render/bootstrap.ts';
+import { bootstrappedObject } from '../../../src/etcd-cluster/render/bootstrap.ts';
 import { etcdSetObjects } from '../../../src/etcd-cluster/render/index.ts';
 import { KUBERNETES } from '../../../src/model/ids.ts';
 import type { SimSet } from '../../../src/testing/sim/etcd-set.ts';
@@ -45,7 +45,7 @@ describe('a member of an etcd on Kubernetes', () => {
     if (!parsed.ok) throw new Error('the file is wrong');
     const sim = await begun({ from: null });
     const { kube } = sim.start();
-    const early = foundedObject(parsed.config, 'none');
+    const early = bootstrappedObject(parsed.config, 'none');
     for (const object of [early, ...etcdSetObjects(parsed.config)]) await kube.apply(call, object, { force: true });
     sim.pass(10);
     await kube.remove(call, { apiVersion: 'v1', kind: 'ConfigMap', name: early.metadata.name, namespace: 'default' });

@@ -1,4 +1,4 @@
-import type { PodTestReport, TestedNode } from '../../../operations/status/pod-test.ts';
+import type { PodTestReport, TestedNode } from '../../../operations/pod-test/operation.ts';
 import { findingsBlock } from './finding.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';

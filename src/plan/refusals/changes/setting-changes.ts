@@ -6,10 +6,10 @@ import { serviceAddresses } from '../../../desired/service-addresses.ts';
 import type { View } from '../../../facts/types.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { finding, refusal } from '../../../model/finding.ts';
-import { toldSetting } from '../../../render/cluster-configuration.ts';
+import { settingIn } from '../../../render/cluster-configuration.ts';
 import { type FieldPath, sameValue } from '../../../render/fields.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
-import { perhapsTold, toldBefore } from '../../../state/last-applied.ts';
+import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
 import { isMarked } from '../../../state/node-remains.ts';
 import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -46,7 +46,7 @@ function ofKubeadm({ desired, facts }: View): Finding[] {
         }))),
   ];
   return fields.flatMap(({ path, wanted, none, where }) => {
-    const told = toldSetting(text, path) ?? none;
+    const told = settingIn(text, path) ?? none;
     return sameValue(told, wanted) ? [] : [changed(where, told, wanted)];
   });
 }
@@ -54,7 +54,7 @@ function ofKubeadm({ desired, facts }: View): Finding[] {
 function ofKubelets({ desired, facts }: View): Finding[] {
   const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeletConfig ?? null) : null;
   const wanted = desired.config.spec.runtime.cgroupDriver;
-  const told = text === null ? undefined : toldSetting(text, ['cgroupDriver']);
+  const told = text === null ? undefined : settingIn(text, ['cgroupDriver']);
   return wanted === undefined || told === undefined || told === wanted
     ? []
     : [changed('runtime.cgroupDriver', told, wanted)];
@@ -96,7 +96,7 @@ function balancerKind({ desired, facts }: View): Finding[] {
 
 /** Compares cluster.yaml with the last applied settings in the vault. This covers settings that cannot be read from any machine. */
 function recorded(view: View): Finding[] {
-  const told = toldBefore(view);
+  const told = lastApplied(view);
   if (told === null) return [];
   const cni = podNetworkName(view.desired.config);
   const found: Finding[] = [];
@@ -114,11 +114,11 @@ function recorded(view: View): Finding[] {
 /** Refuses to delete a kubelet field that kubeadm computes, because the kubelets would keep the deleted value. */
 function ofKubeadmsOwn(view: View): Finding[] {
   const text = view.facts.kube.is === 'known' ? (view.facts.kube.value.cluster?.kubeletConfig ?? '') : '';
-  const [before, perhaps] = [toldBefore(view)?.kubelet ?? {}, perhapsTold(view).kubelet];
+  const [before, perhaps] = [lastApplied(view)?.kubelet ?? {}, possiblyApplied(view).kubelet];
   return [...workedOut].flatMap((name) => {
     const value = perhaps[name];
     if (value === undefined || view.desired.config.spec.kubelet[name] !== undefined) return [];
-    const isTold = before[name] !== undefined || sameValue(toldSetting(text, [name]), value);
+    const isTold = before[name] !== undefined || sameValue(settingIn(text, [name]), value);
     const computed = name === 'clusterDNS' ? [serviceAddresses(view.desired.config).dns] : undefined;
     if (!isTold || (sameValue(value, computed) && sameValue(before[name] ?? value, computed))) return [];
     const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}`;

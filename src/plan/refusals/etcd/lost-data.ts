@@ -16,7 +16,7 @@ import { isBetween, isHalfRestored } from '../../../state/set-aside-data.ts';
 import { situationOf } from '../../../state/situation.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
-import { foundingMembers, isBeginning } from './founding-members.ts';
+import { initialMembers, isBeginning } from './initial-members.ts';
 
 /**
  * Refuses when members of a bootstrapped cluster have lost their data and cannot be replaced. keelson never starts or bootstraps such a member again. `apply`
@@ -24,8 +24,8 @@ import { foundingMembers, isBeginning } from './founding-members.ts';
  */
 export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   if (!isBootstrapped(view.desired.cluster.phase)) return intent.restartFounding === true ? [] : lostFounders(view);
-  // A machine that has never been an etcd member has lost no data. The refusal `foundingMembers` reports such a machine.
-  if (foundingMembers(view, intent).length > 0) return [];
+  // A machine that has never been an etcd member has lost no data. The refusal `initialMembers` reports such a machine.
+  if (initialMembers(view, intent).length > 0) return [];
   const members = presentMembers(view);
   const gone = members.filter(({ host }) => lossOf(view, host) === 'data');
   const former = view.desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));

@@ -4,7 +4,7 @@ import { isBootstrapped } from '../../../ports/vault.ts';
 import { currentLists, memberLists } from '../../../state/member-lists.ts';
 import { isMember } from '../../../state/new-member.ts';
 import type { PlanRefusal } from '../types.ts';
-import { isBeginning } from './founding-members.ts';
+import { isBeginning } from './initial-members.ts';
 
 /**
  * Refuses a restore while etcd has a voter that keelson does not know, for example because the vault is an old copy. The restore would neither stop that member

@@ -7,13 +7,13 @@ import { votersLeft } from '../../../state/leaving-members.ts';
 import { replacements } from '../../../state/lost-control-plane.ts';
 import { restoredOn } from '../../../state/restored-on.ts';
 import {
+  intermediateMinors,
   isControlPlaneAt,
-  minorsOnTheWay,
   standingControlPlanes,
   versionChangeOf,
   versionsOfManifests,
 } from '../../../state/upgrade.ts';
-import { bundleOnTheWay, versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
+import { intermediateBundle, intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /** Refuses an upgrade when control planes are lost, so that the remaining ones cannot be upgraded one at a time. */
@@ -23,7 +23,7 @@ export const upgradeMembers: PlanRefusal = (view, intent) => {
   const late = restoredOn(view) !== undefined && clusterOf(view) === null ? upgradeAfterRestore(view, intent) : [];
   if (late.length > 0) return late;
   const joining = replacements(view);
-  const [next] = minorsOnTheWay(view, change);
+  const [next] = intermediateMinors(view, change);
   if (joining.length > 0 && next !== undefined) return [joinsWithNext(view, joining.join(', '), next)];
   const { etcd } = view.desired.config.spec;
   const isDone = standingControlPlanes(view).every(({ host }) => isControlPlaneAt(view, host, change));
@@ -54,8 +54,8 @@ export const upgradeAfterRestore: PlanRefusal = (view) => {
 
 /** Returns the refusal for a replacement control plane in a multi-minor upgrade. A control plane can join only if it is at most one minor version ahead. */
 function joinsWithNext(view: View, names: string, minor: number): Finding {
-  const version = versionOnTheWay(view, minor) ?? `a version of v1.${minor}`;
-  const folder = bundleOnTheWay(view, version)?.directory;
+  const version = intermediateVersion(view, minor) ?? `a version of v1.${minor}`;
+  const folder = intermediateBundle(view, version)?.directory;
   const bundle = folder === undefined ? '' : `, and ${folder} into spec.software.bundle`;
   const message = `${names} would take the place of a lost control plane, and can join only with v1.${minor}, the next minor version`;
   const action = `Write ${version} into spec.kubernetesVersion${bundle}. Apply that, and then continue with the current values.`;

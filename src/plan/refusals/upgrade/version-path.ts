@@ -10,13 +10,13 @@ import { clusterOf } from '../../../state/cluster-view.ts';
 import { lacksControlPlanes } from '../../../state/control-plane.ts';
 import { isSilent } from '../../../state/leaving-machine.ts';
 import {
-  minorsOnTheWay,
+  intermediateMinors,
   savedBeforeUpgrade,
   standingControlPlanes,
   versionChangeOf,
   versionsOfManifests,
 } from '../../../state/upgrade.ts';
-import { versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
+import { intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import { awaitedPrograms } from './awaited-programs.ts';
 
 function leavingServers(view: View): readonly string[] {
@@ -64,13 +64,13 @@ export function versionPath(view: View): readonly Finding[] {
   }
   const minors = minorOf(to) - minorOf(from);
   const recorded = inventoryIn(view)?.kubernetesVersion ?? from;
-  const way = minorsOnTheWay(view, change);
+  const way = intermediateMinors(view, change);
   if (minors > MOST_BEHIND) {
     const action = `Write a version of v1.${minorOf(from) + MOST_BEHIND} or older into spec.kubernetesVersion, apply it, and go on from there.`;
     const message = `${from} and ${to} are ${minors} minor versions apart, and kubelets may be at most ${MOST_BEHIND} behind their API servers`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }
-  const lacking = way.filter((minor) => versionOnTheWay(view, minor) === undefined).map((minor) => `v1.${minor}`);
+  const lacking = way.filter((minor) => intermediateVersion(view, minor) === undefined).map((minor) => `v1.${minor}`);
   if (lacking.length > 0) {
     const message = `from ${from} to ${to} control planes have to pass through ${lacking.join(' and ')}`;
     const { software } = view.desired;

@@ -25,7 +25,7 @@ import { endpointAnswers, hasLeavingPeer, moveBalancer, placeBalancer, willMove 
 import { joinNodes, seeNodes } from './nodes.ts';
 import { keepSecretKeys } from './secret-keys.ts';
 import { prepareSite, type Site } from './site.ts';
-import { foundMembers, hardenMembers } from './stacked-etcd.ts';
+import { bootstrapMembers, hardenMembers } from './stacked-etcd.ts';
 import { tellKubeadm } from './upkeep.ts';
 
 /**
@@ -96,7 +96,7 @@ function beginCluster(site: Site, first: Node, before: readonly string[]): reado
   const own = place(first.host);
   // Leaving control planes keep the virtual IP until the new ones can take over.
   const balanced = hasLeavingPeer(view) ? [] : placeBalancer(view, first.host, begin, keys, add);
-  const founded = foundMembers(site, own);
+  const founded = bootstrapMembers(site, own);
   const served = [...own, ...founded, ...before];
   const encrypted = site.encryption.begin(served);
   const keyed = [

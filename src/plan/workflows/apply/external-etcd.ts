@@ -8,9 +8,9 @@ import { currentLists } from '../../../state/member-lists.ts';
 import { formerPeerUrl } from '../../../state/moved-member.ts';
 import { isToJoin } from '../../../state/new-member.ts';
 import { careOrder } from '../../../state/quorum.ts';
-import { foundingBegins } from '../../../steps/etcd/cluster-identity.ts';
+import { bootstrapBegins } from '../../../steps/etcd/cluster-identity.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
-import { etcdFounded, etcdHandover } from '../../../steps/etcd/etcd-cluster.ts';
+import { etcdBootstrapped, etcdHandover } from '../../../steps/etcd/etcd-cluster.ts';
 import { etcdMemberFound, etcdMemberRun } from '../../../steps/etcd/etcd-member.ts';
 import { etcdMemberAddress } from '../../../steps/etcd/etcd-member-address.ts';
 import { etcdMemberJoin, etcdMemberReplace } from '../../../steps/etcd/etcd-member-join.ts';
@@ -36,7 +36,7 @@ export function makeEtcd(view: View, identity: string, add: Add): readonly strin
 type ClaimOf = (on: HostId) => string;
 
 function foundEtcd(view: View, identity: string, claimOf: ClaimOf, add: Add): readonly string[] {
-  const begins = add(foundingBegins, OPERATOR, [identity], 'no machine holds data: a cluster may be bootstrapped');
+  const begins = add(bootstrapBegins, OPERATOR, [identity], 'no machine holds data: a cluster may be bootstrapped');
   const started = careOrder(view).map(({ host: on }) => {
     const ready = bringSoftware(view, on, [claimOf(on)], add);
     const certificates = add(etcdCertificates, on, [claimOf(on)], TLS);
@@ -45,7 +45,7 @@ function foundEtcd(view: View, identity: string, claimOf: ClaimOf, add: Add): re
     return { on, found, kubelet: add(kubeletService, on, [found], WATCHES) };
   });
   const found = started.map((s) => s.found);
-  const founded = add(etcdFounded, OPERATOR, found, 'all members have to vote before any is hardened');
+  const founded = add(etcdBootstrapped, OPERATOR, found, 'all members have to vote before any is hardened');
   // The members restart as static pods one by one, even though nobody uses the cluster yet. Members that start at the same moment would wait for 7 s, because
   // their corruption checks query each other before any of them can answer.
   const running: string[] = [];

@@ -2,18 +2,19 @@ import { changes } from '../../refusals/changes/changes.ts';
 import { clusterChanges } from '../../refusals/changes/cluster-changes.ts';
 import { encryptionChanges } from '../../refusals/changes/encryption.ts';
 import { endpointOfOne } from '../../refusals/changes/endpoint-of-one.ts';
+import { kubeletCheckpoints } from '../../refusals/changes/kubelet-checkpoints.ts';
 import { settingChanges } from '../../refusals/changes/setting-changes.ts';
+import { unverifiedKubelets } from '../../refusals/changes/unverified-kubelets.ts';
 import { allMoved } from '../../refusals/etcd/all-moved.ts';
+import { founding } from '../../refusals/etcd/bootstrap.ts';
 import { expiredRemains } from '../../refusals/etcd/expired-remains.ts';
-import { founding } from '../../refusals/etcd/founding.ts';
-import { foundingMembers } from '../../refusals/etcd/founding-members.ts';
+import { initialMembers } from '../../refusals/etcd/initial-members.ts';
 import { joiningData } from '../../refusals/etcd/joining-data.ts';
 import { lostData } from '../../refusals/etcd/lost-data.ts';
 import { lostQuorum } from '../../refusals/etcd/lost-quorum.ts';
 import { removedMembers } from '../../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../../refusals/etcd/restart-founding.ts';
 import { unknownMembers } from '../../refusals/etcd/unknown-members.ts';
-import { kubeletCheckpoints } from '../../refusals/kubelet-checkpoints.ts';
 import { leaving } from '../../refusals/leaving.ts';
 import { abandonedBalancer } from '../../refusals/ownership/abandoned-balancer.ts';
 import { foreignNodes } from '../../refusals/ownership/foreign-nodes.ts';
@@ -25,7 +26,6 @@ import { upgradeInRotation } from '../../refusals/rotation/rotate-keys.ts';
 import { silentServers } from '../../refusals/silent-servers.ts';
 import type { PlanRefusal } from '../../refusals/types.ts';
 import { unreached } from '../../refusals/unreached.ts';
-import { unverifiedKubelets } from '../../refusals/unverified-kubelets.ts';
 import { etcdVersion } from '../../refusals/upgrade/etcd-version.ts';
 import { upgradeMembers } from '../../refusals/upgrade/upgrade-members.ts';
 import { authority } from '../../refusals/vault/authority.ts';
@@ -42,7 +42,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   foreignNodes,
   authority,
   founding,
-  foundingMembers,
+  initialMembers,
   expiredRemains,
   endpointOfOne,
   restartFounding,

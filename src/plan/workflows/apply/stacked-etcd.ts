@@ -5,9 +5,9 @@ import { kubeadmBegan } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { lossOf } from '../../../state/lost-member.ts';
 import { memberHealth } from '../../../state/member-health.ts';
-import { foundingBegins } from '../../../steps/etcd/cluster-identity.ts';
+import { bootstrapBegins } from '../../../steps/etcd/cluster-identity.ts';
 import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
-import { etcdFounded } from '../../../steps/etcd/etcd-cluster.ts';
+import { etcdBootstrapped } from '../../../steps/etcd/etcd-cluster.ts';
 import { etcdMemberFound, etcdMemberRun } from '../../../steps/etcd/etcd-member.ts';
 import { hostRecord } from '../../../steps/machine/host-record.ts';
 import type { Site } from './site.ts';
@@ -16,10 +16,10 @@ import type { Site } from './site.ts';
  * Lists the steps that bootstrap a stacked etcd. All members start at once and without the kubelet, as for an external etcd. So no machine ever has a manifest
  * with the initial cluster state `new`, and a join does not have to add a member. `own` has the keys of the steps that prepare the first control plane.
  */
-export function foundMembers({ view, add, stacked, ready }: Site, own: readonly string[]): readonly string[] {
+export function bootstrapMembers({ view, add, stacked, ready }: Site, own: readonly string[]): readonly string[] {
   const { nodes, cluster } = view.desired;
   if (!stacked || isBootstrapped(cluster.phase)) return [];
-  const begins = add(foundingBegins, OPERATOR, own, 'no machine holds data: a cluster may be bootstrapped');
+  const begins = add(bootstrapBegins, OPERATOR, own, 'no machine holds data: a cluster may be bootstrapped');
   const founders = nodes.filter(({ role, host }) => role === 'control-plane' && !runsEtcd(view, host));
   const found = founders.map(({ host }) => {
     const why = 'etcd is bootstrapped with the certificates that kubeadm will find';
@@ -46,7 +46,7 @@ export function hardenMembers(
 ): readonly string[] {
   const founded = isBootstrapped(view.desired.cluster.phase)
     ? after
-    : [add(etcdFounded, OPERATOR, after, 'from now on an empty data directory means lost data')];
+    : [add(etcdBootstrapped, OPERATOR, after, 'from now on an empty data directory means lost data')];
   const why = 'a wiped machine is then never mistaken for a new one';
   let previous: readonly string[] = members.map(({ host }) =>
     add(hostRecord, host, [...founded, ...begin(host)], why, { state: 'founded' }),

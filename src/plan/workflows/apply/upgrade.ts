@@ -13,9 +13,9 @@ import { careOrder, leaderOf } from '../../../state/quorum.ts';
 import { situationOf } from '../../../state/situation.ts';
 import {
   hasToJoinAgain,
+  intermediateMinors,
   isControlPlaneAt,
   isWayBack,
-  minorsOnTheWay,
   standingControlPlanes,
   type VersionChange,
 } from '../../../state/upgrade.ts';
@@ -23,7 +23,7 @@ import { workersBehind } from '../../../state/workers-behind.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneUpgraded } from '../../../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../../../steps/upgrade/etcd-patch.ts';
-import { versionOnTheWay } from '../../../steps/upgrade/new-programs.ts';
+import { intermediateVersion } from '../../../steps/upgrade/new-programs.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../../../steps/upgrade/settings-upgraded.ts';
 import { versionRecorded } from '../../../steps/upgrade/version-recorded.ts';
 import type { Add } from '../../candidate.ts';
@@ -132,7 +132,11 @@ function restartComponents(view: View, hop: VersionChange, after: readonly strin
 
 /** Splits a version change into hops, one for each minor version, because control planes must not skip a minor version. */
 function hopsOf(view: View, { from, to }: VersionChange): readonly VersionChange[] {
-  const stops = [from, ...minorsOnTheWay(view, { to }).flatMap((minor) => versionOnTheWay(view, minor) ?? []), to];
+  const stops = [
+    from,
+    ...intermediateMinors(view, { to }).flatMap((minor) => intermediateVersion(view, minor) ?? []),
+    to,
+  ];
   return stops.slice(1).map((stop, n) => ({ from: stops[n] ?? from, to: stop }));
 }
 

@@ -74,7 +74,7 @@ export function etcdDamage(dataDir: string): ReadCommand {
 }
 
 /** Prints the last log lines of the member in the bootstrap container, if that member has exited. Prints nothing while the member runs. */
-export function foundingWords(): ReadCommand {
+export function readInitialCluster(): ReadCommand {
   const text = shellFile(import.meta.url, './founding-words.sh');
   return readCommand('founding-words', script(text, []));
 }

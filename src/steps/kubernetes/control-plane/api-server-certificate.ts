@@ -15,7 +15,7 @@ import { nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { factOf } from '../../../state/fact.ts';
 import { leafLacks } from '../../../state/key-files.ts';
-import { toldBefore } from '../../../state/last-applied.ts';
+import { lastApplied } from '../../../state/last-applied.ts';
 import { endsSoon } from '../../../state/renewal.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
@@ -95,7 +95,7 @@ function nameChanges(view: View, on: HostId, text: string): Change[] {
   const names = new Set([...certificate.dns, ...certificate.ips]);
   const wanted = new Set(kubeadmClusterOf(view.desired.config).apiServer.certSANs);
   const own = kubeadmsOwn(view, on);
-  const former = (toldBefore(view)?.certSANs ?? []).filter((name) => !wanted.has(name) && !own.has(name));
+  const former = (lastApplied(view)?.certSANs ?? []).filter((name) => !wanted.has(name) && !own.has(name));
   return [
     ...[...wanted]
       .filter((name) => !names.has(name))

@@ -10,7 +10,7 @@ import type { ComponentsFact, View } from '../../../facts/types.ts';
 import { rememberedOf } from '../../../facts/version-cache.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ask, ifTold } from '../../../ports/answer.ts';
+import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { exchangeComponent } from '../../../ports/commands/kubeadm/replace-static-pod.ts';
 import type { World } from '../../../ports/world.ts';
@@ -234,7 +234,7 @@ async function stateOf(
   component: Component,
   digest: string,
 ): Promise<string | null> {
-  const node = await ifTold(askFact(world.host, nodeProbe, view.desired, world.signal));
+  const node = await ifAnswered(askFact(world.host, nodeProbe, view.desired, world.signal));
   if (node === null) return 'the machine does not report whether it runs';
   const running = node.componentArguments.get(component) ?? [];
   if (running.length === 0) return 'its process does not run';

@@ -27,7 +27,7 @@ import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
-import { recordTold } from '../../vault/last-applied-settings.ts';
+import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { apiServerBack } from '../control-plane/api-server.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
 import { runKubeadm, wordsOf } from './kubeadm.ts';
@@ -93,11 +93,11 @@ export const kubeadmInit = defineStep({
     // No machine joins with this short-lived bootstrap token. Without it kubeadm would create a token that is valid for a day.
     const token = `${world.random.hex(3)}.${world.random.hex(8)}`;
 
-    if (founds(factOf(view, on, 'etcdProcess'))) await endFounding(world, view, on);
+    if (founds(factOf(view, on, 'etcdProcess'))) await endBootstrap(world, view, on);
     // The API server is stopped so that it reads etcd's new CA. kubeadm would write the same manifest again, which restarts nothing.
     if (begun && view.desired.cluster.seed !== null && serverLags(view, on))
       await must(world, endComponent('kube-apiserver', paths.apiServerManifest));
-    await recordTold(world, view);
+    await recordLastApplied(world, view);
     await placeOwnSettings(world, view, on);
     world.note('kubeadm init');
     await runKubeadm(
@@ -145,7 +145,7 @@ const BOOTSTRAP_MS = 60_000;
 const POLL_MS = 100;
 
 /** Stops the member's bootstrap container after a successful write. The write proves that the member can continue with the data that it has. */
-async function endFounding(world: World, view: View, on: HostId): Promise<void> {
+async function endBootstrap(world: World, view: View, on: HostId): Promise<void> {
   const { desired } = view;
   const member = desired.members.find((m) => m.host === on);
   if (member === undefined) throw new Error(`${on} is no member of etcd`);

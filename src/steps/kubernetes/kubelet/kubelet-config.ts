@@ -6,14 +6,14 @@ import type { Fields } from '../../../model/fields.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { at, type FieldPath, fieldDifferences, parsedFields, sameValue, withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { perhapsTold, wasApplied } from '../../../state/last-applied.ts';
+import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
 import { recordedKubelet } from '../../../state/own-kubelet.ts';
 import { needed } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
-import { recordTold } from '../../vault/last-applied-settings.ts';
+import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 
 /** kubeadm's defaults for kubelet fields that cluster.yaml can set. */
@@ -45,7 +45,7 @@ export const kubeletConfig = defineStep({
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const place = { name: 'kubelet-config', key: 'kubelet' };
-    await recordTold(world, view);
+    await recordLastApplied(world, view);
     await changeConfigMap(world, cluster.through, place, (text) => ({ text: withKubeletSettings(view, text) }));
   },
 });
@@ -61,7 +61,7 @@ export function withKubeletSettings(
   patched: Pick<ReadonlySet<string>, 'has'> = new Set(),
 ): string {
   const wanted = on === undefined ? nodeKubeletSettings(view.desired.config) : kubeletOf(view.desired, on);
-  const [told, own] = [perhapsTold(view).kubelet, on === undefined ? {} : recordedKubelet(view, on).fields];
+  const [told, own] = [possiblyApplied(view).kubelet, on === undefined ? {} : recordedKubelet(view, on).fields];
   const leftOut = (path: FieldPath, value: unknown) =>
     isLeftOut(path, value) && (wasApplied(view, 'kubelet', path, value) || sameValue(at(own, path), value));
   // A field that only this node had gets the value with which a new node would join.

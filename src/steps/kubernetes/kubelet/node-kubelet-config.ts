@@ -28,7 +28,7 @@ import { POLL_MS, STARTS_MS } from '../../lib/service.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { movingNode } from '../../reboot/leave-machine.ts';
-import { recordTold } from '../../vault/last-applied-settings.ts';
+import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { withKubeletSettings } from './kubelet-config.ts';
 import { kubeletReports } from './kubelet-reports.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
@@ -76,7 +76,7 @@ export const nodeKubeletConfig = defineStep({
     if (file === null) return;
     if (needsRestart(view, on, file)) {
       await othersStay(world, view, on);
-      await recordTold(world, view);
+      await recordLastApplied(world, view);
       await placeOwnSettings(world, view, on, recordedKubelet(view, on));
       await restartWith(world, view, on, file);
     }

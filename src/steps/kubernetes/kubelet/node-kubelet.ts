@@ -16,7 +16,7 @@ import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { recordTold } from '../../vault/last-applied-settings.ts';
+import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { kubeconfigLost } from './node-kubeconfig.ts';
 import { checkpointsAgainst, kubeletFile } from './node-kubelet-config.ts';
 import { placeOwnSettings } from './own-settings.ts';
@@ -46,7 +46,7 @@ export const nodeKubelet = defineStep({
     return needed(changes, replaces ? restartRisk(view, on) : 'safe');
   },
   apply: async (_params, world, view, on) => {
-    await recordTold(world, view);
+    await recordLastApplied(world, view);
     if (isStopped(view, on)) await placeOwnSettings(world, view, on, recordedKubelet(view, on));
     await placeFiles(world, view, on, filesOf(view, on));
     if (factOf(view, on, 'units').get(KUBELET)?.enabled !== true) await must(world, systemctl('enable', [KUBELET]));

@@ -5,7 +5,7 @@ import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { systemctl } from '../../../ports/commands/services.ts';
-import { toldSetting } from '../../../render/cluster-configuration.ts';
+import { settingIn } from '../../../render/cluster-configuration.ts';
 import { packagedContainerdConfig } from '../../../render/containerd-config.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { withAdditions } from '../../../state/containerd-additions.ts';
@@ -108,5 +108,5 @@ function cgroupDriver(view: View, on: HostId): 'systemd' | 'cgroupfs' {
   // `systemd` is correct even if the kubelet's configuration names another driver, because the kubelet asks containerd 2 for the driver.
   if (text.get(paths.containerdConfig) === ourConfig(view, on, 'systemd')) return 'systemd';
   const told = text.get(paths.nodeKubeletConfig) ?? clusterOf(view)?.kubeletConfig ?? '';
-  return toldSetting(told, ['cgroupDriver']) === 'cgroupfs' ? 'cgroupfs' : 'systemd';
+  return settingIn(told, ['cgroupDriver']) === 'cgroupfs' ? 'cgroupfs' : 'systemd';
 }

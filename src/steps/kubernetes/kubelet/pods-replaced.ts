@@ -4,7 +4,7 @@ import { askFact } from '../../../facts/probe.ts';
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ifTold } from '../../../ports/answer.ts';
+import { ifAnswered } from '../../../ports/answer.ts';
 import type { World } from '../../../ports/world.ts';
 import { factOf } from '../../../state/fact.ts';
 import { memberHealth } from '../../../state/member-health.ts';
@@ -47,7 +47,7 @@ export async function podsReplaced(world: World, view: View, on: HostId): Promis
 
 /** Whether the old process still runs. Also true while the machine does not answer. */
 async function runs(world: World, { desired }: View, pid: number): Promise<boolean> {
-  const now = await ifTold(askFact(world.host, etcdProcessProbe, desired, world.signal));
+  const now = await ifAnswered(askFact(world.host, etcdProcessProbe, desired, world.signal));
   return now === null || (now.is === 'running' && now.pid === pid);
 }
 

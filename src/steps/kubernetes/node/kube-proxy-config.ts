@@ -7,12 +7,12 @@ import type { KubeCall, KubePatched } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { type FieldPath, fieldDifferences, withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { perhapsTold, wasApplied } from '../../../state/last-applied.ts';
+import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, type Check, defineStep } from '../../lib/types.ts';
-import { recordTold } from '../../vault/last-applied-settings.ts';
+import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
 
 /** How long to wait for the rollout of kube-proxy to finish on one more node. */
@@ -65,7 +65,7 @@ export const kubeProxyConfig = defineStep({
     const call = { on: cluster.through, signal: world.signal };
     let digest = cluster.kubeProxy?.changed ?? '';
     if (cluster.kubeProxy !== null && wantedText(view, cluster.kubeProxy.config) !== cluster.kubeProxy.config) {
-      await recordTold(world, view);
+      await recordLastApplied(world, view);
       await changeConfigMap(world, cluster.through, { name: PROXY_MAP.name, key: 'config.conf' }, (text) => {
         const wanted = wantedText(view, text);
         digest = digestOf(wanted);
@@ -91,7 +91,7 @@ export function proxyNotChanged(answer: Exclude<KubePatched, { is: 'ok' }>): Kee
 
 function wantedText(view: View, text: string): string {
   const isLeftOut = (path: FieldPath, value: unknown) => wasApplied(view, 'kubeProxy', path, value);
-  const former = perhapsTold(view).kubeProxy;
+  const former = possiblyApplied(view).kubeProxy;
   return withFields(text, fieldDifferences(text, view.desired.config.spec.kubeProxy, former, isLeftOut));
 }
 

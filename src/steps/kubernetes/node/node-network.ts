@@ -3,7 +3,7 @@ import { type PodTrouble, podTroubles } from '../../../diagnosis/pod-trouble.ts'
 import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
-import { ask, ifTold } from '../../../ports/answer.ts';
+import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { reachProblem, serviceReach } from '../../../ports/commands/node/service-reach.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
@@ -48,7 +48,7 @@ export const nodeNetwork = defineStep({
     let troubles: readonly PodTrouble[] = [];
     const wait = { withinMs: LIMIT_MS, everyMs: PAUSE_MS, mayStop: true, tells: true };
     const late = await waitUntil(world, wait, async () => {
-      const answer = await ifTold(ask(world.host, question, world.signal));
+      const answer = await ifAnswered(ask(world.host, question, world.signal));
       const problem = answer === null ? 'the test cannot run on the machine' : reachProblem(answer.stdout);
       if (problem === null) return null;
       const pods = await look(clusterOf(view)?.through, [nodeOf(view, on).name]);

@@ -4,7 +4,7 @@ import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import { waitUntil } from '../../steps/lib/wait.ts';
 import { readPods, type SetView } from '../facts/view.ts';
-import { failedBootstrap } from '../state/founding.ts';
+import { failedBootstrap } from '../state/bootstrap.ts';
 import { statefulSetIn } from '../state/set.ts';
 import { removeObject } from './writes.ts';
 
@@ -15,7 +15,7 @@ const POLL_MS = 500;
  * Undoes a failed bootstrap after etcd.yaml has changed, so that it can start again. This is needed because the controller does not update pods that have never
  * been ready. Only volumes that certainly have no data are removed.
  */
-export const setBegunAnew = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
   kind: 'set-begun-anew',
   risk: 'disruptive',
   attempts: 3,

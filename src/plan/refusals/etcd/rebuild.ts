@@ -62,7 +62,7 @@ const newerVersion: RestoreRefusal = (view) => {
 };
 
 /** The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. Those of `apply` are checked when its plan is made. */
-export const beginAnewRefusals: readonly RestoreRefusal[] = [
+export const rebuildRefusals: readonly RestoreRefusal[] = [
   heldElsewhere,
   oldVault,
   ...backupRefusals,

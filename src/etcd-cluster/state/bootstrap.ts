@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../model/kube-object.ts';
 import { hasLatest, isObserved, isReady, type SetView } from '../facts/view.ts';
 import { namesOf } from '../render/names.ts';
-import { hasNewSettings, isMadeAnew, keyOf, objectFact, setFacts, statefulSetIn } from './set.ts';
+import { hasNewSettings, isRecreated, keyOf, objectFact, setFacts, statefulSetIn } from './set.ts';
 import { findsItsLog } from './settings.ts';
 
 /** The volume claims of one bootstrap are assumed to be created within this time of each other. */
@@ -30,7 +30,7 @@ function hasBegun(view: SetView): boolean {
  * Whether to mark the bootstrap as complete before all other steps. After that, a member that has never started cannot start, and is replaced. So keelson
  * waits for such a member first, unless its node is gone or etcd.yaml has changed.
  */
-export function foundingEndsNow(view: SetView): boolean {
+export function bootstrapEndsNow(view: SetView): boolean {
   if (view.desired.founded || !hasBegun(view)) return false;
   return haveAllStarted(view) || (setFacts(view).stranded ?? []).length > 0 || isOutdated(view);
 }
@@ -39,7 +39,7 @@ export function foundingEndsNow(view: SetView): boolean {
 function isOutdated(view: SetView): boolean {
   const { live } = statefulSetIn(view);
   const isOld = live !== null && isObserved(live) && setFacts(view).pods.some((pod) => !hasLatest(live, pod));
-  return isOld || wantsOthers(view) || hasNewSettings(view) || isMadeAnew(view);
+  return isOld || wantsOthers(view) || hasNewSettings(view) || isRecreated(view);
 }
 
 /** Returns the expected state of the etcd once the bootstrap is marked as complete. */

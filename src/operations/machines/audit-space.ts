@@ -1,14 +1,14 @@
-import { auditSpaceFinding } from '../checks/preflight/disk.ts';
-import { AUDIT_VOLUME } from '../config/fields/component-files.ts';
-import type { Ports } from '../engine/types.ts';
-import { disksIn } from '../facts/preflight/disks.ts';
-import { asKeelsonError } from '../model/errors.ts';
-import { type Finding, finding } from '../model/finding.ts';
-import type { HostId } from '../model/ids.ts';
-import { ask } from '../ports/answer.ts';
-import { diskSpace } from '../ports/commands/preflight/preflight.ts';
-import { auditGrows } from '../state/audit-log.ts';
-import type { MadePlan } from './run/run.ts';
+import { auditSpaceFinding } from '../../checks/preflight/disk.ts';
+import { AUDIT_VOLUME } from '../../config/fields/component-files.ts';
+import type { Ports } from '../../engine/types.ts';
+import { disksIn } from '../../facts/preflight/disks.ts';
+import { asKeelsonError } from '../../model/errors.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { ask } from '../../ports/answer.ts';
+import { diskSpace } from '../../ports/commands/preflight/preflight.ts';
+import { auditGrows } from '../../state/audit-log.ts';
+import type { MadePlan } from '../run/run.ts';
 
 /** Checks that `spec.audit.space` fits on the control planes' disks if the plan enables or enlarges the audit log. Certificate renewals only warn. */
 export async function findAuditSpace(

@@ -1,14 +1,14 @@
-import { hardeningArguments, KUBELET_CA_FLAG } from '../../desired/hardening.ts';
-import type { Node } from '../../desired/nodes.ts';
-import { paths } from '../../desired/paths.ts';
-import { KUBELET } from '../../desired/units.ts';
-import type { View } from '../../facts/types.ts';
-import { refusal } from '../../model/finding.ts';
-import type { HostId } from '../../model/ids.ts';
-import { parsedFields } from '../../render/fields.ts';
-import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
-import { hasMoved } from '../../state/kubelet-flags.ts';
-import type { PlanRefusal } from './types.ts';
+import { hardeningArguments, KUBELET_CA_FLAG } from '../../../desired/hardening.ts';
+import type { Node } from '../../../desired/nodes.ts';
+import { paths } from '../../../desired/paths.ts';
+import { KUBELET } from '../../../desired/units.ts';
+import type { View } from '../../../facts/types.ts';
+import { refusal } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { parsedFields } from '../../../render/fields.ts';
+import { clusterOf, nodeFactOf } from '../../../state/cluster-view.ts';
+import { hasMoved } from '../../../state/kubelet-flags.ts';
+import type { PlanRefusal } from '../types.ts';
 
 /** Refuses to make API servers verify the kubelets' serving certificates while a node serves a certificate that keelson cannot sign. */
 export const unverifiedKubelets: PlanRefusal = (view) => {

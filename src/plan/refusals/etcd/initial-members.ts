@@ -22,7 +22,7 @@ interface Initial {
  * Refuses changes of the member list during a bootstrap. A member keeps the list with which it first started. Members that were added to cluster.yaml later are
  * missing from that list, and could form a second cluster with its own quorum.
  */
-export const foundingMembers: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
+export const initialMembers: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   if (intent.restartFounding === true || !isBeginning(view)) return [];
   const { members } = view.desired;
   const other = members

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { KUBELET } from '../../desired/units.ts';
-import { nodeFact } from '../../facts/kube.ts';
-import type { UnitFacts } from '../../facts/types.ts';
-import { hostId } from '../../model/ids.ts';
-import { openVault } from '../../testing/views/scene.ts';
-import { nodesView, stackedConfig } from '../../testing/views/stacked.ts';
+import { KUBELET } from '../../../desired/units.ts';
+import { nodeFact } from '../../../facts/kube.ts';
+import type { UnitFacts } from '../../../facts/types.ts';
+import { hostId } from '../../../model/ids.ts';
+import { openVault } from '../../../testing/views/scene.ts';
+import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
 import { unverifiedKubelets } from './unverified-kubelets.ts';
 
 const on = hostId('worker-0');

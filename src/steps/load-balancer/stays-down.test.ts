@@ -3,7 +3,7 @@ import { hostId } from '../../model/ids.ts';
 import { manualClock } from '../../testing/manual-clock.ts';
 import { leavingView } from '../../testing/views/leaving.ts';
 import { done, worldWith } from '../../testing/world.ts';
-import { mustStayAway } from './stays-away.ts';
+import { mustStayDown } from './stays-down.ts';
 
 /** Returns for how many seconds the step watches two machines. The first one stays silent. The second gives these answers in turn, and repeats the last one. */
 async function looked(...answers: readonly string[]): Promise<number> {
@@ -15,7 +15,7 @@ async function looked(...answers: readonly string[]): Promise<number> {
   ];
   const world = worldWith({ host: { runAll }, clock });
   const leaving = ['lb-8', 'lb-9'].map((name) => ({ name, role: 'load-balancer' as const }));
-  await clock.drive(mustStayAway(world, leavingView({ leaving }), [hostId('lb-8'), hostId('lb-9')]));
+  await clock.drive(mustStayDown(world, leavingView({ leaving }), [hostId('lb-8'), hostId('lb-9')]));
   return clock.monotonicMs() / 1000;
 }
 

@@ -29,19 +29,19 @@ export function awayWorkers(view: View, intent: Intent): readonly HostId[] {
   return workers.flatMap(({ host }) => {
     const fact = facts.hosts.get(host)?.machine;
     // The fact is missing when the machine did not answer earlier, and was therefore not queried again.
-    const isAway = fact === undefined || (fact.is === 'unknown' && fact.code?.startsWith('host.') === true);
-    return isAway ? [host] : [];
+    const isUnreachable = fact === undefined || (fact.is === 'unknown' && fact.code?.startsWith('host.') === true);
+    return isUnreachable ? [host] : [];
   });
 }
 
 /** Returns the view for which a plan is made. It does not include the workers that the plan skips. */
 export function plannedView(all: View, intent: Intent): View {
-  const reached = withoutAway(all, awayWorkers(all, intent));
-  return withoutAway(reached, postponedWorkers(reached, intent));
+  const reached = withoutUnreachable(all, awayWorkers(all, intent));
+  return withoutUnreachable(reached, postponedWorkers(reached, intent));
 }
 
 /** Returns the view without the workers in `away`, so that nothing is planned for them. */
-export function withoutAway(view: View, away: readonly HostId[]): View {
+export function withoutUnreachable(view: View, away: readonly HostId[]): View {
   if (away.length === 0) return view;
   const { desired } = view;
   const stays = (host: HostId): boolean => !away.includes(host);

@@ -12,7 +12,7 @@ import { DNS_BUDGET } from '../../render/dns.ts';
  * - With `isLate`, the replacement of another pod has not become ready in time, for example because no other node can run it. The pods are deleted, as they would
  *   have been without the budget.
  */
-export async function dnsGivesWay(
+export async function deleteBlockedDns(
   { kube, note }: World,
   call: KubeCall,
   held: readonly KubePodFact[],

@@ -1,11 +1,11 @@
-import { paths } from '../../desired/paths.ts';
-import type { View } from '../../facts/types.ts';
-import { finding } from '../../model/finding.ts';
-import type { HostId } from '../../model/ids.ts';
-import { parsedFields, sameValue } from '../../render/fields.ts';
-import { isListedNode } from '../../state/known-machine.ts';
-import { contradictedCheckpoints } from '../../state/kubelet-checkpoints.ts';
-import type { PlanRefusal } from './types.ts';
+import { paths } from '../../../desired/paths.ts';
+import type { View } from '../../../facts/types.ts';
+import { finding } from '../../../model/finding.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { parsedFields, sameValue } from '../../../render/fields.ts';
+import { isListedNode } from '../../../state/known-machine.ts';
+import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
+import type { PlanRefusal } from '../types.ts';
 
 /** Refuses kubelet settings that contradict a checkpoint on a machine of an external etcd. On a node, a step drains it and removes the checkpoint. */
 export const kubeletCheckpoints: PlanRefusal = (view) => {

@@ -16,7 +16,7 @@ const PAUSE_MS = 5_000;
  * Waits two minutes, and rejects if one of these unreachable machines comes back. The remaining machines are about to remove it as a VRRP peer. If it returned
  * after that, two machines would hold the virtual IP at the same time.
  */
-export async function mustStayAway(world: World, view: View, hosts: readonly HostId[]): Promise<void> {
+export async function mustStayDown(world: World, view: View, hosts: readonly HostId[]): Promise<void> {
   if (hosts.length === 0) return;
   world.note(`waiting two minutes in case ${hosts.join(' and ')} comes back`);
   const port = view.desired.endpoint?.port ?? 0;

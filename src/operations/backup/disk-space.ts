@@ -10,7 +10,7 @@ import type { BackupContext } from './create.ts';
 const LOG_BYTES = 128 * 2 ** 20;
 
 /** Turns a restore plan into a refusal if a member lacks free disk space. Each member must store the restored database (`bytes`) in addition to its current one. */
-export async function withRoom(
+export async function withDiskSpace(
   made: MadePlan,
   bytes: number,
   { ports }: Pick<BackupContext, 'ports'>,
@@ -31,12 +31,12 @@ export async function withRoom(
     const need = LOG_BYTES + bytes * (sendsHere ? 2 : 1);
     return disk === undefined || disk.availableBytes >= need
       ? []
-      : [noRoom(host, disk.mount, disk.availableBytes, need)];
+      : [noDiskSpace(host, disk.mount, disk.availableBytes, need)];
   });
   return refusals.length === 0 ? made : { view, result: { ok: false, refusals, warnings: result.warnings } };
 }
 
-function noRoom(host: HostId, mount: string, has: number, needs: number): Finding {
+function noDiskSpace(host: HostId, mount: string, has: number, needs: number): Finding {
   const [free, wanted] = [has, needs].map((size) => `${Math.floor(size / 2 ** 20)} MiB`);
   const message = `${mount} on ${host} has ${free} free, but the restored data needs ${wanted} there in addition to the current data`;
   return refusal('restore.no-room', message, host);

@@ -1,11 +1,11 @@
 import { noParams } from '../../steps/lib/params.ts';
 import { type Check, defineStep } from '../../steps/lib/types.ts';
 import type { SetView } from '../facts/view.ts';
-import { foundedObject } from '../render/bootstrap.ts';
+import { bootstrappedObject } from '../render/bootstrap.ts';
 import { admit } from './membership.ts';
 
 /** Ends the bootstrap. From now on a member without data cannot start, so a lost volume never leads to a second cluster. */
-export const setFounded = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
+export const setBootstrapped = defineStep<Record<string, never>, Readonly<Record<string, never>>, SetView>({
   kind: 'set-founded',
   risk: 'safe',
   attempts: 5,
@@ -14,7 +14,7 @@ export const setFounded = defineStep<Record<string, never>, Readonly<Record<stri
   title: () => 'forbid members to start without data',
   reads: () => ['kube'],
   judge: (_params, { desired: { founded, config } }): Check => {
-    const { name } = foundedObject(config, 'none').metadata;
+    const { name } = bootstrappedObject(config, 'none').metadata;
     return founded ? { is: 'satisfied' } : { is: 'needed', changes: [{ summary: `create ConfigMap ${name}` }] };
   },
   apply: (_params, world, view, on) => admit(world, view, on, 'none'),

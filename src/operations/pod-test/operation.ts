@@ -11,7 +11,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { readAll, type Subject } from '../run/run.ts';
-import { type TestPod, withTestPods } from './test-pods.ts';
+import { type TestPod, withTestPods } from './pods.ts';
 
 /** The results of one node. Null means that this part was not tested. */
 export interface TestedNode {
