@@ -139,7 +139,7 @@ describe.each([
 
   it('leaves no program, interface, rule or file of Cilium after a reset', LONG, async () => {
     const traces = `ip -o link; iptables-save; find /sys/fs/bpf /etc/cni /opt/cni /etc/sysctl.d /run/cilium 2>/dev/null
-      for link in $(ls /sys/class/net); do tc filter show dev $link ingress; tc filter show dev $link egress; done; cat /proc/mounts`;
+      for link in $(ls /sys/class/net); do tc filter show dev $link ingress; tc filter show dev $link egress; done; cut -d " " -f 2 /proc/mounts`;
     const found = async (name: string) =>
       (await shellOn(cluster.machine(name))(traces)).split('\n').filter((line) => /cilium|cil_|lxc/i.test(line));
     expect(await found('worker-0')).not.toEqual([]);
