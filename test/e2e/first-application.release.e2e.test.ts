@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { run } from '../../lab/bundle/command.ts';
 import { ensureBundle } from '../../lab/bundle/index.ts';
@@ -68,9 +68,10 @@ describe('the example of a first application, on bare machines', () => {
     const { host, ca } = await serveRegistry(cp(), [], { user: 'charts', password: 'charts' });
     writeFileSync(inFolder('registry.pem'), ca);
     env = { SSL_CERT_FILE: inFolder('registry.pem'), NO_PROXY: cp().address, no_proxy: cp().address };
-    await expect
-      .poll(() => helm('registry', 'login', host, '-u', 'charts', '-p', 'charts').then(() => 'in', String), PATIENT)
-      .toBe('in');
+    await vi.waitFor(() => helm('registry', 'login', host, '-u', 'charts', '-p', 'charts'), {
+      timeout: 60_000,
+      interval: 1_000,
+    });
     for (const project of ['cilium', 'metallb', 'local-path'] as const)
       await helm('push', await packChart(project, inFolder('packed')), `oci://${host}/charts`);
     return `oci://${host}/charts/`;
