@@ -1,5 +1,6 @@
 import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { PatchFile } from '../config/fields/kubeadm-patches.ts';
+import type { Path } from '../config/yaml/path.ts';
 import type { Secret } from '../model/secret.ts';
 import type { Chart } from './charts.ts';
 
@@ -28,8 +29,10 @@ export interface OperatorFiles {
   charts?: Readonly<Record<string, Chart>>;
   /** The texts of the containerd drop-ins. The keys are their paths in cluster.yaml. */
   containerd?: Readonly<Record<string, string>>;
-  /** The text of cluster.yaml, for backups and for line numbers in a plan's errors. */
+  /** The text of cluster.yaml, for backups. */
   configuration?: string;
+  /** Returns `FILE:LINE:COLUMN` of a field, for errors that only a machine's facts reveal. */
+  placeOf?: (path: Path) => string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */
   named?: Readonly<Record<string, string>>;
 }

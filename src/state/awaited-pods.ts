@@ -14,6 +14,8 @@ export interface Awaited extends PodOwner {
   pods: readonly string[];
   /** The number of its ready pods on all nodes. For a DaemonSet, only that node counts. */
   ready: number;
+  /** Set by a drain for a new kubelet policy. Nothing else on the node shows that such a change is unfinished. */
+  purpose?: 'kubelet';
 }
 
 /** Returns the workloads in a Node's annotations. Entries that somebody has damaged are left out. */

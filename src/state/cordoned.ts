@@ -1,7 +1,7 @@
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { AWAITED } from './awaited-pods.ts';
-import { nodeFactOf } from './cluster-view.ts';
+import { AWAITED, awaitedIn } from './awaited-pods.ts';
+import { nodeFactOf, nodeOf } from './cluster-view.ts';
 
 /**
  * The annotation on a node that keelson has cordoned. It lists the changes that keelson has made to the node. keelson
@@ -19,4 +19,9 @@ export function isClosed(view: View, on: HostId): boolean {
   const node = view.desired.nodes.find(({ host }) => host === on);
   const { annotations = {} } = (node === undefined ? undefined : nodeFactOf(view, node.name)) ?? {};
   return annotations[LEAVING] !== undefined || annotations[AWAITED] !== undefined;
+}
+
+/** Whether the node was drained for a new kubelet policy, and keelson has yet to see its pods ready. */
+export function isClosedForKubelet(view: View, on: HostId): boolean {
+  return awaitedIn(nodeFactOf(view, nodeOf(view, on).name)?.annotations ?? {}).some((one) => one.purpose === 'kubelet');
 }

@@ -28,8 +28,8 @@ export const fitnessProbe = defineProbe<FitnessFact>({
       resolvers: pairs('resolver').map(([file, address]) => ({ file, address })),
       proxies: pairs('proxy').map(([file, name]) => ({ file, name })),
       bootSysctls: (found.get('sysctl') ?? []).map((line) => {
-        const [file = '', name = '', value = ''] = line.split('|');
-        return { file, name: name.replaceAll('/', '.'), value };
+        const [file = '', name = '', ...value] = line.split('|');
+        return { file, name: name.replaceAll('/', '.'), value: value.join('|').replaceAll(/\s+/g, ' ') };
       }),
       noProxy: (found.get('noproxy') ?? []).join(','),
       ...(found.has('firewalld') ? { firewalldTrusts: found.get('trusted') ?? [] } : {}),

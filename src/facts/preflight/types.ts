@@ -62,7 +62,7 @@ export interface FitnessFact {
   /** The environment variables that configure a proxy, and the files that set them. */
   proxies?: readonly { name: string; file: string }[];
   noProxy?: string;
-  /** Kernel settings for packet forwarding that configuration files set at each boot. */
+  /** The sysctls that configuration files set at each boot. */
   bootSysctls?: readonly { file: string; name: string; value: string }[];
   /** The networks and addresses that firewalld trusts; absent when firewalld does not run. */
   firewalldTrusts?: readonly string[];

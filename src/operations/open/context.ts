@@ -258,7 +258,7 @@ function renewalOf(names: readonly string[], known: readonly HostId[]): Renewal 
 function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | 'software' | 'configuredCa'>): Digest {
   const { software, configuredCa } = named;
   // The text of cluster.yaml is left out, because comments and formatting must not change the digest.
-  const { configuration: _text, named: _texts, charts = {}, ...files } = named.files;
+  const { configuration: _text, named: _texts, placeOf: _placeOf, charts = {}, ...files } = named.files;
   const some = files.manifests.length > 0 || Object.keys(files.patches).length > 0 || files.certificates !== undefined;
   const contents = {
     // The digest leaves out secret content. Changes to the components' files still count, because each file also has a SHA-256 field.

@@ -9,6 +9,7 @@ import { run } from '../../cli/testing/run.ts';
 import { configDigest } from '../../config/digest.ts';
 import { clusterJsonSchema } from '../../config/json-schema.ts';
 import { readConfig } from './context.ts';
+import { readForPlans } from './operator-files.ts';
 
 vi.mock('node:dns/promises', () => ({
   lookup: async (name: string) => (name === 'cp.example.com' ? [{ address: '10.77.0.20', family: 4 }] : []),
@@ -155,4 +156,12 @@ it('editors accept both forms, and nothing else', () => {
     false,
     false,
   ]);
+});
+
+it('a plan names the file and the line in which a sysctl or a module was written', async () => {
+  given(`${list.map((host) => `- ${JSON.stringify({ modules: ['typo'], ...host })}`).join('\n')}\n`);
+  writeFileSync(file, `${cluster('{ file: ./hosts.json }')}  sysctls: { vm.typo: 1 }\n`);
+  const { placeOf } = await readForPlans(await readConfig({ file }), file);
+  expect(placeOf?.(['spec', 'sysctls', 'vm.typo'])).toMatch(`${file}:9:`);
+  expect(placeOf?.(['spec', 'hosts', 1, 'modules', 0])).toMatch(`${folder}/hosts.json:2:`);
 });

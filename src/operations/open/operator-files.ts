@@ -10,7 +10,8 @@ import { dropInsOf, layersOf } from '../../config/node-layers.ts';
 import { placedProblems } from '../../config/parse.ts';
 import { plannedRules } from '../../config/rules/planned.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { formatPath } from '../../config/yaml/path.ts';
+import type { FieldProblem } from '../../config/yaml/issues.ts';
+import { formatPath, type Path } from '../../config/yaml/path.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import { addonManifests } from '../../desired/addons.ts';
 import { releasesOf } from '../../desired/charts.ts';
@@ -63,21 +64,23 @@ export async function readForPlans(
   { config, folder, text, original, lenient = false }: ReadConfig,
   file: string,
 ): Promise<OperatorFiles> {
-  // A plan needs the text to name the line of a sysctl or a module that a kernel lacks.
+  const placed = (problems: readonly FieldProblem[]) =>
+    placedProblems(problems, original?.text ?? text, file === '-' ? 'standard input' : file, original?.hosts);
+  const placeOf = (path: Path): string => {
+    const [one] = placed([{ code: 'config.invalid-value', path, message: '', action: '' }]);
+    return `${one?.file}:${one?.line}:${one?.column}`;
+  };
+  // A plan names the line of a sysctl or a module that a kernel lacks.
   const layers = config.spec.hosts.flatMap(({ name }) => layersOf(config, name));
   const hasKernel = layers.some(({ fields }) => (fields.sysctls ?? fields.modules) !== undefined);
   const files = {
     ...(await readOperatorFiles(config, folder, lenient)),
-    ...(hasKernel ? { configuration: text } : {}),
+    ...(hasKernel ? { placeOf } : {}),
   };
   if (lenient) return files;
   const read = releasesOf(config).length === 0 ? null : await (await import('./charts.ts')).readCharts(config, folder);
   const problems = [...plannedRules.flatMap((rule) => rule(config, files.patches)), ...(read?.problems ?? [])];
-  if (problems.length > 0)
-    throw configInvalid(
-      file,
-      placedProblems(problems, original?.text ?? text, file === '-' ? 'standard input' : file, original?.hosts),
-    );
+  if (problems.length > 0) throw configInvalid(file, placed(problems));
   if (read === null) return files;
   checkCharts(config, { ...files, charts: read.charts });
   return { ...files, charts: read.charts };

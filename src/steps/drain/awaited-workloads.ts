@@ -30,8 +30,9 @@ export async function readAwaited({ kube }: World, { node, ask }: Place): Promis
  * Before a drain, records in a Node annotation which workloads have ready pods there. The entries of an interrupted run are kept, because its
  * evicted pods may still be missing. Pods that complete, such as those of Jobs, need no replacement that is ready.
  */
-export async function recordWorkloads(world: World, place: Place): Promise<void> {
-  const { node, ask } = place;
+export async function recordWorkloads(world: World, place: Place & Partial<Drain>): Promise<void> {
+  const { node, ask, purpose } = place;
+  const mark = purpose === 'kubelet' ? { purpose } : {};
   const known = (await readAwaited(world, place)) ?? [];
   const ready = (await ask((call) => readNodePods(world.kube, call, node))).flatMap(({ owner, ...pod }) => {
     // Pods that a Node owns get no replacement. These are the mirrors of static pods, and keelson's own test pods.
@@ -42,9 +43,9 @@ export async function recordWorkloads(world: World, place: Place): Promise<void>
   const owners = new Map(ready.map(({ owner }) => [owner.uid, owner]));
   const added = await pLimit(AT_A_TIME).map(owners.values(), async (owner): Promise<Awaited> => {
     const pods = ready.filter((pod) => pod.owner.uid === owner.uid).map(({ name }) => name);
-    if (isAgent(owner)) return { ...owner, pods, ready: 1 };
+    if (isAgent(owner)) return { ...owner, ...mark, pods, ready: 1 };
     const all = await ask((call) => readReplicas(world.kube, call, owner, node));
-    return { ...owner, pods, ready: all.pods.filter(({ problem }) => problem === null).length };
+    return { ...owner, ...mark, pods, ready: all.pods.filter(({ problem }) => problem === null).length };
   });
   if (added.length > 0) await ask((call) => annotate(world, call, node, AWAITED, JSON.stringify([...known, ...added])));
 }

@@ -20,6 +20,7 @@ import {
 } from '../../render/containerd-merge.ts';
 import { at, sameValue } from '../../render/fields.ts';
 import { yamlText } from '../../render/yaml.ts';
+import { isContainerdDown } from '../../state/bundle-runtime.ts';
 import { replacedSettings } from '../../state/containerd-additions.ts';
 import { factOf, isThere, newerThan } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
@@ -71,6 +72,12 @@ export function concernsDropIns({ desired, facts }: View, on: HostId): boolean {
     dropInsOf(desired.config, on).length > 0 ||
     (files?.is === 'known' && isThere(files.value, paths.containerdReplaced))
   );
+}
+
+/** Whether containerd is down with the settings of drop-ins that have changed since. Other steps could not start it before this one. */
+export function mayRepairContainerd(view: View, on: HostId): boolean {
+  if (!isContainerdDown(view, on) || replacedSettings(view, on).length === 0) return false;
+  return (mergedOn(view, on, dropInSettings(view.desired, on))?.lines.length ?? 0) > 0;
 }
 
 export function dropInSettings({ config, files }: Desired, on: HostId): readonly TomlSetting[] {

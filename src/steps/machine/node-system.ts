@@ -1,5 +1,4 @@
 import { layersOf } from '../../config/node-layers.ts';
-import { placedProblems } from '../../config/parse.ts';
 import { formatPath, type Path } from '../../config/yaml/path.ts';
 import { nodeModules, nodeSysctls, ownModules, ownSysctls, type Sysctl } from '../../desired/node-system.ts';
 import { paths } from '../../desired/paths.ts';
@@ -8,6 +7,7 @@ import type { FileSpec } from '../../model/file.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
+import type { World } from '../../ports/world.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -43,12 +43,19 @@ export const nodeSystem = defineStep({
   },
   apply: async (_params, world, view, on) => {
     // Removed sysctls are restored first, because only the present file knows their previous values.
-    const removed = removedSysctls(view, on);
-    if (removed.length > 0) await must(world, applySysctls([], removed));
+    await restoreSysctls(world, removedSysctls(view, on));
     await placeFiles(world, view, on, systemFiles(view, on));
     await must(world, applySysctls(nodeModules(view.desired, on), nodeSysctls(view.desired, on)));
   },
 });
+
+/** Gives sysctls their previous values. The kernel refuses some of these, such as 0 for `vm.dirty_bytes` or `kernel.kexec_load_disabled`. */
+export async function restoreSysctls(world: World, sysctls: readonly Sysctl[]): Promise<void> {
+  for (const [name, value] of sysctls) {
+    const { exitCode } = await world.host.run(applySysctls([], [[name, value]]), world.signal);
+    if (exitCode !== 0) world.note(`left until the next boot: ${name}, for which the kernel refuses ${value}`);
+  }
+}
 
 const BEFORE = '# Before keelson: ';
 
@@ -122,8 +129,5 @@ function lackOf(view: View, on: HostId): Finding | null {
 }
 
 function placeOf({ desired: { files } }: View, path: Path): string {
-  if (files.configuration === undefined) return formatPath(path);
-  const problem = { code: 'config.invalid-value', path, message: '', action: '' } as const;
-  const [placed] = placedProblems([problem], files.configuration, 'cluster.yaml');
-  return `${placed?.file}:${placed?.line}:${placed?.column}: ${formatPath(path)}`;
+  return files.placeOf === undefined ? formatPath(path) : `${files.placeOf(path)}: ${formatPath(path)}`;
 }

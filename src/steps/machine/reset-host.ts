@@ -6,7 +6,6 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { WriteCommand } from '../../ports/command.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
-import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import {
   endStaticPod,
   forgetMachine,
@@ -34,7 +33,7 @@ import { closeSockets } from '../monitoring/metrics-ports.ts';
 import { markPackages } from './apt.ts';
 import { mergeSettings } from './containerd-settings.ts';
 import { recordAgain } from './host-record.ts';
-import { previousSysctls } from './node-system.ts';
+import { previousSysctls, restoreSysctls } from './node-system.ts';
 import { othersContainers } from './other-containers.ts';
 import { dataLines, endData } from './reset-data.ts';
 import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
@@ -86,8 +85,7 @@ export const resetHost = defineStep<Params, Params>({
     await (remains.node === null
       ? endMember(world, view, remains, clear)
       : endNode(world, view, remains, remains.node, clear));
-    const sysctls = previousSysctls(view, on);
-    if (sysctls.length > 0) await must(world, applySysctls([], sysctls));
+    await restoreSysctls(world, previousSysctls(view, on));
     if (keepsDropIns(view, on, remains)) await mergeSettings(world, view, on, []);
     await removeSoftware(world, view, remains, socketPath(view.desired.criSocket));
     await must(world, sweepFolders(sweptFolders, ownFolders(remains)));

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { FIRST_WITH_LOCAL_SOCKET, FIRST_WITHOUT_SOCKET_ANNOTATION } from '../../desired/kubernetes-versions.ts';
 import { paths } from '../../desired/paths.ts';
 import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
@@ -12,6 +13,7 @@ import type { World } from '../../ports/world.ts';
 import { parsedFields } from '../../render/fields.ts';
 import { KUBELET_PATCH_FILE, kubeletUpgradePatch } from '../../render/kubelet-patch.ts';
 import { nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
+import { ownKubeletFiles } from '../../state/own-kubelet.ts';
 import { annotateSocket, SOCKET_ANNOTATION } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { must } from '../lib/must.ts';
 import type { Change } from '../lib/types.ts';
@@ -65,12 +67,13 @@ function namesSocket(view: View, on: HostId): boolean {
   return typeof socket === 'string' && socket !== '';
 }
 
-/** Returns the patches that preserve the node's own settings: its current config.yaml, or else its patches from cluster.yaml. */
+/** Returns the patches that preserve the node's own settings: its current config.yaml, or else its patches and its group's and own fields from cluster.yaml. */
 function kubeletPatches(view: View, on: HostId): Patches {
   const text = presentKubeletConfig(view, on);
   if (text !== null) return { [KUBELET_PATCH_FILE]: kubeletUpgradePatch(text) };
   const own = (view.desired.files.patches[on] ?? []).filter(({ name }) => name.startsWith('kubeletconfiguration'));
-  return Object.fromEntries(own.map(({ name, content }) => [name, content]));
+  const fields = ownKubeletFiles(view, on).map(({ path, content }) => ({ name: posix.basename(path), content }));
+  return Object.fromEntries([...own, ...fields].map(({ name, content }) => [name, content]));
 }
 
 interface KubeadmRun {

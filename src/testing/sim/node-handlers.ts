@@ -74,6 +74,7 @@ export const nodeHandlers = {
     for (const name of modules.split(' ')) if (m.modules.has(name)) m.modules.set(name, 'loaded');
     for (let n = 0; n + 1 < pairs.length; n += 2) {
       const [name = '', value = ''] = pairs.slice(n);
+      if (name === 'vm.dirty_bytes' && value === '0') return { ...ok(), exitCode: 1 };
       if (m.sysctls.has(name)) m.sysctls.set(name, value);
     }
     return ok();

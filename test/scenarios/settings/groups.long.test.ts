@@ -9,7 +9,9 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { checkMade } from '../../../src/testing/sim/invariants.ts';
 import { control, unitOf } from '../../../src/testing/sim/systemd.ts';
 import { emptyVault } from '../../../src/testing/sim/vault.ts';
+import { agent, deploy } from '../busy/workloads.ts';
 import { runningCluster } from '../sim/founded.ts';
+import { cordoned } from '../sim/reboot.ts';
 import { recover } from '../sim/recovering.ts';
 import { reset } from '../sim/reset.ts';
 import { rotate } from '../sim/rotation.ts';
@@ -284,8 +286,63 @@ it('a reset removes the drop-in from somebody else’s configuration, and restor
   expect([...machineOf(sim).files.keys()].filter((path) => path.startsWith('/etc/keelson'))).toEqual([]);
 });
 
+it('an agent that fails under the new policy stops each run at its node, until it is repaired', async () => {
+  const sim = await running();
+  await deploy(sim, agent('devices'));
+  const file = withGroup({ kubelet: GPU.kubelet }, { hosts: { 'worker-1': { group: 'gpu' } } });
+  const fail = () => {
+    if (!machineOf(sim, 'worker-1').files.has(paths.cpuCheckpoint)) storeOf(sim).put(agent('devices', NEW), 'a user');
+  };
+  expect(await applyFile(sim, file, fail)).toMatch(/^drain\.worse-off: .* worker-1 /);
+  const hosts = { 'worker-0': { group: 'gpu' }, 'worker-1': { group: 'gpu' } };
+  const both = withGroup({ kubelet: GPU.kubelet }, { hosts });
+  expect(await applyFile(sim, both)).toMatch(/^drain\.worse-off: .* worker-1 /);
+  expect([cordoned(sim), stateOf(sim).kubelet]).toEqual([['worker-1'], PLAIN.kubelet]);
+  await deploy(sim, agent('devices'));
+  await converges(sim, both);
+  expect([cordoned(sim), stateOf(sim).kubelet]).toEqual([[], IN_GROUP.kubelet]);
+});
+
+it.each(['apply', 'reset'])('a previous value that the kernel refuses does not stop %s', async (command) => {
+  const sim = await running();
+  machineOf(sim).sysctls.set('vm.dirty_bytes', '0');
+  const file = withGroup({ sysctls: { 'vm.dirty_bytes': '65536', ...GPU.sysctls } });
+  await converges(sim, file);
+  if (command === 'apply') await converges(sim, withGroup(null));
+  else expect((await sim.clock.drive(reset(sim.process(), file.subject))).is).toBe('done');
+  expect([
+    fileOn(sim, 'worker-0', paths.nodeSysctls).includes('dirty'),
+    machineOf(sim).sysctls.get(SWAPPINESS),
+  ]).toEqual([false, '60']);
+});
+
+it('a containerd that is down because of a drop-in runs again when the drop-in is corrected', async () => {
+  const sim = await running();
+  const group = { containerd: GPU.containerd };
+  await converges(sim, withGroup(group, { dropIn: runtime('outdated') }));
+  machineOf(sim).rejects.set('containerd.service', { path: paths.containerdConfig, text: /outdated/, logs: '' });
+  control(machineOf(sim), 'restart', 'containerd.service', sim.clock.now().getTime());
+  await converges(sim, withGroup(group));
+  expect(stateOf(sim).hasRuntime).toBe(true);
+});
+
+it('a node that has lost its config.yaml gets its group’s fields back in an upgrade', async () => {
+  const sim = await running({ version: OLD });
+  await converges(sim, withGroup({ kubelet: GPU.kubelet }, { version: OLD }));
+  machineOf(sim).remove(paths.nodeKubeletConfig);
+  await converges(sim, withGroup({ kubelet: GPU.kubelet }));
+  expect(stateOf(sim).kubelet).toEqual(IN_GROUP.kubelet);
+});
+
 describe('an external cloud provider', () => {
   const cloud = { cloudProvider: { external: true } };
+
+  it('that cluster.yaml does not name is not awaited', async () => {
+    const sim = await running();
+    const taints = [{ key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' }];
+    storeOf(sim).mergePatch({ apiVersion: 'v1', kind: 'Node', name: 'worker-1' }, { spec: { taints } });
+    expect(await applyFile(sim, withGroup(null))).toBe('nothing-to-do');
+  });
 
   it('gets its add-on before anything waits for pods', async () => {
     const object = {

@@ -17,7 +17,11 @@ import { nodeKubeconfig } from '../../../steps/kubernetes/kubelet/node-kubeconfi
 import { nodeKubelet } from '../../../steps/kubernetes/kubelet/node-kubelet.ts';
 import { nodeName } from '../../../steps/kubernetes/kubelet/node-name.ts';
 import { nodeRuntime } from '../../../steps/kubernetes/kubelet/node-runtime.ts';
-import { concernsDropIns, containerdSettings } from '../../../steps/machine/containerd-settings.ts';
+import {
+  concernsDropIns,
+  containerdSettings,
+  mayRepairContainerd,
+} from '../../../steps/machine/containerd-settings.ts';
 import { hostRecord } from '../../../steps/machine/host-record.ts';
 import { imageRegistries } from '../../../steps/machine/image-registries.ts';
 import { nodeSystem } from '../../../steps/machine/node-system.ts';
@@ -126,10 +130,12 @@ export interface PreparedNode {
 }
 
 export function prepareNode(view: View, on: HostId, begin: readonly string[], claim: string, add: Add): PreparedNode {
-  const runtime = configuredRuntime(view, on, bringSoftware(view, on, begin, add), add);
-  const software = concernsDropIns(view, on)
-    ? [add(containerdSettings, on, runtime, 'the field containerd in cluster.yaml decides them')]
-    : runtime;
+  const install = (after: readonly string[]) => configuredRuntime(view, on, bringSoftware(view, on, after, add), add);
+  const merge = (after: readonly string[]) =>
+    concernsDropIns(view, on)
+      ? [add(containerdSettings, on, after, 'the field containerd in cluster.yaml decides them')]
+      : after;
+  const software = mayRepairContainerd(view, on) ? install(merge(begin)) : merge(install(begin));
   const kubeconfig = add(nodeKubeconfig, on, [claim], 'it tells the kubelet how to reach the API server');
   const system = add(nodeSystem, on, [claim], 'kubeadm refuses a machine without IP forwarding');
   const network = add(podNetworkFile, on, [claim], 'pods take the first network that they find');

@@ -3,6 +3,7 @@ import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { notAtWork } from '../../../state/components-at-work.ts';
+import { isClosedForKubelet } from '../../../state/cordoned.ts';
 import { workersBehind } from '../../../state/workers-behind.ts';
 import { apiServerCertificate } from '../../../steps/kubernetes/control-plane/api-server-certificate.ts';
 import { controlPlaneComponent } from '../../../steps/kubernetes/control-plane/control-plane-component.ts';
@@ -111,8 +112,11 @@ export function keepNodes(view: View, after: readonly string[], add: Add): reado
   const { desired } = view;
   let previous = after;
   const groups = Map.groupBy(desired.nodes, ({ role, group }) => (role === 'worker' ? (group ?? '') : null));
+  // A node that is still drained comes first, so that no second node is drained beside it.
+  const rank = ({ host }: Node): number => (isClosedForKubelet(view, host) ? 0 : 1);
+  const nodes = [...groups.values()].flat().toSorted((a, b) => rank(a) - rank(b));
   // A worker that still runs an older version gets the kubelet settings with its upgrade, because its current kubelet may reject them.
-  for (const { host } of [...groups.values()].flat().filter((node) => !workersBehind(view).has(node.host)))
+  for (const { host } of nodes.filter((node) => !workersBehind(view).has(node.host)))
     previous = [add(nodeKubeletConfig, host, previous, 'spec.kubelet also applies to nodes that have already joined')];
   // kube-proxy is not updated while a worker is unreachable, because the DaemonSet's rolling update would stall on that worker's pod.
   if (desired.away.length > 0) return previous;

@@ -21,11 +21,8 @@ function mask(unit: string): void {
 }
 
 /** Runs the lines with the directories of a machine below a scratch folder. */
-function said(): readonly string[] {
-  const text = shellFile(import.meta.url, '../lib/next-boot.sh').replaceAll(
-    /(?<![\w/])\/(etc|run|usr\/(?:local\/)?lib)\//g,
-    `${folder}/$1/`,
-  );
+function said(script = shellFile(import.meta.url, '../lib/next-boot.sh')): readonly string[] {
+  const text = script.replaceAll(/(?<![\w/])\/(etc|run|usr\/(?:local\/)?lib)\//g, `${folder}/$1/`);
   const { stdout } = spawnSync('sh', ['-c', text], { encoding: 'utf8' });
   return stdout.split('\n').flatMap((line) => (line === '' ? [] : [line.replaceAll(folder, '')]));
 }
@@ -67,4 +64,15 @@ it('finds units for swap, zram, and services that make it', () => {
 it('finds modules that hardening keeps away', () => {
   put('etc/modprobe.d/cis.conf', 'install overlay /bin/true\nblacklist br_netfilter\n');
   expect(said()).toEqual(['denied=/etc/modprobe.d/cis.conf|overlay', 'denied=/etc/modprobe.d/cis.conf|br_netfilter']);
+});
+
+it('finds every sysctl that a file sets at boot, with its whole value', () => {
+  put('etc/sysctl.d/99-sysctl.conf', '# vm.a = 1\nvm.max_map_count=65530 # old\n-net.ipv4.tcp_rmem = 1 2 3 \n');
+  // Only this loop runs, because the rest of the script would read the computer that runs the test.
+  const [loop = ''] =
+    /^for file in \/etc\/sysctl.*?^done$/ms.exec(shellFile(import.meta.url, './node-fitness.sh')) ?? [];
+  expect(said(loop)).toEqual([
+    'sysctl=/etc/sysctl.d/99-sysctl.conf|vm.max_map_count|65530',
+    'sysctl=/etc/sysctl.d/99-sysctl.conf|net.ipv4.tcp_rmem|1 2 3',
+  ]);
 });

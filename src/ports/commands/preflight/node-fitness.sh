@@ -34,10 +34,10 @@ fi
 systemctl show-environment 2>/dev/null |
   sed -nE "s,^($proxy)=.+,proxy=DefaultEnvironment of systemd|\1,p; s,^$no_proxies=,noproxy=,p"
 
-# Prints the forwarding sysctls that files set at boot. If several folders have the same file name, systemd prefers the file in /etc. The last file that sets a
+# Prints the sysctls that files set at boot. If several folders have the same file name, systemd prefers the file in /etc. The last file that sets a
 # value wins.
 for file in /etc/sysctl.d/*.conf /run/sysctl.d/*.conf /usr/local/lib/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf; do
-  [ ! -f "$file" ] || sed -nE "s,^[[:space:]]*-?[[:space:]]*(net[./][^[:space:]=]*(forward|bridge-nf-call)[^[:space:]=]*)[[:space:]]*=[[:space:]]*([^[:space:]]+).*,sysctl=$file|\1|\3,p" "$file"
+  [ ! -f "$file" ] || sed -nE "s,^[[:space:]]*-?[[:space:]]*([a-z][^[:space:]=]*)[[:space:]]*=[[:space:]]*([^#;]*[^#;[:space:]]).*,sysctl=$file|\1|\2,p" "$file"
 done
 [ ! -r /sys/fs/selinux/enforce ] || sed -n 's/^1.*/selinux=enforcing/p' /sys/fs/selinux/enforce
 if systemctl is-active -q firewalld.service 2>/dev/null; then

@@ -14,6 +14,7 @@ import type { World } from '../../../ports/world.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
+import { isClosedForKubelet } from '../../../state/cordoned.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
 import { flagsAsConfigured, runsOtherFlags } from '../../../state/kubelet-flags.ts';
@@ -56,7 +57,8 @@ export const nodeKubeletConfig = defineStep({
     const file = wantedFile(view, on);
     if (file === null) return { is: 'satisfied' };
     const recorded = ownSettingsChanges(view, on);
-    if (!needsRestart(view, on, file)) return needed(recorded, 'safe');
+    const returned = isLeftToReturn(view, on) ? [{ summary: 'uncordon it, and wait for its pods' }] : [];
+    if (!needsRestart(view, on, file)) return needed([...recorded, ...returned], 'safe');
     const changes: Change[] = [
       ...(drainsForKubelet(view, on) ? [{ summary: 'drain the node, and uncordon it afterwards' }] : []),
       ...filesOf(view, on, file).flatMap((one) => fileChanges(factOf(view, on, 'files'), one)),
@@ -67,6 +69,7 @@ export const nodeKubeletConfig = defineStep({
           ? `restart ${KUBELET}, which replaces the containers of its pods`
           : `restart ${KUBELET} (containers keep running)`,
       },
+      ...returned,
     ];
     const isInUse = isBootstrapped(view.desired.cluster.phase) || drainsForKubelet(view, on);
     return { is: 'needed', changes, risk: isInUse ? 'disruptive' : 'safe' };
@@ -80,9 +83,15 @@ export const nodeKubeletConfig = defineStep({
       await placeOwnSettings(world, view, on, recordedKubelet(view, on));
       await restartWith(world, view, on, file);
     }
+    if (isLeftToReturn(view, on)) await returnNode(world, view, on);
     await placeOwnSettings(world, view, on);
   },
 });
+
+/** Whether an earlier run has drained the node, and this run does not drain it again. */
+function isLeftToReturn(view: View, on: HostId): boolean {
+  return isClosedForKubelet(view, on) && !drainsForKubelet(view, on);
+}
 
 function filesOf(view: View, on: HostId, config: TextFile): readonly FileSpec[] {
   const flags = flagsAsConfigured(view, on);

@@ -5,9 +5,9 @@ import type { HostId } from '../../../model/ids.ts';
 import { AWAITED } from '../../../state/awaited-pods.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { CONTROL_PLANE_LABEL, lostMark } from '../../../state/control-plane.ts';
-import { LEAVING, leavingMarks } from '../../../state/cordoned.ts';
+import { isClosedForKubelet, LEAVING, leavingMarks } from '../../../state/cordoned.ts';
 import { hasRebooted } from '../../../state/reboot.ts';
-import { isNotBack } from '../../../state/workers-behind.ts';
+import { isNotBack, workersBehind } from '../../../state/workers-behind.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -192,10 +192,11 @@ export function wantedTaints(
 
 /**
  * Returns the changes that undo the cordon on a machine whose removal or reboot was abandoned. A node
- * with an unfinished upgrade or reboot is uncordoned by that step, which first waits for its pods.
+ * with an unfinished upgrade, reboot or change of its kubelet's policy is uncordoned by that step, which first waits for its pods.
  */
 function stayChanges(view: View, on: HostId, fact: KubeNodeFact): Change[] {
   if (isNotBack(view, on) || (fact.annotations[AWAITED] !== undefined && hasRebooted(view, on))) return [];
+  if (isClosedForKubelet(view, on) && !workersBehind(view).has(on)) return [];
   const mark = [LEAVING, AWAITED].find((key) => fact.annotations[key] !== undefined);
   if (mark === undefined) return [];
   return [{ summary: uncordons(fact) ? 'uncordon: it stays in the cluster' : `take away the annotation ${mark}` }];

@@ -82,6 +82,8 @@ export function waitingNow(view: View): Waiting[] {
 /** Returns the nodes that cannot run pods yet, with the reasons. */
 export function waitingIn(view: View): Waiting[] {
   const joined = isOthersNetwork(view) && !podsMove(view);
+  // Without `spec.cloudProvider`, the taint comes from the user's own kubelet flag, and the controller may be installed later.
+  const hasCloud = view.desired.config.spec.cloudProvider !== undefined;
   return view.desired.nodes.flatMap(({ name, host }) => {
     const node = nodeFactOf(view, name);
     if (node === undefined)
@@ -97,7 +99,7 @@ export function waitingIn(view: View): Waiting[] {
         { node: name, why: `${name} is not Ready: ${node.why === '' ? 'its kubelet does not say why' : node.why}` },
       ];
     // The node controller removes `NOT_READY` a moment after the kubelet has reported Ready. Only then are pods scheduled to the node.
-    const taint = node.taints.find(({ key }) => key === NOT_READY || key === UNINITIALIZED);
+    const taint = node.taints.find(({ key }) => key === NOT_READY || (key === UNINITIALIZED && hasCloud));
     return taint === undefined ? [] : [{ node: name, why: `${name} still has the taint ${taint.key}` }];
   });
 }
