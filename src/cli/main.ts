@@ -96,8 +96,8 @@ function isAbort(error: unknown): boolean {
 }
 
 /**
- * Returns the error for a signal or timeout (`reason`), extended by the message of the interrupted step. That message may show what the step was waiting for in
- * vain.
+ * Returns the error for a signal or timeout (`reason`), with the message of the interrupted step appended. That message may show what the step was still
+ * waiting for.
  */
 function because(reason: KeelsonError, told: KeelsonError): KeelsonError {
   if (told.code === reason.code) return told;

@@ -10,7 +10,7 @@ import type { ConfigCode } from './yaml/problem.ts';
 import { said } from './yaml/problem-text.ts';
 import { checkText, withLines } from './yaml/text.ts';
 
-// `spec.hosts` may name a file. The parser puts that file's machines in its place, so the schema, the rules and the digests see only a list.
+// `spec.hosts` may name a file. The parser replaces that reference with the file's machines, so the schema, the rules and the digests see only a list.
 
 export const HostsReference = z.strictObject({
   file: operatorPath.meta({
@@ -40,7 +40,10 @@ export function referenceIn(value: unknown): Fields | null {
   return isMap(hosts) && ('file' in hosts || 'output' in hosts) ? hosts : null;
 }
 
-/** Returns the document with the machines of `hostsText` as its `spec.hosts`. Offsets into that text begin at `base`. If it is unusable, `value` is undefined. */
+/**
+ * Returns the document with the machines of `hostsText` as its `spec.hosts`. `base` is added to all offsets into `hostsText`. If `hostsText` is unusable, the
+ * result's `value` is undefined.
+ */
 export function withHosts(document: ConfigDocument, hostsText: string, base: number): ConfigDocument {
   const hosts = readHosts(hostsText, referenceIn(document.value)?.output);
   const problems = [...document.problems, ...hosts.problems.map((one) => ({ ...one, offset: one.offset + base }))];
@@ -51,8 +54,8 @@ export function withHosts(document: ConfigDocument, hostsText: string, base: num
 }
 
 /**
- * Returns a valid cluster.yaml with the machines written into it. Backups hold this text, so a restore needs no second file, and Terraform's other outputs,
- * which may be secrets, stay on this computer.
+ * Returns a valid cluster.yaml with the machines of the hosts file written into it. Backups contain this text, so a restore needs no second file. The hosts
+ * file stays on this computer, because other Terraform outputs in it may be secrets.
  */
 export function withHostsInline(text: string, hostsText: string): string {
   const { file, output } = HostsReference.parse(referenceIn(readDocument(withLines(text)).value));

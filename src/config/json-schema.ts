@@ -54,7 +54,10 @@ function complete({
   if (zodSchema === ClusterFile.shape.spec.shape.hosts) orFromFile(jsonSchema);
 }
 
-/** Lets `spec.hosts` name a file. zod's schema does not know this form, because the parser replaces it first. `items` stays, and applies only to a list. */
+/**
+ * Lets `spec.hosts` name a file in the JSON Schema. zod's schema lacks this form, because the parser first replaces the reference with a list. The keyword
+ * `items` is kept, and applies only to a list.
+ */
 function orFromFile(hosts: z.core.JSONSchema.BaseSchema): void {
   const { $schema: _dialect, ...reference } = hostsReferenceJsonSchema() as z.core.JSONSchema.BaseSchema;
   Object.assign(hosts, { type: ['array', 'object'] });

@@ -10,7 +10,10 @@ export interface NodeLayer {
   fields: NodeSettings;
 }
 
-/** Returns the places that configure a node: `spec`, its group and its own entry. Later ones take precedence. Empty for a machine that is no node. */
+/**
+ * Returns the sections that configure a node: `spec`, the node's group, and its entry in `spec.hosts`. Later ones take precedence. Empty for a machine that is
+ * not a node.
+ */
 export function layersOf({ spec }: ClusterConfig, name: string): readonly NodeLayer[] {
   const index = spec.hosts.findIndex((host) => host.name === name);
   const host = spec.hosts[index];

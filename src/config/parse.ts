@@ -119,7 +119,9 @@ interface Read {
   position: (offset: number) => Position & { file: string };
 }
 
-/** Reads a file's values, with the machines of `hosts` among them. The offsets into `hosts` follow those into the file itself. */
+/**
+ * Reads a file's values, including the machines of the hosts file `hosts`. Offsets into the hosts file are counted as if it were appended to the main file.
+ */
 function read(given: string, file: string, hosts?: HostsFile): Read {
   const text = withLines(given);
   const problems = checkText(text).map((found) => ({ ...found, path: [] }));

@@ -2,8 +2,8 @@ import { goDurationSeconds } from './fields/duration.ts';
 import type { ClusterConfig } from './schema.ts';
 
 /**
- * Multipliers for the timeouts that have no field in `spec.timeouts`. These timeouts are designed for ordinary machines.
- * Users with slower machines raise `connect` or `nodeReady`, and the other limits follow. No limit ever shrinks.
+ * Multipliers for the built-in timeouts, which have no field in `spec.timeouts` and are designed for ordinary machines. If a user with slower machines raises
+ * `connect` or `nodeReady`, the built-in timeouts grow in proportion. They never shrink.
  */
 export interface Patience {
   /** The multiplier for the timeouts of a login shell, and of one request to etcd or to an API server. */

@@ -31,7 +31,7 @@ export interface ClusterAnswers {
   full?: boolean;
 }
 
-/** Returns a cluster.yaml with the answers filled in. No space follows the `#` of a field in a comment, so removing the `#` sets the field. */
+/** Returns a cluster.yaml with the answers filled in. A commented-out field has no space after its `#`, so removing the `#` sets the field. */
 export function clusterTemplate(answers: ClusterAnswers): string {
   return `${(answers.full === true ? fullLines(answers) : shortLines(answers)).join('\n')}\n`;
 }
@@ -155,7 +155,10 @@ const ONLY_WITH_OTHERS = [
   'spec.network.withoutKubeProxy',
 ];
 
-/** Returns the schema without the fields in `ONLY_WITH_OTHERS`, unless they are given. These are valid, or of use, only when another field has a certain value. */
+/**
+ * Returns the schema without the fields in `ONLY_WITH_OTHERS`, unless `given` sets them. Those fields are valid or useful only when another field has a
+ * certain value.
+ */
 function made(schema: JsonSchema, path: string, given: Given | undefined): JsonSchema {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties)

@@ -85,8 +85,8 @@ export function addonManifests(
 }
 
 /**
- * Returns the add-ons in the order of cluster.yaml. An object that `others` or an earlier add-on has already is left out, because the two would overwrite each
- * other in every run. This happens to namespaces, which several files may create.
+ * Returns the add-ons in the order of cluster.yaml. An object is left out if it is already in `others` or in an earlier add-on, because the two copies would
+ * overwrite each other in every run. This happens to namespaces, which several files may create.
  */
 export function addonsOf(
   config: ClusterConfig,

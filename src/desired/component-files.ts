@@ -15,8 +15,8 @@ import { paths } from './paths.ts';
 export const POLICY_FILE = 'keelson-audit-policy.yaml';
 
 /**
- * The files of one component. The directory's name contains a digest of the files. So a changed file changes the component's manifest, and the running component
- * never sees it. That matters, because an API server reloads some files by itself.
+ * The files of one component. The directory's name contains a digest of the files. So a changed file goes into a new directory and changes the component's
+ * manifest. The running component never sees the new file. That matters, because an API server reloads some files by itself.
  */
 export interface FileSet {
   of: ControlPlaneComponentName;
@@ -50,8 +50,8 @@ export function generatedFiles({ spec }: FilesConfig, files: OperatorFiles): Rea
 }
 
 /**
- * Returns the files of each component that has any. A component gets the files that its flags name, and the files that those mention, as an admission
- * configuration mentions a webhook's kubeconfig. The API server also gets all remaining files, because a patch may name them.
+ * Returns the files of each component that has any. A component gets the files that its flags name, and every file that these files mention. For example, an
+ * admission configuration mentions a webhook's kubeconfig. The API server also gets all remaining files, because a patch may name them.
  */
 export function fileSetsOf({ spec }: FilesConfig, given: OperatorFiles): readonly FileSet[] {
   const own = [...generatedFiles({ spec }, given)].map(([name, text]) => componentFile(name, text));
@@ -92,7 +92,10 @@ export function withFiles(cluster: KubeadmCluster, config: FilesConfig, files: O
   };
 }
 
-/** Returns the size of each file of the audit log in MiB, and the number of rotated files. There are at least ten files, so a rotation deletes at most a tenth. */
+/**
+ * Returns the size of each audit log file in MiB, and the number of rotated files. There are at least ten files, so a rotation deletes at most a tenth of the
+ * log.
+ */
 export function auditRotation(space: number): { maxSize: number; maxBackup: number } {
   const mebibytes = Math.floor(space / 2 ** 20);
   const maxSize = Math.min(100, Math.floor(mebibytes / 10));

@@ -32,7 +32,10 @@ function isNamespaced({ apiVersion, kind }: KubeObject, file: readonly KubeManif
   return scope === undefined ? undefined : scope === 'Namespaced';
 }
 
-/** Gives `namespace` to the objects that state none, as `kubectl apply -n` does. The API server ignores it if an unknown kind is cluster-scoped. */
+/**
+ * Sets `namespace` on objects that have none, as `kubectl apply -n` does. Objects of unknown kinds get it too: the API server ignores it if the kind is
+ * cluster-scoped.
+ */
 export function inNamespace(file: readonly KubeManifest[], namespace: string | undefined): readonly KubeManifest[] {
   if (namespace === undefined) return file;
   return file.map(({ object, where }) => {

@@ -3,7 +3,9 @@ import { type EncryptionState, placedPart } from '../ports/encryption.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { paths } from './paths.ts';
 
-/** The etcd key that records which encryption keys the data uses, with an encrypted copy of them. So each backup contains the keys for its data. */
+/**
+ * The etcd key under which keelson records the encryption keys in use, with an encrypted copy of those keys. So each backup contains the keys for its data.
+ */
 export const ENCRYPTION_KEY = 'keelson/encryption';
 export const ENCRYPTION_FLAG = 'encryption-provider-config';
 

@@ -2,8 +2,8 @@ import type { KubeManifest } from '../config/fields/kube-manifests.ts';
 import type { KubeObject } from '../model/kube-object.ts';
 
 /**
- * The annotations that make an object a hook, and the events at which keelson does not apply it. `helm template` prints all hooks of a chart, also the Job that
- * uninstalls it. https://helm.sh/docs/topics/charts_hooks/
+ * The annotations that make an object a hook, each with the hook events that keelson skips. `helm template` prints all hooks of a chart, including the Job
+ * that uninstalls the chart. https://helm.sh/docs/topics/charts_hooks/
  */
 const NOT_AT_INSTALL: Readonly<Record<string, RegExp>> = {
   'helm.sh/hook': /^(?:(?:pre|post)-(?:delete|rollback)|test(?:-success|-failure)?)$/i,

@@ -49,7 +49,8 @@ export function hasTwoCas(desired: Rotating): boolean {
 
 /**
  * Returns the controller manager's arguments while two Kubernetes CAs are trusted. By default it signs with ca.crt, and refuses a file with two certificates
- * (https://github.com/kubernetes/kubeadm/issues/1350). It also reads the CAs for pods from a file of its own, so that it can restart before ca.crt changes.
+ * (https://github.com/kubernetes/kubeadm/issues/1350). So it gets a separate file for signing. Another file has the CAs that pods trust, so that the
+ * controller manager can restart before ca.crt changes.
  */
 export function rotationArguments(desired: Rotating): readonly { name: string; value: string }[] {
   return hasTwoCas(desired) ? TWO_CA_ARGUMENTS : [];

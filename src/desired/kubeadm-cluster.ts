@@ -159,7 +159,7 @@ export function kubeadmNodeOf(
     labels: Object.fromEntries(node.labels),
     // `node-ip` is set because the kubelet may otherwise choose a different address from the one in cluster.yaml.
     kubeletExtraArgs: [{ name: 'node-ip', value: node.address }],
-    // A control plane that joins again still has the sockets of `spec.monitoring`, which kubeadm would take for other programs on these ports.
+    // A control plane that joins again still has the systemd sockets of `spec.monitoring` on these ports. kubeadm would report the ports as in use.
     ignorePreflightErrors: [
       ...spec.kubeadm.ignorePreflightErrors,
       ...(spec.monitoring !== undefined && node.role === 'control-plane' ? ['Port-10257', 'Port-10259'] : []),

@@ -5,7 +5,9 @@ import { merge } from '../render/merge.ts';
 import { nodeKubeletSettings } from './hardening.ts';
 import type { Desired } from './types.ts';
 
-/** Returns the fields of KubeletConfiguration that cluster.yaml sets for a machine: its own over its group's over those of `spec`. */
+/**
+ * Returns the fields of KubeletConfiguration that cluster.yaml sets for a machine. The machine's fields override its group's, which override those of `spec`.
+ */
 export function kubeletOf({ config }: Pick<Desired, 'config'>, on: HostId): Fields {
   if (layersOf(config, on).length === 0) return config.spec.kubelet;
   return merge(nodeKubeletSettings(config), ownKubeletFields(config, on));

@@ -7,7 +7,7 @@ import { minorOf } from '../model/version.ts';
 
 /**
  * The kinds of removed setting. `gate` is a feature gate of any component, and `kubeadm-gate` is a feature gate of kubeadm. `api` is an API version that
- * `--runtime-config` can name. The name of a program stands for its flags.
+ * `--runtime-config` can name. If the kind is a program's name, the setting is a flag of that program.
  */
 type GoneKind = 'gate' | 'kubeadm-gate' | 'api' | RecordedProgram;
 

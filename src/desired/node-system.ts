@@ -26,8 +26,8 @@ export function ownSysctls({ config }: Configured, on: HostId): readonly Sysctl[
 }
 
 /**
- * Returns all sysctls of a node: its own, and then those that pods need. Of the latter, the kernel has the settings for bridges only with br_netfilter.
- * Source: "Container Runtimes", section on forwarding; flannel's notes on br_netfilter.
+ * Returns all sysctls of a node: the configured ones, and then those that pods need. The `net.bridge` sysctls exist only when br_netfilter is loaded. Source:
+ * "Container Runtimes", section on forwarding; flannel's notes on br_netfilter.
  */
 export function nodeSysctls(desired: Configured, on: HostId): readonly Sysctl[] {
   const forPods = desired.config.spec.network.podSubnet

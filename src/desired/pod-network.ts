@@ -39,7 +39,10 @@ export function podNetworkOf({ spec }: ClusterConfig): PodNetwork {
   return podNetworks[spec.network.cni.kind];
 }
 
-/** Returns the name under which the vault records the pod network. It includes a chart's release, because another release would be a second network. */
+/**
+ * Returns the name under which the vault records the pod network. For a chart it includes the Helm release's name, because another release would be a second
+ * network.
+ */
 export function podNetworkName({
   spec: {
     network: { cni },

@@ -9,7 +9,8 @@ import type { OperatorFiles } from './operator-files.ts';
 
 /**
  * Returns the namespaces, role bindings and quotas of cluster.yaml. Only one step may apply a Namespace, because all steps have the same field manager, and
- * would remove each other's labels. So a Namespace of the pod network is left out, and a Namespace of an add-on's file is merged with its entry.
+ * would remove each other's labels. So a Namespace that the pod network creates is left out. A Namespace in an add-on's file is merged with its entry in
+ * `spec.namespaces`.
  */
 export function rightsOf(
   config: ClusterConfig,
@@ -38,8 +39,8 @@ function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
 }
 
 /**
- * Returns `rights` without the default requests that other LimitRanges already set; `given` lists those resources by namespace. LimitRanges apply
- * in any order, so keelson's request could end up above another LimitRange's default limit.
+ * Returns `rights` without keelson's default requests for resources that another LimitRange already has a default for. `given` lists those resources by
+ * namespace. LimitRanges apply in any order, so keelson's request could end up above the other default limit.
  */
 export function besideDefaults(
   rights: readonly KubeManifest[],

@@ -137,7 +137,10 @@ export interface Desired {
   releases: readonly Release[];
   podNetwork: PodNetwork;
   files: OperatorFiles;
-  /** The public parts of the Kubernetes CAs and service account key, if the vault has them. During a rotation a value may have two, the signing one first. */
+  /**
+   * The public parts of the Kubernetes CAs and service account key, if the vault has them. During a rotation a value may contain two certificates or keys, the
+   * signing one first.
+   */
   clusterKeys: ReadonlyMap<ClusterKeyName, string>;
   members: readonly Member[];
   /** InitConfiguration and ClusterConfiguration of each control plane, from which kubeadm makes its manifests. */

@@ -21,7 +21,7 @@ export function lastWords(lines: readonly string[]): string {
   return bounded(fieldsOf(last) ?? last.replace(/^[IWEF]\d{4} \S+ +\d+ \S+\] /, ''));
 }
 
-/** Patterns for the log lines in which containerd, haproxy, keepalived and systemd report a failure, the most telling first. */
+/** Patterns for the log lines in which containerd, haproxy, keepalived and systemd report a failure. The most specific patterns come first. */
 const SERVICE_ERRORS = [
   /^containerd: (.+)$/,
   /level=fatal (.+)$/,

@@ -36,8 +36,9 @@ export function lockKept(deps: Deps, fenced: ReadonlySet<HostId>, signal: AbortS
 }
 
 /**
- * Checks the lock on a majority of the machines. Repeats the check when the answers took so long that they may be outdated. That happens when this computer was
- * asleep, or the machines are slow, for example because of the run's own file transfers. The time limit is the same as for a machine that is down.
+ * Checks the lock on a majority of the machines. Repeats the check when the answers took so long that they may be outdated. That happens when this computer
+ * was asleep, or the machines are slow, for example because of the run's own file transfers. Gives up after `hostReturnMs`, the time that a run waits for an
+ * unreachable machine.
  */
 async function askInTime(
   { locks, holder, clock, limits }: Deps,

@@ -136,15 +136,18 @@ function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
 }
 
 /**
- * Whether the step's check needs an API server, and none is ready now although one was at planning time. That happens after a restart of a single etcd
- * member. The step's check then finds nothing to do, which proves nothing.
+ * Whether the step's check needs an API server, and none is ready now although one was at planning time. That happens after the only etcd member has
+ * restarted. The check then finds nothing to do, but only because it cannot see the cluster.
  */
 function isBlind<V>({ planned, bound }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>, view: V): boolean {
   const needsApi = traitsOf(planned).seenByApi === true && bound.reads.includes('kube');
   return needsApi && views.seesCluster(first) && !views.seesCluster(view);
 }
 
-/** Whether the step applies manifests, and the cluster had no API server when the plan was made. If so, the plan missed any objects from a restored backup. */
+/**
+ * Whether the step applies manifests, and the cluster had no API server when the plan was made. If so, the planner could not see objects that a restored
+ * backup contains.
+ */
 function precedesCluster<V>({ planned }: StepRun<V>, { deps: { views, view: first } }: RunContext<V>): boolean {
   return traitsOf(planned).appliesManifests === true && !views.seesCluster(first);
 }

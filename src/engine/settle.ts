@@ -7,8 +7,8 @@ import { awaitHosts, checkOf, interruptedWhile, remaining, type StepRun } from '
 
 const SETTLE_POLL = { from: 50, to: 400 };
 /**
- * Once a step has waited this long, the run reports what it is waiting for. From then on, the first Ctrl-C also ends a safe step's wait, which may
- * never succeed.
+ * Once a step has waited this long, the run reports what the step is waiting for. From then on, the first Ctrl-C also ends the wait of a safe step, because
+ * that wait might otherwise never end.
  */
 const PATIENCE_MS = 10_000;
 

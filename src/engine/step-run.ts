@@ -43,7 +43,9 @@ export function remaining(check: Check): string {
   return check.is === 'blocked' ? check.finding.message : check.changes.map((c) => c.summary).join('; ');
 }
 
-/** Returns the error for a wait that the first Ctrl-C has ended. The message says what the step was waiting for, because waiting again may not help. */
+/**
+ * Returns the error for a wait that the first Ctrl-C has ended. The message says what the step was waiting for, because the next run may get stuck there too.
+ */
 export function interruptedWhile(state: string): KeelsonError {
   return new KeelsonError('interrupted', `interrupted while waiting: ${state}`);
 }

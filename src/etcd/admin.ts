@@ -39,7 +39,9 @@ import { lookAtCertificate } from './served.ts';
 export interface EtcdAdminOptions extends CallLimits {
   dial: Dial;
   credentials: CredentialsSource;
-  /** Client credentials for a rotation of etcd's CA. Of the old and the new CA, they come from the one that does not sign at present. */
+  /**
+   * The client credentials for a rotation of etcd's CA. Both an old and a new CA exist then. These credentials come from the CA that is not the signing CA.
+   */
   otherCredentials?: OtherCredentialsSource;
 }
 

@@ -2,7 +2,7 @@ import { isMap, parseJson } from '../model/fields.ts';
 
 /** A marker in etcd that records how the Kubernetes objects are encrypted at rest. A restore brings back the backup's marker. */
 export interface EncryptionNote {
-  /** Copies of `serial` and `wanted` from the vault's `EncryptionState`, from the time when this marker was written to etcd. */
+  /** `serial` and `wanted` are copied from the vault's `EncryptionState` when this marker is written to etcd. */
   serial: number;
   wanted: string | null;
   /** The keys with which objects may be encrypted, by name. Each is encrypted in the same way as the vault. */

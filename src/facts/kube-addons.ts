@@ -18,7 +18,7 @@ export interface KubeAddonsFact {
   applied: ReadonlyMap<string, string>;
   /** The field manager of each object that a GitOps tool has taken over. */
   takenOver: ReadonlyMap<string, string>;
-  /** The API server's message for each object that it has refused to return. Such an object may exist, and may be taken over. */
+  /** The API server's message for each object that it has refused to return. Such an object may exist, and another tool may have taken it over. */
   unread: ReadonlyMap<string, string>;
   /** The leftover objects of built-in add-ons that were removed from cluster.yaml, in the order of deletion. */
   left: readonly KubeObject[];
@@ -32,7 +32,10 @@ interface ReadAddons {
   fact: KubeAddonsFact;
   changes: readonly (readonly [string, KubeChangeFact])[];
   workloads: readonly KubeWorkloadFact[];
-  /** The add-on workloads that a CA rotation restarts, because they have loaded the CA. Those that are down are left out, so that they cannot block it. */
+  /**
+   * The add-on workloads that a CA rotation restarts, because they have loaded the CA. Workloads that are down are left out, so that they cannot block the
+   * rotation.
+   */
   clients: readonly KubeObject[];
 }
 
@@ -80,7 +83,8 @@ async function readLeft(desired: Desired, kube: KubeApi, call: KubeCall): Promis
   for (const name of ended) {
     const answers = await askFor(addonManifests(desired.config, name, {}), kube, call);
     const found = foundIn(answers);
-    // The whole add-on stays if somebody else manages, or may manage, any part of it. An APIService without its server would block the deletion of namespaces.
+    // The whole add-on stays if somebody else manages, or may manage, any part of it. Deleting only some parts could leave an APIService without its server,
+    // which would block the deletion of namespaces.
     if (found.some((one) => gitOpsManager(one) !== undefined) || answers.some(({ got }) => got.is === 'refused'))
       continue;
     const own = found.filter(

@@ -28,7 +28,7 @@ export function changesIn(answers: readonly Asked[]): readonly (readonly [string
     .map(({ sent, got }) => [keyOf(sent), { sent, live: got.is === 'ok' ? got.object : null }]);
 }
 
-/** Returns the namespaces and quotas of cluster.yaml that are missing or differ. Only these can conflict with the pods that run. */
+/** Returns the namespaces and quotas of cluster.yaml that are missing from the cluster or differ there. Only these can conflict with running pods. */
 export function changedLimits(
   wanted: readonly KubeManifest[],
   rights: ReadonlyMap<string, KubeRightFact>,

@@ -8,8 +8,9 @@ import { readQuotaUse } from './kube-quota-use.ts';
 import type { KubeFacts } from './types.ts';
 
 /**
- * Adds the result of a dry run to each object that is missing or differs. A run reads the cluster many times, so it passes the facts that it read `before`:
- * their results are kept while object and manifest stay the same. Only a plan needs the dry run of a missing object. Rejects only when the signal is aborted.
+ * Adds the result of a dry run to each object that is missing or differs. A run reads the cluster many times, and passes its earlier facts as `before`. Their
+ * dry-run results are reused while the object and its manifest stay the same. A missing object gets a dry run only during planning, when `before` is null.
+ * Rejects only when the signal is aborted.
  */
 export async function withDryRuns(
   facts: KubeFacts,
@@ -24,7 +25,7 @@ export async function withDryRuns(
   const changes = await pLimit(AT_A_TIME).map(cluster.changes, async ([key, change]) => {
     const earlier = before?.cluster?.changes?.get(key);
     if (earlier !== undefined && versionOf(earlier) === versionOf(change)) return [key, earlier] as const;
-    // A missing object gets a dry run only for a plan, and not if it is a Job that is deleted after it finishes: such a Job is missing anyway.
+    // A missing object gets a dry run only during planning. A Job that is deleted after it finishes gets none, because such a Job is normally missing.
     if (change.live === null && (before !== null || vanishes(change.sent))) return [key, change] as const;
     try {
       // After one request without an answer the others are not sent, because each could take the whole timeout.

@@ -7,7 +7,10 @@ import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { askFor, foundIn } from './kube-applied.ts';
 import { keyOf } from './kube-refs.ts';
 
-/** Reads the Jobs and pods that an older keelson wrongly created from Helm or Argo CD hooks, such as uninstall hooks. The map has their manifests' keys. */
+/**
+ * Reads the Jobs and pods that an older keelson wrongly created from Helm or Argo CD hooks, such as uninstall hooks. The map is indexed by the key of each
+ * hook's manifest.
+ */
 export async function readHooks(
   { config, files, addons }: Desired,
   kube: KubeApi,

@@ -13,7 +13,10 @@ const GITOPS = /^(?:argocd-|helm|kustomize-controller$|kapp|fleetagent$|configsy
 const MARKS =
   /^f:(?:kubectl\.kubernetes\.io\/last-applied-configuration|app\.kubernetes\.io\/(?:instance|managed-by)|argocd\.argoproj\.io\/tracking-id|kustomize\.toolkit\.fluxcd\.io\/name|config\.k8s\.io\/owning-inventory|(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io)\/.*)$/;
 
-/** The field managers of tools that people use. Other managers are programs of the cluster, such as kubeadm or an operator, whose defaults a user's file may change. */
+/**
+ * The field managers of tools that people run. All other managers are programs of the cluster, such as kubeadm or an operator. A user's manifest may change
+ * the defaults that those programs have set.
+ */
 const TOOLS = /^(?:kubectl|terraform|hashicorp|pulumi|openapi-generator|before-first-apply)/i;
 
 /** Whether keelson has applied the object, or somebody has handed it over to keelson by setting the annotation `keelson.dev/applied`. */
@@ -52,8 +55,8 @@ export function otherApplier(one: Applied): string | undefined {
 }
 
 /**
- * Returns the managers of an object that keelson did not create and must not adopt; null if keelson may apply it. Namespaces are shared. An object of a named
- * add-on is never adopted, because keelson would later delete it.
+ * Returns the field managers of an object that keelson did not create and must not adopt; null if keelson may apply it. Namespaces are shared, so keelson may
+ * always apply them. An object of an add-on that has a name is never adopted, because keelson would delete it with the add-on.
  */
 export function foreignManagers(one: Applied): readonly string[] | null {
   const { sent, found } = one;

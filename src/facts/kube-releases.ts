@@ -8,7 +8,10 @@ import type { ReleasePreview } from './release-preview.ts';
 
 /** The label of a revision with the digest of its chart and values. */
 const DIGEST = 'keelson.dev/digest';
-/** The label with the number of the revision that keelson has made. helm copies all labels to later revisions, so the digest alone does not show who made one. */
+/**
+ * The label with the number of the revision that keelson has made. helm copies all labels to later revisions, so the digest label alone does not show whether
+ * keelson made a revision.
+ */
 const REVISION = 'keelson.dev/revision';
 
 /** Matches the field managers of programs that manage releases with Helm's library, such as Flux's helm-controller. */
@@ -101,8 +104,8 @@ export function otherManager(revisions: readonly Revision[]): string | null {
 }
 
 /**
- * Returns keelson's own revisions whose records must be deleted before helm runs again. helm refuses to run after an interrupted revision. And after a failed
- * installation it would upgrade, and so skip the chart's install hooks. The objects stay, and helm recognises them by their annotations.
+ * Returns keelson's own revisions whose records must be deleted before helm runs again. After an interrupted revision, helm would refuse to run. After a
+ * failed installation, helm would upgrade, and so skip the chart's install hooks. The release's objects stay, and helm recognises them by their annotations.
  */
 export function unfinished(revisions: readonly Revision[]): readonly Revision[] {
   const isPending = ({ status }: Revision): boolean => status.startsWith('pending-');
@@ -110,7 +113,7 @@ export function unfinished(revisions: readonly Revision[]): readonly Revision[] 
   return neverRan ? revisions : revisions.slice(-1).filter((one) => one.digest !== undefined && isPending(one));
 }
 
-/** Returns the revision that helm upgrades; undefined if helm installs the release. A release that has only ever failed may well run. */
+/** Returns the revision that helm upgrades; undefined if helm installs the release. A release's pods may be running even if all its revisions have failed. */
 export function upgradedRevision(revisions: readonly Revision[]): Revision | undefined {
   const last = revisions.findLast((revision) => !unfinished(revisions).includes(revision));
   if (last?.status === 'uninstalled') return undefined;

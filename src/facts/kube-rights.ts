@@ -16,7 +16,10 @@ import type { KubeClusterFact, KubeRightFact } from './types.ts';
 
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
-/** The list requests for the objects that keelson manages. Role bindings are listed by name, so that removing their label cannot preserve a permission. */
+/**
+ * The list requests for the objects that keelson manages. Role bindings are selected by name, not by label. Otherwise somebody could keep a revoked
+ * permission by removing the label.
+ */
 const queries: readonly { kind: KubeKind; select: KubeSelection }[] = [
   ...['Namespace', 'ResourceQuota'].map((kind) => ({
     kind: { apiVersion: 'v1', kind },

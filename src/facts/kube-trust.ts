@@ -36,13 +36,16 @@ export const EXTENSION_TRUST: KubeRef = {
   namespace: 'kube-system',
   name: 'extension-apiserver-authentication',
 };
-/** The annotation that keelson sets on a pod template to restart its pods in a CA rotation. The workload itself gets it when all pods have restarted. */
+/**
+ * The annotation that keelson sets on a pod template to restart its pods in a CA rotation. When all pods have restarted, keelson also sets the annotation on
+ * the workload.
+ */
 export const RESTARTED_FOR = 'keelson.dev/rotation';
 /** The annotation on the cluster-info ConfigMap that records since when new pods trust both the old and the new CA of a rotation. */
 export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
 /**
- * The annotation with the start time of the last completed rotation. An older backup does not have it. Both cluster-info and kubeadm-config have
- * it: earlier versions of keelson read only cluster-info, which `kubeadm init` replaces in a restore on new machines.
+ * The annotation with the start time of the last completed rotation. An older backup does not have it. It is set on cluster-info, because earlier versions of
+ * keelson read it only there. It is also set on kubeadm-config, because `kubeadm init` replaces cluster-info in a restore on new machines.
  */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
 /** Matches the line of a kubeconfig that contains the CAs in base64. */

@@ -141,7 +141,8 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
         isPodNetwork === ofNetwork ? (releases.get(id)?.workloads ?? []) : [],
       );
     const own = [...there, ...network.map(({ found }) => found), ...ofCharts(true)];
-    // A rotation does not restart a chart's Deployment that lacks pods, because it could never finish. On one node, Cilium's operator always lacks one.
+    // A rotation does not restart a chart's Deployment that lacks pods, because the rollout could never finish. In a one-node cluster, Cilium's operator
+    // always lacks a pod.
     const isWeak = (one: KubeObject): boolean =>
       one.kind === 'Deployment' && ofCharts(true).includes(one) && !hasAllPods(one);
     const clients = [...own.filter((one) => !isWeak(one)), ...(addons?.clients ?? [])];

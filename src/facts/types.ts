@@ -50,7 +50,7 @@ export interface MachineFacts {
   missingTools: readonly string[];
   /** The machine's clock minus this computer's, in milliseconds, corrected by half of the round trip. */
   clockSkewMs: number;
-  /** Whether root may lower oom_score_adj. This is false in some machines that are containers, and the container runtime must then not try it. */
+  /** Whether root may lower oom_score_adj. This is false on some machines that are containers. The container runtime must then not try to lower the score. */
   mayLowerOomScore: boolean;
 }
 

@@ -44,7 +44,10 @@ export interface WaitingObjects {
 }
 
 const PAGE = 500;
-/** The maximum number of pages to list, which limits the time in a large cluster. The server filters Services and namespaces, but not claims by phase. */
+/**
+ * The maximum number of pages to list, which limits the time in a large cluster. The API server can filter Services and namespaces, but it cannot filter
+ * claims by phase.
+ */
 const MOST_PAGES = 4;
 
 type List = (kind: KubeKind, selection?: KubeSelection) => Promise<readonly KubeObject[] | null>;

@@ -68,7 +68,7 @@ export interface Machines {
 const MOST_IDLE = 48;
 
 const DEFAULTS = { connectMs: 10_000, aliveMs: 15_000 };
-/** A login shell may take this many times as long as a connect. The first login after a boot also starts the user's systemd. */
+/** The timeout for starting a login shell, as a multiple of the connection timeout. The first login after a boot also starts the user's systemd. */
 const SHELL_PER_CONNECT = 1.5;
 
 export async function openMachines(options: MachinesOptions): Promise<Machines> {

@@ -220,8 +220,8 @@ function spawnChannel(program: string, args: readonly string[], mayHaveEnded: ()
 }
 
 /**
- * Returns a child process as a session. `end` stops the process when the session is killed. By default the process keeps running, because other sessions may
- * need it.
+ * Wraps a child process as a session. When the session is killed, `end` is called to stop the process. The default `end` does nothing, because other sessions
+ * may need the process.
  */
 function channelOf(
   child: ChildProcessWithoutNullStreams,

@@ -4,7 +4,7 @@ import { plainText } from '../model/text.ts';
 import type { CommandResult } from '../ports/host.ts';
 import { diskFull } from './disk-full.ts';
 
-/** Throws the error that a script with `lib/placing.sh` has reported. Returns normally when the script has placed its files. */
+/** Throws the error that a script has reported through `lib/placing.sh`. Returns normally if the script has put all its files in place. */
 export function checkPlaced(host: HostId, result: CommandResult): void {
   if (result.exitCode === 0) return;
   const [word = '', path = '', why = ''] = (result.stdout.trimEnd().split('\n').at(-1) ?? '').split('|');

@@ -6,7 +6,7 @@ const SAFE_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 const PROXIES = ['http_proxy', 'https_proxy', 'no_proxy', 'HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'];
 
-/** The proxy settings, which some sites need, as separate arguments of `env`. A variable that is not set adds no argument. */
+/** The proxy settings, which some networks require, as separate arguments of `env`. A variable that is not set adds no argument. */
 const PROXY_ARGUMENTS = PROXIES.map((name) => `\${${name}:+"${name}=$${name}"}`).join(' ');
 
 /** The start of the greeting that the remote shell prints before keelson's command loop starts. It is visible in the machine's process list. */

@@ -18,8 +18,8 @@ import type { ShellRequest } from './remote-shell.ts';
 const POLL_MS = { first: 25, growth: 1.3, longest: 500, longestIfSlow: 10_000 };
 
 /**
- * Returns the pause before the next poll. On a slow machine a poll takes CPU time from the command. So the pause grows to
- * four times the last poll, but to at most a tenth of the command's time so far.
+ * Returns the pause before the next poll. On a slow machine, polling takes CPU time away from the command. So the pause grows to four times the duration of
+ * the last poll, but to at most a tenth of the time that the command has run.
  */
 export function nextPause(last: { pauseMs: number; pollMs: number }, elapsedMs: number): number {
   const usual = Math.min(POLL_MS.longest, last.pauseMs * POLL_MS.growth);

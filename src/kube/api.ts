@@ -69,7 +69,10 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
     return asking.ask(call, { ...request, maxBytes, repeatable });
   }
 
-  /** Adds who wrote the first 500 objects of a deprecated API that will be removed. Skips subresources: listing their parent would count as a new use. */
+  /**
+   * Adds to `use` the field managers that wrote objects through a deprecated API that will be removed. Reads the first 500 objects. Skips subresources:
+   * listing their parent would count as a new use.
+   */
   async function withWritten(call: KubeCall, use: KubeDeprecatedUse): Promise<KubeDeprecatedUse> {
     const { apiVersion, resource: plural, removedIn } = use;
     if (removedIn === '' || plural.includes('/')) return use;

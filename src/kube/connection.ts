@@ -6,7 +6,10 @@ import * as tls from '../net/tls.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { dialFault, handshakeFault } from './faults.ts';
 
-/** Opens a raw byte stream to the API server's port on a control plane, for example through an SSH forward. `port` names another port of a node. */
+/**
+ * Opens a raw byte stream to the API server's port on a control plane, for example through an SSH forward. With `port`, connects to that port of a node
+ * instead.
+ */
 export type Dial = (host: HostId, signal: AbortSignal, port?: number) => Promise<Duplex>;
 
 /** Every API server's certificate contains this name, independent of the server's addresses. */

@@ -35,7 +35,8 @@ export async function helmUpgrade(
   try {
     const env = { HELM_KUBEAPISERVER: proxy.url, KUBECACHEDIR: cache };
     const how = { values, env, signal: call.signal };
-    // An installation updates existing custom resources only with --take-ownership. That flag also skips the check of their owners, so a dry run checks first.
+    // An installation updates existing custom resources only with --take-ownership. That flag also stops helm from checking who owns the objects, so a dry
+    // run without the flag checks this first.
     const adopts = request.isNew && version >= 318;
     const tried =
       dryRun || adopts ? await runHelm([...args, '--dry-run=server'], { ...how, withinMs: DRY_RUN_MS }) : null;

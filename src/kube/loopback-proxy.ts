@@ -18,7 +18,7 @@ export interface LoopbackProxy {
 
 /**
  * Lets a program on this computer reach one API server with keelson's credentials. No key reaches the program or the disk, and the program loses its access
- * when keelson ends. So a helm that outlives a killed keelson cannot write beside the next run.
+ * when keelson ends. So if keelson is killed, a helm process that is still running cannot write to the cluster during the next run.
  */
 export async function startLoopbackProxy(
   { dial, credentials, clock }: LinksOptions,

@@ -9,7 +9,7 @@ export interface Resource {
 const cluster = (plural: string): Resource => ({ plural, namespaced: false });
 const namespaced = (plural: string): Resource => ({ plural, namespaced: true });
 
-/** The kinds that clusters need, so that requests for them need no discovery first. Other kinds are found by discovery. */
+/** The API resources of well-known kinds. Requests for these kinds need no API discovery. Other kinds are found by discovery. */
 const resources: Readonly<Record<string, Readonly<Record<string, Resource>>>> = {
   v1: {
     ConfigMap: namespaced('configmaps'),

@@ -12,8 +12,8 @@ export interface Sender {
 }
 
 /**
- * Returns the User-Agent that the audit log records: `keelson/ (operator dora@laptop; run ID)`. The API server takes the text before the slash as the field
- * manager of a request that names none, so that text never changes. A header may contain only ASCII, so `operator` is percent-encoded.
+ * Returns the User-Agent that the audit log records: `keelson/ (operator dora@laptop; run ID)`. If a request names no field manager, the API server uses the
+ * text before the slash, so that text must never change. A header may contain only ASCII, so `operator` is percent-encoded.
  */
 export function userAgentOf({ operator, run }: Sender): string {
   if (operator === undefined) return FIELD_MANAGER;

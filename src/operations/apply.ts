@@ -23,7 +23,7 @@ export interface Asks {
    * machines to remove, unless there is only one.
    */
   name?: (host: HostId) => Promise<boolean>;
-  /** Asks, during an upgrade, whether the last control plane may get the newer minor version. Without this callback the upgrade continues unasked. */
+  /** Asks, during an upgrade, whether the last control plane may get the newer minor version. Without this callback, the upgrade continues without asking. */
   lastControlPlane?: LastControlPlane;
 }
 
@@ -41,7 +41,7 @@ export interface ApplyRequest extends Asks, Tells, MachineChoice {
   signals?: RunSignals;
 }
 
-/** How often apply plans again after a plan has become stale. If the machines keep changing between plan and run, more attempts would not help. */
+/** The maximum number of times that apply replaces a stale plan. If the machines keep changing between plan and run, more attempts would not help. */
 export const MOST_CHANGES = 5;
 
 const never = new AbortController().signal;

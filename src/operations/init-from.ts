@@ -126,7 +126,7 @@ async function sourceOf(file: string): Promise<SourceFile> {
   }
 }
 
-/** Reads the files that Ansible reads beside an inventory, in its order. It skips hidden files and those with other endings. */
+/** Reads the `group_vars` and `host_vars` files beside an inventory, in Ansible's order. Skips hidden files, and extensions that Ansible does not read. */
 async function variablesFiles(folder: string): Promise<VariablesFile[]> {
   const files: VariablesFile[] = [];
   for (const kind of ['group_vars', 'host_vars'] as const) {
@@ -161,7 +161,9 @@ function proposeFlags(draft: Draft, flags: ImportFlags): void {
   draft.user = flags.user;
 }
 
-/** Adds the machines of the flags. A machine that the file has too keeps its entry, and gets the flag's name if it has none. */
+/**
+ * Adds the machines from the command-line flags. If the imported file already has a machine, its entry is kept. An entry without a name gets the flag's name.
+ */
 function addFlaggedHosts(draft: Draft, { hosts }: ImportFlags): void {
   for (const { name, address, role } of hosts) {
     const from = `the machine ${name} of the command line`;

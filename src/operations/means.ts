@@ -7,8 +7,8 @@ import { testAfterRun } from './pod-test/operation.ts';
 import { probedRun } from './run/probed-run.ts';
 
 /**
- * The functions that a simulation replaces, besides the ports. The simulation injects faults through the policy. It keeps backups in memory,
- * because files take real time, and it has clients of its own that write to the cluster during a run.
+ * The functions that a simulation replaces, in addition to the engine's ports. The simulation injects faults through `policy`. It keeps backups in memory,
+ * because file access takes real time. It also has its own clients, which write to the cluster during a run.
  */
 export interface Means {
   readonly policy: Policy;

@@ -130,7 +130,7 @@ export function resetIntent(machines: Iterable<HostId>, { hosts, except }: Reset
   return { kind: 'reset', scope: 'cluster', hosts: rest, except: left };
 }
 
-/** Removes the machines in `except` from the ports. keelson does not even connect to them, because they may no longer exist. */
+/** Removes the machines in `except` from `ports.machines`. keelson does not even connect to them, because they may no longer exist. */
 export function resetPorts(ports: Ports, { except }: ResetIntent): Ports {
   return { ...ports, machines: new Map([...ports.machines].filter(([id]) => !except.includes(id))) };
 }

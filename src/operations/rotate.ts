@@ -21,7 +21,9 @@ import type { Target } from './target.ts';
 export type RotatedName = 'etcd-ca' | (typeof keyWords)[keyof typeof keyWords] | 'encryption-key' | 'all';
 
 export interface RotateRequest extends Pick<Asks, 'confirm'>, Tells {
-  /** The keys to rotate; by default etcd's CA. The order is: etcd's CA, then the Kubernetes keys together in the same passes, then the encryption key. */
+  /**
+   * The keys to rotate; by default etcd's CA. etcd's CA is rotated first, then all the Kubernetes keys in one shared rotation, and the encryption key last.
+   */
   names?: readonly RotatedName[];
   /** Whether to undo the rotation that is in progress, and return to the previous keys. */
   undo?: boolean;
@@ -154,7 +156,10 @@ async function intentsOf(
   return [own];
 }
 
-/** Returns the rotations after a theft: first the one in progress, then one for each key that is still stolen. Returns null if the vault has no key history. */
+/**
+ * Returns the rotations to run after a key theft: first the one in progress, then those for the stolen keys that are still in use. Returns null if the vault
+ * has no key history.
+ */
 async function theftIntents(
   target: Target,
   { names = ['etcd-ca'], note }: Pick<RotateRequest, 'names' | 'note'>,

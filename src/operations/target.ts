@@ -33,7 +33,7 @@ export interface Target extends AsyncDisposable {
   readonly servesOthers?: boolean;
   /** Returns the rotation of the encryption key that is in progress, if any; null when the cluster has no such key. */
   readonly encryption?: () => Promise<Pick<EncryptionState, 'rotation'> | null>;
-  /** Returns the intent that continues the rotation in progress; null if there is none. `stolen` says that it began after a theft. */
+  /** Returns the intent that continues the rotation in progress; null if there is none. `stolen` says that the rotation began after a theft. */
   readonly rotation?: () => Promise<Omit<IntentOf<'rotate'>, 'kind'> | null>;
   /** Returns the keys to record as stolen and to rotate after a theft of `names`. Absent for an etcd on Kubernetes, whose vault has no key history. */
   readonly theft?: (names: readonly KeyName[]) => Promise<TheftWork | null>;
@@ -63,7 +63,10 @@ export interface TargetBackup extends Omit<BackupRequest, 'configuration'> {
 }
 
 export type Wanted =
-  /** Applies cluster.yaml. `held` lists the machines that are not upgraded. A saved plan has it in place of `choice` (`--only` and `--except`). */
+  /**
+   * Applies cluster.yaml. `held` lists the machines that are not upgraded. `choice` has the options `--only` and `--except`. A saved plan supplies `held`
+   * instead of `choice`.
+   */
   | { kind: 'apply'; restartFounding?: true; choice?: MachineChoice; held?: readonly HostId[] }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
   | { kind: 'back-up' }

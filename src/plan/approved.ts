@@ -4,7 +4,10 @@ import { traitsOf } from '../steps/registry.ts';
 import { sealPlan } from './make-plan.ts';
 import type { Plan } from './types.ts';
 
-/** Removes unapproved optional steps (`mayWait`) from the fresh plan. So a plan still runs if it was saved before keelson had such a step. */
+/**
+ * Removes optional steps (`mayWait`) from the fresh plan if the approved plan lacks them. So a plan that an older keelson has saved without these steps still
+ * runs.
+ */
 export function withoutWaiting(fresh: Plan, approved: Plan): Plan {
   const kept = new Set([...approved.steps.map(({ id }) => id), ...fresh.steps.flatMap(({ needs }) => needs)]);
   const steps = fresh.steps.filter((step) => kept.has(step.id) || traitsOf(step).mayWait !== true);

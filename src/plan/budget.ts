@@ -17,7 +17,8 @@ export function budgetOf(
   if (endsCluster(step)) return { name: 'ends', atOnce: hosts };
   const isWorker = view.desired.nodes.some(({ host, role }) => host === step.on && role === 'worker');
   const disturbsWorker = step.kind === workerUpgraded.kind || (step.kind === machineRebooted.kind && isWorker);
-  // A step that only waits for a worker's pods gets no disruption budget, so that no other worker is disturbed before these pods are ready.
+  // A step that only waits for a worker's pods gets no disruption budget. So it never overlaps with budgeted steps, and no other worker is disturbed before
+  // these pods are ready.
   if (!disturbsWorker || step.risk === 'safe') return undefined;
   // Steps with different budgets never run side by side, so one zone is disturbed at a time.
   const zone = zoneOf(view, step.on);

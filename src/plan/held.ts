@@ -13,15 +13,18 @@ import { isUnfinished, workersBehind } from '../state/workers-behind.ts';
 import type { Intent } from './types.ts';
 
 /**
- * Returns the nodes that this run does not upgrade. Only `apply` upgrades nodes, and not for a renewal of certificates
- * or during a rotation of Kubernetes' keys.
+ * Returns the nodes that this run does not upgrade. Only `apply` upgrades nodes. Even `apply` upgrades none while it renews certificates, or during a rotation
+ * of Kubernetes' keys.
  */
 export function heldIn({ desired }: View, intent?: Intent): ReadonlySet<HostId> {
   const upgrades = intent?.kind === 'apply' && desired.renewal === undefined && desired.keyRotation === undefined;
   return new Set(upgrades ? intent.held : desired.nodes.map(({ host }) => host));
 }
 
-/** Returns the control planes in `held` whose upgrade is incomplete, or whose pods are not back yet. The cluster's settings and the workers wait for them. */
+/**
+ * Returns the control planes in `held` whose upgrade is incomplete, or whose pods are not back yet. The upgrade of the cluster's settings and of the workers
+ * waits for these control planes.
+ */
 export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readonly HostId[] {
   const { change } = situationOf(view);
   if (change === null) return [];
@@ -30,7 +33,10 @@ export function heldControlPlanes(view: View, held: ReadonlySet<HostId>): readon
     .filter((on) => held.has(on) && (!isControlPlaneAt(view, on, change) || isClosed(view, on)));
 }
 
-/** Returns the nodes that will not get the version in cluster.yaml, because they or a control plane are excluded from the upgrade (`held`). */
+/**
+ * Returns the nodes that will not get the version in cluster.yaml, because they are excluded from the upgrade (`held`), or must wait for an excluded control
+ * plane.
+ */
 export function stayingBehind(view: View, intent: Intent): readonly HostId[] {
   const held = heldIn(view, intent);
   const servers = heldControlPlanes(view, held);

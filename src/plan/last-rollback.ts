@@ -6,9 +6,8 @@ import { hopParams } from '../steps/upgrade/hop.ts';
 import type { Plan, PlannedStep } from './types.ts';
 
 /**
- * Returns the step that gives the last control plane a newer minor version. No rollback is possible after it, except
- * from a backup. Undefined if the plan skips a control plane, or begins with the last one. In the second case, the user's
- * confirmation of the plan is enough.
+ * Returns the step that upgrades the last control plane to a newer minor version. After that step, only a backup allows a rollback. Returns undefined if the
+ * plan skips a control plane. Also returns undefined if that step is the plan's first control plane upgrade, because confirming the plan is then enough.
  */
 export function endsRollback({ steps }: Plan, view: View): PlannedStep | undefined {
   const exchanges = steps.filter(({ kind, risk }) => kind === controlPlaneUpgraded.kind && risk !== 'safe');

@@ -106,7 +106,10 @@ export function laterOf(steps: readonly Kind[], view: View, intent: Intent): Lat
   return undefined;
 }
 
-/** Whether another pass of the encryption at rest may follow. After a restore it may, because the keys that the data needs are known only when etcd runs. */
+/**
+ * Whether a change of the encryption at rest may need another pass. This is always possible after a restore, because the keys that the restored data needs are
+ * known only when etcd runs.
+ */
 function hasNextPass(view: View): boolean {
   const state = nextPass(view)?.state ?? recordedEncryption(view);
   return state !== undefined && !(isLastState(view.desired, state) && view.desired.cluster.seed === null);
@@ -116,7 +119,7 @@ function hasNextPass(view: View): boolean {
 function awaitsEtcd(view: View): boolean {
   const { desired } = view;
   if (noteIn(view) !== undefined || desired.controlPlanes.size === 0 || hasOwnKeys(desired)) return false;
-  // Only keelson's encryption note in etcd shows whether the last pass is complete, so any cluster that uses encryption waits for etcd.
+  // Every cluster that uses encryption waits for etcd, because only a record that keelson stores in etcd shows whether the last encryption pass is complete.
   return recordedEncryption(view) !== undefined || wantedResources(desired).length > 0;
 }
 
@@ -155,8 +158,8 @@ function isRestored({ desired }: View): boolean {
 }
 
 /**
- * Two tasks wait until the bootstrap is complete: removing machines that an earlier run of the first apply has set up, and repairing what has
- * changed on control planes since kubeadm first ran on them.
+ * Returns the work that must wait until the bootstrap is complete. The next plan removes machines that an unfinished first apply has set up. It also repairs
+ * whatever has changed on control planes since kubeadm first ran on them.
  */
 function whenBootstrapped(view: View): Later | false {
   const hasBegun = (host: HostId): boolean => {

@@ -13,7 +13,10 @@ export interface EncryptionState {
   /** The target key for encryption. It differs from `writes` until all API servers can decrypt with it. */
   wanted: string | null;
   resources: readonly Encryptable[];
-  /** The `serial` at which API servers began to encrypt objects as they do now. An earlier verification of the objects stored in etcd does not count. */
+  /**
+   * The `serial` of the state in which API servers began to encrypt objects as they do now. A check of the objects in etcd is valid only if it was made since
+   * then.
+   */
   since: number;
   /** Present from the first pass of `keelson rotate encryption-key` to the end of its last one. */
   rotation?: { begunAt: string; stolen?: true };

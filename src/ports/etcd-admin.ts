@@ -148,7 +148,10 @@ export interface EtcdAdmin {
     signal: AbortSignal,
     consistency: ReadConsistency,
   ) => Promise<Reply<EtcdValue>>;
-  /** Reads, through the quorum, up to `limit` keys that follow the key `after` and begin with `prefix`, which ends with a slash. Values stay in the adapter. */
+  /**
+   * Returns the encryption prefixes of up to `limit` keys, by a linearizable read. The keys follow the key `after` and begin with `prefix`, which ends with a
+   * slash. The values themselves are not returned.
+   */
   readonly envelopes: (
     endpoint: EtcdEndpoint,
     page: { prefix: string; after: string; limit: number },

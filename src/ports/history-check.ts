@@ -32,8 +32,8 @@ export interface Reconciled extends Omit<RotatedFiles, 'halves'> {
 }
 
 /**
- * Returns the rotations that are in progress, and the history with them. A record whose rotation has ended is ignored.
- * Throws `vault.unreadable` if the files come from different points in time. `folder` is for the message.
+ * Returns the rotations that are in progress, and the history updated with these rotations. A record whose rotation has ended is ignored. Throws
+ * `vault.unreadable` if the files come from different points in time. `folder` is used only in the error.
  */
 export function reconcile(stored: History | undefined, files: RotatedFiles, folder: string): Reconciled {
   const entryOf = (record: AnyRecord) => stored?.rotations.find((one) => isSameRotation(one, entryFor(record)));
@@ -62,7 +62,10 @@ function fileOf({ to }: PastRotation): string {
   return to.some((id) => nameOfKey(id) === 'etcd-ca') ? 'rotation.age' : 'key-rotation.age';
 }
 
-/** Returns why a rotation's record file is missing or older than the vault's history says. A record may be newer than the history, as it is written first. */
+/**
+ * Describes the problem if a rotation's record file is missing, or is older than the vault's history says. A newer record is valid, because the record is
+ * written before the history.
+ */
 function recordProblem({ rotations }: History, entries: readonly PastRotation[]): string | undefined {
   for (const known of rotations.filter(({ ended }) => ended !== true)) {
     const entry = entries.find((one) => isSameRotation(one, known));
@@ -73,7 +76,10 @@ function recordProblem({ rotations }: History, entries: readonly PastRotation[])
   return undefined;
 }
 
-/** Returns why a key's files contradict the vault's rotation records or history. The files may be older than a record, because they are written last. */
+/**
+ * Describes the problem if a key's files contradict the vault's rotation records or history. The files may be older than a record, because they are written
+ * last.
+ */
 function keyProblem(
   history: History,
   entries: readonly PastRotation[],

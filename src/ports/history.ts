@@ -7,7 +7,10 @@ import type { ClusterKeyName } from './vault.ts';
 /** The keys that a rotation can replace. */
 export type KeyName = 'etcd-ca' | ClusterKeyName | 'encryption-key';
 
-/** Identifies a key without revealing it: its name, a colon, and its fingerprint. For an encryption key, its own name is the fingerprint. */
+/**
+ * Identifies a key without revealing it: the key's kind (such as `etcd-ca`), a colon, and its fingerprint. An encryption key has its own name in place of a
+ * fingerprint.
+ */
 export type KeyId = string;
 
 export interface PastRotation extends RotationState {

@@ -29,7 +29,10 @@ export interface KeyRotation extends Omit<KeyRotationRecord, 'keys'> {
   others: ReadonlyMap<ClusterKeyName, string>;
 }
 
-/** Returns the key pairs that sign in the rotation's current pass. `public` has all trusted public halves, the signing one first, as on the machines. */
+/**
+ * Returns the key pairs that sign in the rotation's current pass. `public` has all trusted certificates or public keys, the signing one first, as on the
+ * machines.
+ */
 export function signersIn(record: KeyRotationRecord): ReadonlyMap<ClusterKeyName, ClusterKey> {
   return new Map(
     [...record.keys].map(([name, { former, next }]) => {

@@ -23,7 +23,10 @@ export interface Rotation extends RotationState, Pick<RotationRecord, 'cross' | 
   other: string;
   /** Set when the old CA's key is lost. That CA can then issue nothing, and the rotation cannot be undone. */
   keyLost?: true;
-  /** PEM of an existing client certificate of the old CA, whose key is lost. Once it has expired, keelson cannot test who still trusts the old CA. */
+  /**
+   * PEM of an existing client certificate of the old CA. Set when that CA's key is lost. Once the certificate has expired, keelson cannot test who still
+   * trusts the old CA.
+   */
   lent?: string;
 }
 
@@ -34,7 +37,7 @@ export interface RotationRecord extends RotationState {
   next: CertificatePair;
   /**
    * The next CA, cross-signed by the old one (PEM). It is appended to each new leaf, so that members and API servers need no restart before the pass `drop`.
-   * Absent when they restart in the pass `trust`, too.
+   * Absent if they also restart in the pass `trust`.
    */
   cross?: string;
   /** An existing client certificate of the old CA. Set only when that CA's key is lost. `former.key` is empty in that case, and also when `outright` is set. */
@@ -78,7 +81,8 @@ export function chainIn(rotation: (RotationState & { cross?: string }) | null | 
 
 export function authoritiesIn(record: RotationRecord): Authorities {
   const { former, cross, pass, back } = record;
-  // The last pass of a rollback omits the cross-signed certificate: keelson then tests who still trusts the next CA, and every member would accept that chain.
+  // The last pass of a rollback omits the cross-signed certificate. In that pass keelson tests who still trusts the next CA. With the cross-signed
+  // certificate, every member would seem to trust it.
   const isCrossSigned = cross !== undefined && !(pass === 'drop' && back === true);
   const next = isCrossSigned ? { ...record.next, chain: cross } : record.next;
   const [signs, other] = formerSigns(record) ? [former, next] : [next, former];
@@ -115,8 +119,8 @@ function stateAfter({ pass, back }: RotationState, undo = false): RotationState 
 }
 
 /**
- * Decides the next run of a rotation: the state to which it moves, `unfinished` if the present pass must be completed first, or a result of
- * {@link stateAfter}. A rollback begins even in the middle of a pass.
+ * Returns the state to which the next run moves a rotation. Returns `unfinished` if the present pass must be completed first, and `ended` or null as
+ * {@link stateAfter} does. A rollback begins even in the middle of a pass.
  */
 export function nextPass(
   present: RotationState | null | undefined,

@@ -202,7 +202,9 @@ export type VaultState =
       backupAccess?: ReadonlyMap<string, string>;
       /** The rotation of etcd's CA, while it is in progress. `caCertificate` then contains all trusted CAs, the signing one first. */
       rotation?: Rotation;
-      /** The rotation of Kubernetes' keys, while it is in progress. `clusterKeys` then contains all trusted public halves, the signing one first. */
+      /**
+       * The rotation of Kubernetes' keys, while it is in progress. `clusterKeys` then contains all trusted certificates or public keys, the signing one first.
+       */
       keyRotation?: KeyRotation;
       /** How API servers encrypt objects; absent if they never have. */
       encryption?: Encryption;
@@ -277,7 +279,10 @@ export interface Vault {
    * and with `vault.ca-mismatch` when the public and private parts do not match.
    */
   readonly storeClusterKey: (name: ClusterKeyName, key: ClusterKey) => Promise<void>;
-  /** Returns the pair that signs. During a rotation, `public` also contains the other trusted half. Rejects with `vault.absent` when the vault has no such key. */
+  /**
+   * Returns the key pair that signs. During a rotation, `public` also contains the other trusted certificate or public key. Rejects with `vault.absent` when
+   * the vault has no such key.
+   */
   readonly clusterKey: (name: ClusterKeyName) => Promise<ClusterKey>;
   /** Returns the key pair that does not sign in the current pass of a key rotation; null when this key is not being replaced. */
   readonly otherClusterKey: (name: ClusterKeyName) => Promise<ClusterKey | null>;

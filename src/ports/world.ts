@@ -35,8 +35,8 @@ export interface World {
   readonly random: Random;
   readonly runLocally: RunLocally;
   /**
-   * Waits until no other running step conflicts with this one. The step keeps its turn until it has ended. `read` is called
-   * again whenever another step has ended, because that step may have changed the conditions.
+   * Waits until no other running step conflicts with this one. Conflicting steps then wait until this step has ended. `read` is called again whenever another
+   * step has ended, because that step may have changed the conditions.
    */
   readonly takeTurn: (read: () => Promise<Turn>) => Promise<void>;
   /** Aborted when everything must stop at once. */

@@ -21,8 +21,8 @@ const routine = [
 ];
 
 /**
- * The audit policy of `spec.audit`. The first rule that matches a request decides. Only roles and their bindings are recorded with their content: any other
- * object may hold a password, a pod's environment as well as a Secret.
+ * The audit policy of `spec.audit`. The first rule that matches a request decides. Only roles and their bindings are recorded with their content. Any other
+ * object may hold a password: not only a Secret, but also a pod's environment.
  */
 export const AUDIT_POLICY = yamlText({
   apiVersion: 'audit.k8s.io/v1',

@@ -23,8 +23,8 @@ export function isDnsBudget({ namespace, name }: { namespace?: string; name: str
 export const DNS_SCALED = 'keelson.dev/scaled';
 
 /**
- * Annotation of the CoreDNS Deployment during an upgrade: a merge patch with the settings of the Service `kube-dns`. kubeadm
- * takes no patches for the Service, and replaces it after the Deployment.
+ * Annotation of the CoreDNS Deployment that saves the settings of the Service `kube-dns` during an upgrade, as a merge patch. kubeadm would lose them: it
+ * takes no patches for the Service, and replaces the Service after the Deployment.
  */
 export const DNS_SERVICE_KEPT = 'keelson.dev/service-settings';
 

@@ -17,7 +17,8 @@ export interface FieldDifference {
  * Returns the differences between a YAML configuration and the wanted fields.
  * - A field that is neither in `wanted` nor in `former` is ignored, because another program has set it.
  * - A field that is only in `former` is removed, or gets its value from `defaults`.
- * - A wanted field may be missing if `isLeftOut` returns true. The program omits fields that it does not know, and values that equal a missing field.
+ * - A wanted field may be missing if `isLeftOut` returns true. The program that writes the file omits unknown fields, and values that mean the same as a
+ *   missing field.
  */
 export function fieldDifferences(
   text: string,

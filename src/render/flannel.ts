@@ -159,7 +159,7 @@ exec /opt/bin/flanneld "$@"
  */
 const INTERFACE = '--iface=$(HOST_IP)';
 
-/** In a dual-stack cluster, flannel needs the node's IPv6 address in a flag of its own, if an address selects the interface. */
+/** Passes both addresses of a dual-stack node to flannel. When `--iface` is given an address, flannel needs the IPv6 address in a separate flag. */
 const BOTH_ADDRESSES = `IFS=,
 for ip in $HOST_IPS; do
   case $ip in *:*) set -- "$@" "--public-ipv6=$ip" ;; *) set -- "$@" "--iface=$ip" ;; esac

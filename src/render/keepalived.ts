@@ -67,8 +67,8 @@ export function keepalivedConfig(config: KeepalivedConfig): string {
   const version6 = addressFamily(config.virtualIp) === 'IPv6';
   const elsewhere = config.interface !== config.heardOn;
   const hears = config.peers === 'unicast' ? unicast(self, config) : '';
-  // keepalived 2.0 in a pod supports the check of unicast sources only in the global section. Services keep `check_unicast_src` in the instance, because a
-  // changed file would restart them.
+  // keepalived 2.0 in a pod supports the check of unicast sources only in the global section. A keepalived that runs as a systemd service keeps
+  // `check_unicast_src` in `vrrp_instance`, because moving the setting would restart it.
   const checksSource = hears !== '' && config.runsAs === 'static-pod';
   return `${MARK}
 global_defs {

@@ -12,7 +12,7 @@ export interface LabelsByWriter {
 
 /**
  * Splits a node's labels into those that the kubelet may set, and those that an administrator must set. A kubelet with a forbidden label in its arguments does
- * not start, and the API server would refuse the label. This keeps a compromised machine from attracting pods with a label such as
+ * not start, and the API server would refuse the label. This restriction keeps a compromised machine from attracting pods with a label such as
  * `node-role.kubernetes.io/control-plane`.
  *
  * Zone and region also go to the administrator, because the kubelet would undo later changes at each start. Until they are set, no pod that requires a zone

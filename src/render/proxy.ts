@@ -1,6 +1,6 @@
 /**
- * Returns the proxy's environment variables for systemd and for a shell, as a list of parts for the caller to join. The names are written in both cases,
- * because apt reads only the lower-case ones. `login` is `USER:PASSWORD@`, which is written before the host.
+ * Returns the proxy's environment variables for systemd and for a shell, as a list of parts for the caller to join. The names are written in upper and lower
+ * case, because apt reads only the lower-case ones. `login` is `USER:PASSWORD@`, which is written before the host.
  */
 export function proxyVariables<T>(url: string, login: T | null, except: readonly string[]): readonly (string | T)[] {
   const [scheme = '', host = ''] = url.split('://');

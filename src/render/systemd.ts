@@ -54,7 +54,10 @@ export const kubeletWithoutProxy = `# Written by keelson.
 UnsetEnvironment=http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 `;
 
-/** Returns the drop-in that starts another containerd. The rest of the package's unit stays, such as the limit of open files, which containers inherit. */
+/**
+ * Returns the drop-in that makes the package's unit start a different containerd binary. The unit's other settings stay, such as the limit of open files,
+ * which containers inherit.
+ */
 export function containerdDropIn(program: string): string {
   return `# Written by keelson.
 [Service]

@@ -3,7 +3,9 @@ import type { Desired } from '../desired/types.ts';
 import type { LiveGrant } from '../facts/live-grants.ts';
 import { grantedBy, subjectText } from '../model/rbac.ts';
 
-/** A pod in this namespace can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane. */
+/**
+ * The system namespace. A pod in it is highly privileged: it can use the ServiceAccounts of Kubernetes' controllers, and mount the disk of a control plane.
+ */
 export const SYSTEM_NAMESPACE = 'kube-system';
 
 /** The subjects that are highly privileged in every kubeadm cluster. */

@@ -33,9 +33,8 @@ export function isAgent({ kind }: PodOwner): boolean {
 }
 
 /**
- * Describes the ready pods that a workload is missing compared with before; null if none. A workload that was scaled down or
- * deleted meanwhile misses nothing. Pods that are recreated with the same name are matched by name, so that one node never waits
- * for the pods of another.
+ * Describes the ready pods that a workload lacks, compared with `before`; null if it lacks none. Pods lost to a scale-down or to the workload's deletion do
+ * not count. Pods that are recreated with the same name are matched by name, so that keelson never waits for the pods of another node.
  */
 export function lackOf(before: Awaited, { wanted, pods }: Replicas): string | null {
   const ready = pods.filter(({ problem }) => problem === null).map(({ name }) => name);

@@ -35,9 +35,9 @@ export function isAheadOfVault(view: View, { createdAt, keys }: Backup): boolean
 }
 
 /**
- * Returns the keys that count as stolen after the restore of this backup: those that the backup or the vault knows as
- * stolen, and the successors of stolen keys that the backup's objects still trust. Pods start with these objects, so a
- * thief could pose as the API server to them, and collect tokens of the new key.
+ * Returns the keys that count as stolen after this backup is restored. These are the keys that the backup or the vault records as stolen. A current key counts
+ * too if the backup's objects still trust its stolen predecessor. Pods start with these objects, so a thief could pose as their API server, and collect tokens
+ * signed with the current key.
  */
 export function stolenAfter(view: View, { createdAt, keys }: Backup): readonly KeyId[] {
   const history = (keys?.history.thefts ?? []).reduce((all, theft) => withTheft(all, theft), historyOf(view));

@@ -90,7 +90,10 @@ function contents(view: View, spec: CertificateSpec, certificate: ParsedCertific
   return found.map((why) => ({ is: 'other', why }));
 }
 
-/** Whether replacing the certificate could affect clients: the present certificate and key work, and the new certificate differs in more than its key. */
+/**
+ * Whether replacing the certificate could affect clients. That is the case if the present certificate and key work, and an exposed key is not the only
+ * problem.
+ */
 function takesGoodPair(problems: readonly LeafProblem[]): boolean {
   const useless = problems.some(({ is }) => is === 'damaged' || is === 'expired');
   return !useless && problems.some(({ is }) => is !== 'exposed');

@@ -10,7 +10,10 @@ export function kubeadmBegan(state: NodeFact | null): boolean {
   return STATIC_PODS.some((name) => state?.manifests.has(name));
 }
 
-/** Whether the cluster may have clients that a restart would disturb. A rebuild from a backup counts: it bootstraps etcd before any component restarts. */
+/**
+ * Whether the cluster may have clients that a restart would disturb. Also true during a rebuild from a backup, which bootstraps etcd before any component
+ * restarts.
+ */
 export function isInUse({ desired: { cluster } }: View): boolean {
   return isBootstrapped(cluster.phase) || cluster.seed !== null;
 }

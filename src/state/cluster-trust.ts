@@ -21,7 +21,10 @@ export interface TrustLacks {
 
 const NOTHING: TrustLacks = { pods: false, extensions: null, workloads: [], tokens: [] };
 
-/** Returns the changes that the cluster's objects still need in a key rotation; null when the objects have not been read, as in the plan of its first pass. */
+/**
+ * Returns the changes that the cluster's objects still need in a key rotation. Returns null when the objects have not been read, as in the plan for the
+ * rotation's first pass.
+ */
 export function trustLacks(view: View): TrustLacks | null {
   const { desired } = view;
   const { keyRotation, clusterKeys } = desired;
@@ -39,8 +42,8 @@ export function trustLacks(view: View): TrustLacks | null {
 }
 
 /**
- * Returns the annotation that marks a workload's pods as restarted for this rotation; null if no restart is needed. They restart once, to trust both CAs. After
- * a theft they restart again, so that they do not trust a fake API server.
+ * Returns the annotation value that marks a workload's pods as restarted for this rotation; null if no restart is needed. The pods restart once, to trust both
+ * CAs. If the old CA was stolen, they restart a second time, so that they do not trust a fake API server.
  */
 export function restartMark({ desired }: View): string | null {
   const { keyRotation } = desired;
@@ -56,7 +59,10 @@ export function tokenMark({ desired }: View): string | null {
   return `${keyRotation.begunAt} ${keyRotation.back === true ? 'back' : 'tokens'}`;
 }
 
-/** Returns the workloads of the pod network and of add-ons that may still use a token of the non-signing key. kube-proxy and CoreDNS reload their tokens. */
+/**
+ * Returns the workloads of the pod network and of add-ons that may still use a token from the previous signing key. kube-proxy and CoreDNS are left out,
+ * because they reload their tokens.
+ */
 export function tokenHolders(view: View): readonly KubeRef[] {
   const mark = tokenMark(view);
   const isOfKubeadm = ({ namespace, name }: KubeRef): boolean =>

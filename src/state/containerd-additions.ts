@@ -35,8 +35,8 @@ function isOfToolkit({ path: [top, plugin, key, table, runtime] }: TomlSetting):
 }
 
 /**
- * Returns keelson's configuration of containerd, `base`, with what toolkits and drop-ins have added to the machine's file.
- * A file that has these settings stays as it is, so that containerd is not restarted after a toolkit has rewritten it.
+ * Returns `base`, keelson's configuration of containerd, plus the settings that toolkits and drop-ins have added to the machine's file. If the file already
+ * has all these settings, its text is kept, so that a toolkit's rewrite does not cause a restart of containerd.
  */
 export function withAdditions(view: View, on: HostId, base: string): string {
   const text = textOf(view, on, paths.containerdConfig) ?? '';

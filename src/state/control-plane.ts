@@ -27,8 +27,8 @@ export function isControlPlane(view: View, on: HostId): boolean {
 }
 
 /**
- * Whether a join has ended before the kubelet got its certificate. The token is gone by then, so the join must be repeated. Without this check, a rejoining
- * control plane would look complete, because its old Node has the label.
+ * Whether a join has ended before the kubelet got its certificate. The bootstrap token is gone by then, so the join must be repeated. Without this check, a
+ * rejoining control plane would look complete, because its old Node has the control plane label.
  */
 export function isBootstrapping({ kubeconfigs, kubeletCertificate, kubeadmPids }: NodeFact): boolean {
   return kubeconfigs.has('bootstrap-kubelet') && !kubeletCertificate && kubeadmPids.length === 0;

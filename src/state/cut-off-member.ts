@@ -5,16 +5,16 @@ import type { HostId } from '../model/ids.ts';
 import { isThere } from './fact.ts';
 
 /**
- * Whether the member still has to restart with a new CA that replaces the old one without a transition. Until then neither keelson nor a restarted member can
- * connect to it. For a control plane: whether it still has the old CA.
+ * Whether the member still has to restart with a new CA that replaces the old one without a transition. Until that restart, neither keelson nor an already
+ * restarted member can connect to this member. For a control plane, returns whether it still has the old CA.
  */
 export function isCutOff(view: View, on: HostId): boolean {
   return view.desired.rotation?.outright === true && awaitsLastRestart(view, on);
 }
 
 /**
- * Whether the member has yet to restart in the last pass of a rotation whose old CA key is lost. keelson may have no certificate for a test, so it uses files:
- * the restart is prepared before the member gets the new CA, and the prepared manifest stays until the restart.
+ * Whether the member has yet to restart in the last pass of a rotation whose old CA key is lost. keelson may have no client certificate to test the member
+ * with, so it checks files instead. A prepared manifest is written before the member gets the new CA, and that file stays until the restart.
  */
 export function awaitsLastRestart({ desired, facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;

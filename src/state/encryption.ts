@@ -38,7 +38,7 @@ export function recordedEncryption({ facts: { vault } }: View): Encryption | und
   return vault.is === 'known' && vault.value.is === 'open' ? vault.value.encryption : undefined;
 }
 
-/** Returns keelson's encryption note, which is stored in etcd; null when there is none, and undefined when etcd does not answer. */
+/** Returns the encryption note, in which keelson keeps a copy of the encryption keys in etcd; null when there is none, undefined when etcd does not answer. */
 export function noteIn({ desired, facts: { etcd } }: View): EncryptionNote | null | undefined {
   const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
   const answered = endpoints.find(({ linearizableRead }) => linearizableRead.is === 'ok');
@@ -73,7 +73,7 @@ export function isLastState(desired: Desired, state: EncryptionState): boolean {
 
 /**
  * Returns `state` with the keys that etcd's data needs; the same object when nothing is missing. Keys are missing after the restore of a backup from before a
- * rotation. The note is ahead of the vault when an old copy of the vault has restored a backup on new machines.
+ * rotation. `note`, which comes from etcd, is newer than `state` if the backup was restored on new machines with an old copy of the vault.
  */
 export function withKeysOf(note: EncryptionNote | null, state: EncryptionState): EncryptionState {
   if (note === null || (note.proved === proofOf(state) && note.serial <= state.serial)) return state;
@@ -99,7 +99,7 @@ export function nextPass(view: View, rotation?: EncryptionState['rotation'], uni
   let state = withKeysOf(note, now);
   // During a Kubernetes upgrade no encryption pass begins, except one that adds decryption keys: API servers need those to read a restored backup.
   if (versionChangeOf(view) !== null) return state.reads.length > now.reads.length ? { pass: 'read', state } : null;
-  // Another copy of the vault has switched the encryption off. The first API server that restarts must not write objects that the others cannot read.
+  // In this case another copy of the vault has switched encryption off. The first API server that restarts must not write objects that the others cannot read.
   if (serial > now.serial + 1 && servers.length > 0 && haveNoKeys(view))
     state = { ...state, writes: null, wanted: null, resources: [] };
   const needsKey = resources.length > 0 && (state.wanted === null || rotation !== undefined);
@@ -145,7 +145,8 @@ export function encryptionLacks(view: View, state: EncryptionState): readonly st
 export function awaitsRestoredData(view: View): boolean {
   const { cluster, config, encryption } = view.desired;
   const isRebuilt = cluster.seed !== null && !isBootstrapped(cluster.phase) && config.spec.etcd.topology === 'external';
-  // The result must not change when the first encryption pass begins, because the follow-up plan is announced before that, and the steps are listed after it.
+  // The result must be the same before and after the first encryption pass begins. keelson calls this function before, to announce the follow-up plan, and
+  // after, to list the steps.
   return isRebuilt && (encryption !== undefined || nextPass(view) !== null) && possibleServers(view).length > 0;
 }
 

@@ -20,7 +20,10 @@ export function configuredEtcd({ desired }: View): string {
   return etcd.imageTag ?? ownEtcd(kubernetesVersion);
 }
 
-/** Returns the minor version of etcd that some members still have to change to, for example `3.6`. Returns null when all reachable members have their wanted one. */
+/**
+ * Returns the minor version of etcd that some members still have to change to, for example `3.6`. Returns null when every reachable member already runs its
+ * wanted minor version.
+ */
 export function nextEtcd(view: View): string | null {
   const next = view.desired.members.flatMap(({ host }) => {
     const [wanted, status] = [wantedEtcd(view, host), statusOf(view, host)];
@@ -89,7 +92,10 @@ export function etcdObstacle(view: View, on: HostId, to: string, planned: string
 /** The first minor version of etcd that cannot read the v2 requests of etcd 3.5. */
 const WITHOUT_V2 = 7;
 
-/** Returns the obstacle that exists if the member would replay v2 requests; null when such requests do not matter for a change to `to`. */
+/**
+ * Returns the error to report if the member turns out to replay v2 API requests from its log; null when such requests cannot harm a change to the version
+ * `to`.
+ */
 export function replayObstacle(view: View, on: HostId, to: string): EtcdObstacle | null {
   const from = statusOf(view, on)?.version;
   if (from === undefined || minorOf(from) >= WITHOUT_V2 || !(minorOf(to) >= WITHOUT_V2)) return null;

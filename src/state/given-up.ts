@@ -1,5 +1,5 @@
-// When a lost cluster is rebuilt from a backup, machines may still have a record of the old etcd cluster, for example after a manual `kubeadm reset`. The
-// vault appends this separator and the old cluster's id to the new token. So an old copy of the vault cannot mistake a later cluster for the old one.
+// When a lost cluster is rebuilt from a backup, machines may still have a record of the old etcd cluster, for example after a manual `kubeadm reset`. keelson
+// appends this separator and the old cluster's id to the new etcd cluster token. So an old copy of the vault cannot mistake a later cluster for the old one.
 const MARK = '-instead-of-';
 
 /** Returns the token for a cluster that replaces the etcd cluster with the id `former`. */

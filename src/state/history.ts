@@ -62,7 +62,10 @@ export interface TheftWork {
   replace: readonly KeyName[];
 }
 
-/** Returns the work for a theft of the keys in `names`. If an earlier theft covers them all, the command continues that one until its keys are replaced. */
+/**
+ * Returns what `keelson rotate --stolen` has to do for the keys in `names`. If an earlier theft covers all of them, the command continues the response to that
+ * theft until its keys are replaced.
+ */
 export function theftWork(history: History, keys: Keys, names: readonly KeyName[]): TheftWork {
   const named = keysInUse(keys).filter((id) => names.includes(nameOfKey(id)));
   const isEnding = (id: KeyId): boolean =>

@@ -54,13 +54,16 @@ export function rotationFiles({ desired }: View): readonly { path: string; conte
   ];
 }
 
-/** Whether ca.crt still keeps one CA in the pass `trust` of a rotation. The second is added once the controller manager runs with its own signing CA file. */
+/** Whether ca.crt still holds only one CA in a rotation's pass `trust`. The second CA is added once the controller manager signs with a separate CA file. */
 export function keepsOneCa(view: View, on: HostId): boolean {
   const present = factOf(view, on, 'files').text.get(paths.kubernetesCa);
   return view.desired.keyRotation?.pass === 'trust' && present === signerOf(view.desired, 'kubernetes-ca');
 }
 
-/** Returns the kubeconfigs that were made for other CAs than those of the present pass. The order of the CAs also tells which of them has signed the client. During a rotation a missing one counts, too, because its component still uses what it has read. */
+/**
+ * Returns the kubeconfigs whose CAs differ from those of the rotation's current pass. The order of the CAs matters too: it shows which CA has signed the
+ * client certificate. During a rotation, a missing kubeconfig also counts if its component runs, because the component still uses the old content.
+ */
 export function oldKubeconfigs(view: View, on: HostId): readonly (typeof componentKubeconfigs)[number][] {
   const node = factOf(view, on, 'node');
   if (node === null || !isRotated(view, on)) return [];
@@ -83,7 +86,10 @@ export function readersOfChangedKeys(view: View, on: HostId): readonly Component
   return text.get(files.public) === wanted && !getsOtherKubeletCas(view, on) ? [] : ['kube-apiserver'];
 }
 
-/** Whether an API server must restart for other kubelet CAs, which it reads only at its start. Not in a rotation's pass `trust`: kubelets change CA later. */
+/**
+ * Whether an API server must restart because the CAs that verify kubelets change. It reads these CAs only at startup. False in a rotation's pass `trust`,
+ * because kubelets change their CA later.
+ */
 function getsOtherKubeletCas(view: View, on: HostId): boolean {
   const { text } = factOf(view, on, 'files');
   const verifies =
@@ -95,7 +101,7 @@ function getsOtherKubeletCas(view: View, on: HostId): boolean {
   );
 }
 
-/** Whether a component must restart because its keys or kubeconfig will change. Once a step has changed them, the prepared restart shows this instead. */
+/** Whether a component must restart because its keys or kubeconfig will change. After the change, a prepared manifest shows that the restart is pending. */
 export function getsOtherKeys(view: View, on: HostId, component: Component): boolean {
   const hasOldKubeconfig = oldKubeconfigs(view, on).some((name) => component === `kube-${name}`);
   if (component === 'kube-apiserver' && namesOtherFile(view, factOf(view, on, 'files'))) return true;

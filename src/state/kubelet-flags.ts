@@ -63,7 +63,7 @@ export function flagsAsConfigured(view: View, on: HostId): FileSpec | null {
   return changedFlags(view, on, (flags) => withOwnFlags(view, on, flags.split(' ')).join(' '));
 }
 
-/** Whether the running kubelet lacks a flag of cluster.yaml, or still has a removed one that it has not got from elsewhere. */
+/** Whether the running kubelet lacks a flag from cluster.yaml, or still has a flag that was removed from cluster.yaml and is not set anywhere else. */
 export function runsOtherFlags(view: View, on: HostId): boolean {
   const { argv = [], startedAt = 0 } = factOf(view, on, 'units').get(KUBELET) ?? {};
   const wanted = withOwnFlags(view, on, argv);
@@ -76,8 +76,9 @@ const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
 const UNSPECIFIED = ['0.0.0.0', '::'];
 
 /**
- * Whether cluster.yaml has given a node's machine another address. The inventory tells that only until a run records the new address. After that, a worker
- * has moved if its kubelet or flannel uses an address that the machine has lost. Any other address may be an administrator's choice, and stays.
+ * Whether cluster.yaml has given a node's machine another address. The inventory shows the change only until a run records the new address. After that, a
+ * worker counts as moved if its kubelet or flannel uses an address that the machine no longer has. An address that the machine still has is kept, because an
+ * administrator may have chosen it.
  */
 export function hasMoved(view: View, on: HostId): boolean {
   const { address } = nodeOf(view, on);

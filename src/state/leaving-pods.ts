@@ -25,8 +25,9 @@ export function isAccepted({ desired }: View, { namespace, name }: { namespace: 
 }
 
 /**
- * Whether a pod without a controller stays on its drained node. It starts again with the machine after a reboot, and keeps running when the kubelet only restarts. An
- * upgrade replaces the kubelet while the pod runs, so `spec.upgrade.accept` must list the pod. The drain waits for a listed pod that will complete.
+ * Whether a pod without a controller stays on its node during a drain. Such a pod stays for a reboot, because it starts again with the machine, and for a
+ * kubelet restart, because it keeps running. For an upgrade, which replaces the kubelet, the pod stays only if `spec.upgrade.accept` lists it. If a listed pod
+ * will complete, the drain waits for it instead.
  */
 export function stays(view: View, purpose: DrainPurpose, pod: PlacedPod): boolean {
   if (purpose === 'removal' || !isAlone(pod)) return false;

@@ -61,7 +61,7 @@ export function voters(view: View): readonly Member[] {
   return [...presentMembers(view).filter((member) => !hasNoVote(view, member)), ...going];
 }
 
-/** Whether this member is missing from etcd's member list, as members with a quorum report it. After a restore, this is true of all but the first. */
+/** Whether this member is missing from etcd's member list, as members with a quorum report it. After a restore, all members except the first are missing. */
 export function isLetGo(view: View, member: Member): boolean {
   const lists = currentLists(view);
   return lists.length > 0 && lists.every((members) => !members.some((listed) => isMember(listed, member)));

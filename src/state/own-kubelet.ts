@@ -9,8 +9,8 @@ import { parsedFields } from '../render/fields.ts';
 import { merge } from '../render/merge.ts';
 import { yamlText } from '../render/yaml.ts';
 
-// A node with kubelet settings or flags of its own has them in one file, `paths.ownKubelet`. kubeadm applies that file as
-// a patch at the join. Later the file tells keelson what to remove, also after the node was down or the vault was lost.
+// The file `paths.ownKubelet` holds the kubelet settings and flags that apply only to this node. kubeadm applies the file as a patch at the join. Later the
+// file tells keelson which settings to remove, even if the node was down or the vault was lost.
 
 export interface OwnKubelet {
   fields: Fields;
@@ -28,7 +28,9 @@ export function recordedKubelet({ facts }: View, on: HostId): OwnKubelet {
   return { fields: parsedFields(text) ?? {}, flags: flags.slice(FLAGS.length).match(/\S+/g) ?? [] };
 }
 
-/** Returns the file with the node's own settings, if it has any. The settings in `former` stay listed, until the kubelet has lost them. */
+/**
+ * Returns the file with the node's own kubelet settings, if the node has any. The settings in `former` stay in the file until the kubelet no longer uses them.
+ */
 export function ownKubeletFiles(
   { desired }: View,
   on: HostId,

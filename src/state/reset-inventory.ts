@@ -107,7 +107,8 @@ export function remainsOf(view: View, on: HostId): Remains {
     member: reached ? member : null,
     node,
     kubelet: {
-      // The kubelet's package starts the service before keelson has configured it, so keelson's package source is enough to count the service as keelson's.
+      // Installing the kubelet's package starts the service before keelson configures it. So the service counts as keelson's if keelson has added the package
+      // repository.
       ...service(KUBELET, configured || made(paths.aptSource) || made(paths.dnfSource)),
       ran: configured,
       state: made(paths.kubeletUnit) || made(paths.aptSource) || made(paths.dnfSource) || node !== null,
@@ -153,8 +154,8 @@ function balancerRemains(
 }
 
 /**
- * Returns the etcd certificates and keys that keelson has issued. A certificate is keelson's when the cluster's CA has signed it, or when it is unreadable and lies beside that CA. A key is keelson's when its
- * certificate is, or when its certificate was not written yet.
+ * Returns the etcd certificates and keys that keelson has issued. A certificate is keelson's if the cluster's CA has signed it, or if it is unreadable and the
+ * machine has that CA's certificate. A key is keelson's if its certificate is keelson's, or was not written yet.
  */
 function pkiFiles(view: View, files: FilesFact): string[] {
   const { vault } = view.facts;

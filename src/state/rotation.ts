@@ -40,7 +40,10 @@ export function memberLags(view: View, on: HostId): boolean {
   return acceptsOther.is === 'ok' && acceptsOther.value !== trustsBoth;
 }
 
-/** Whether etcd members refuse keelson's test certificate from a rotation's non-signing CA even if they trust that CA, because either has expired. */
+/**
+ * Whether etcd members refuse keelson's test certificate even if they trust its CA, the rotation's non-signing CA. This happens when the certificate or the CA
+ * has expired.
+ */
 export function refusesOther({ other, lent, pass }: Rotation, now: Date): boolean {
   return hasEnded(other, now) || (lent !== undefined && pass !== 'trust' && hasEnded(lent, now));
 }

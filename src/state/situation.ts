@@ -58,9 +58,9 @@ function etcdOf(view: View): Situation['etcd'] {
 }
 
 /**
- * Whether everything else waits until etcd has new certificates. An upgrade always waits, because its checks need members
- * that answer. Otherwise this applies to a stacked etcd with a lost or leaving member. API servers still work over their
- * open connections, but keelson cannot connect to etcd to remove that member. No other member may restart before the removal.
+ * Whether all other work waits until etcd has new certificates. An upgrade always waits, because its checks need members that answer. Other work waits only if
+ * a stacked etcd has a lost or leaving member. In that case API servers still work over their open connections, but keelson cannot connect to etcd to remove
+ * that member. No other member may restart before the removal.
  */
 function needsCertificates(view: View): boolean {
   const { config, members, leaving, rotation } = view.desired;

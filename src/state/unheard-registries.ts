@@ -24,7 +24,8 @@ function readsFolder(view: View, on: HostId): boolean {
   if (runtime?.is !== 'known' || tools?.is !== 'known' || runtime.value.is === 'absent') return true;
   const { registryFolders: folders, namesMirrors, pullsByTransfer } = runtime.value;
   if (folders === undefined) return true;
-  // containerd's transfer service cannot read a list of registry directories. On a dedicated etcd machine, keelson pulls and passes the directory itself.
+  // containerd's transfer service cannot read a list of registry directories. That does not matter on a dedicated etcd machine, where keelson pulls the images
+  // itself and names the directory.
   const readsLists = pullsByTransfer !== true || !isListedNode(view, on);
   if (folders.length > 0) return folders.includes(paths.registryFolder) && (folders.length === 1 || readsLists);
   const version = tools.value.get('containerd')?.version;

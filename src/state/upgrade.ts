@@ -18,8 +18,8 @@ export interface VersionChange {
 }
 
 /**
- * Returns the change of version that cluster.yaml asks for, or that an interrupted apply has begun; null when all but
- * the workers have the version. Workers that are behind are an ordinary state (`workers-behind.ts`).
+ * Returns the version change that cluster.yaml asks for, or that an interrupted apply has begun; null when everything except the workers has the wanted
+ * version. Workers with an older version are normal, and `workers-behind.ts` handles them.
  */
 export function versionChangeOf(view: View): VersionChange | null {
   const recorded = inventoryIn(view)?.kubernetesVersion;
@@ -31,8 +31,8 @@ export function versionChangeOf(view: View): VersionChange | null {
 }
 
 /**
- * Returns the version of kube-proxy, if an upgrade has set it. During the rollback of an unfinished upgrade, the vault still has the old version, so
- * only this shows that the cluster's settings still have to be rolled back. An image that somebody else has chosen does not count.
+ * Returns the version of kube-proxy, if an upgrade has set it. During the rollback of an unfinished upgrade, the vault still has the old version. Only
+ * kube-proxy's version then shows that the cluster's settings still have to be rolled back. An image that somebody else has chosen does not count.
  */
 function versionsOfSettings(view: View): readonly string[] {
   const image = clusterOf(view)?.kubeProxy?.image;
@@ -43,7 +43,10 @@ function versionsOfSettings(view: View): readonly string[] {
   });
 }
 
-/** Returns the control planes' versions. If one has lost its manifests, its kubelet's version counts, if that is a later minor than the vault records. */
+/**
+ * Returns the control planes' versions. For a control plane without manifests, the kubelet's version is used, but only if it is a later minor version than the
+ * vault records.
+ */
 export function versionsOfServers(view: View): readonly string[] {
   const recorded = inventoryIn(view)?.kubernetesVersion;
   return standingControlPlanes(view).flatMap(({ host }) => {

@@ -29,7 +29,10 @@ export async function packFiles(fs: FileSystem, folder: string): Promise<Secret>
   return encodeCopy(files);
 }
 
-/** Writes the vault from a backup into a directory that has no vault, or only a part of this one. Recorded host keys are kept. Returns the new files' paths. */
+/**
+ * Writes a backup's copy of the vault into a directory that has no vault, or only a part of this same vault. Recorded host keys are kept. Returns the paths of
+ * the new files.
+ */
 export async function unpackVault(
   sealed: string,
   folder: string,

@@ -75,7 +75,8 @@ async function writeAuthority(place: Place, vault: OpenVault, rotation: Rotation
   const { fs, paths, options } = place;
   const { signs } = authoritiesIn(rotation);
   const recipients = wantedRecipients(vault.age, options.recipients);
-  // While the signing CA is cross-signed, its key stays only in the rotation record. Without the record, keelson would issue leaves that lack the chain.
+  // While the signing CA is cross-signed, its key is kept only in the rotation record. Otherwise, if the record were lost, keelson would issue leaf
+  // certificates that lack the chain.
   if (chainIn(rotation) === '')
     await writeAtomic(fs, paths.caKey, await seal(encodeCaKey(signs.key, vault.identity.clusterUid), recipients));
   else if ((await readOptional(fs, paths.caKey)) !== null) await failingAs(paths.caKey, () => fs.unlink(paths.caKey));

@@ -6,8 +6,8 @@ import { list } from '../text.ts';
 import type { DrainInput } from './types.ts';
 
 /**
- * Finds admission webhooks that have no ready pod, or whose pods can all be evicted at once. While a webhook is down, the API server creates no pod
- * that needs it. This includes the webhook's own new pods, unless its selectors exclude them.
+ * Finds admission webhooks that have no ready pod, or whose pods can all be evicted at once. While a webhook is down, the API server creates no pod that the
+ * webhook must admit. This includes the webhook's own new pods, unless its selectors exclude them.
  */
 export function webhooks(input: DrainInput): readonly Finding[] {
   return input.workloads.webhooks.flatMap((hook) => problemsOf(hook, input));

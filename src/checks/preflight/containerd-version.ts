@@ -20,8 +20,8 @@ export const containerdVersion = ofEachKubelet('check.runtime', ({ id, node, vie
 );
 
 /**
- * Finds a containerd with which the kubelet of cluster.yaml does not start (an error), or which the containerd project does not
- * support with it (a warning). If containerd comes from a bundle, the bundle's version is checked.
+ * Finds a containerd that is too old for the Kubernetes version in cluster.yaml. This is an error if the kubelet would not start, and a warning if the
+ * containerd project does not support the combination. If containerd comes from a bundle, the bundle's version is checked.
  */
 export function oldContainerd({ desired: { software, config }, facts }: View, host: HostId): readonly Finding[] {
   const tools = facts.hosts.get(host)?.tools;

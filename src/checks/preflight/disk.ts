@@ -123,7 +123,10 @@ export const diskSpace = ofEachKubelet('check.disk-space', (subject, say) => {
   return [...tight, log, ...full, ...inodes];
 });
 
-/** Finds an audit log that may fill its disk. The log's present size is unknown, so only a limit near the disk's whole size is an error. */
+/**
+ * Finds an audit log that may fill its disk. The log's present size is unknown, so this is an error only if `space`, its size limit, is close to the size of
+ * the whole disk.
+ */
 export function auditSpaceFinding(host: HostId, space: number, disks: ReadonlyMap<string, DiskFact>): Finding | null {
   const disk = disks.get(AUDIT_VOLUME.mountPath);
   if (disk === undefined || space <= disk.availableBytes) return null;

@@ -94,7 +94,7 @@ export const ports = ofEachHost('check.port', (subject, say) => {
   if (preflight.listeners === undefined) return [];
   // A running etcd belongs to keelson if it uses the configured data directory and the machine has an etcd manifest.
   const etcdIsOurs = belongsToEtcd(view, id) && facts.etcdProcess?.is === 'running';
-  // systemd's sockets for `spec.monitoring` are no conflict: they listen on the machine's address, and the components on loopback.
+  // The systemd sockets for `spec.monitoring` cause no conflict. They listen on the machine's address, whereas the components listen on loopback.
   const isSocket = ({ process, address }: Listener): boolean =>
     process?.startsWith('systemd') === true && address === subject.machine.address && hasSockets(subject);
   const listeners = preflight.listeners.filter((listener) => !isSocket(listener));

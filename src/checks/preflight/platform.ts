@@ -197,8 +197,8 @@ interface Limits {
   refuseMs: number;
 }
 /**
- * Limits for the clock skew between a machine and keelson's computer, whose clock dates the certificates. The limits are strict before the bootstrap,
- * because a clock can then be corrected without risk.
+ * Limits for the clock skew between a machine and the computer that runs keelson. That computer's clock sets the dates in certificates. The limits are strict
+ * before the bootstrap, because a clock can then be corrected without risk.
  */
 const BEFORE_BOOTSTRAP: Limits = { warnMs: 1_000, refuseMs: 30_000 };
 const RUNNING: Limits = { warnMs: 30_000, refuseMs: 300_000 };

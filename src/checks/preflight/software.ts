@@ -95,8 +95,8 @@ export const cgroupDriver = ofEachKubelet('check.cgroup-driver', (subject, say) 
 });
 
 /**
- * Whether containerd's configuration is left to the planner. This is the case on nodes that get containerd from a package: keelson either writes the
- * configuration, or the plan reports what the user's own configuration lacks.
+ * Whether the planner, and not a preflight check, handles containerd's configuration. It does on nodes that get containerd from a package: keelson either
+ * writes the configuration, or the plan reports what the user's own configuration lacks.
  */
 function isLeftToPlan({ id, node, view, facts }: Subject): boolean {
   if (view.desired.software.source !== 'packages' || node === null) return false;

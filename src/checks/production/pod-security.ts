@@ -8,7 +8,7 @@ export const ADMISSION = 'admission-control-config-file';
 
 const confines = (level: string | undefined): boolean => level === 'baseline' || level === 'restricted';
 
-/** Lists the namespaces that admit privileged pods and hostPath volumes, so that their editors can gain access to a node. */
+/** Lists the namespaces that admit privileged pods and hostPath volumes. Anybody who may edit such a namespace can gain access to a node. */
 export function podSecurity({ view: { desired }, use, grants }: ProductionInput): Verdict {
   if (use === null || grants === null) return NO_API;
   const { namespaces = [], controlPlane } = desired.config.spec;

@@ -138,8 +138,8 @@ export const certificateAges: StatusCheck = ({ view, certificates, now }) => {
 };
 
 /**
- * Finds CAs that expire within a year, or before a leaf certificate issued today. Every leaf certificate stops working when its CA expires, even if its own expiry date is
- * later.
+ * Finds CAs that expire within a year, or earlier than a leaf certificate issued today would. Every leaf certificate stops working when its CA expires, even
+ * if its own expiry date is later.
  */
 export const authorityEndsFirst: StatusCheck = ({ view: { desired }, now }) => {
   const { leafValidity } = desired.config.spec.pki;

@@ -3,9 +3,7 @@ import { diskSpace, fileSystem } from '../preflight/disk.ts';
 import { unknown } from '../preflight/unknown.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
-/**
- * Too little space for the growth of etcd's database is only informational if this share of the disk is free. A warning would never go away.
- */
+/** If this share of a disk is free, a lack of space for etcd's database to grow is reported as `info`. A warning would never go away. */
 const PLENTY = 0.25;
 
 /**

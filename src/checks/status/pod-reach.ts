@@ -55,7 +55,10 @@ function unreachedKubelets({ desired }: View, tested: Tested): readonly Finding[
   });
 }
 
-/** A failed network test is only a warning if a policy may have blocked it: kube-system has a NetworkPolicy, or the pod network is not flannel. */
+/**
+ * Returns the severity of a failed network test: a warning if a policy may have blocked the test. That is possible if kube-system has a NetworkPolicy, or if
+ * the pod network is not flannel.
+ */
 function severityIn(view: View, tested: Tested): Finding['severity'] {
   const isFlannel = view.desired.podNetwork.isFlannel;
   return isFlannel && !tested.some(([, { mayBeFiltered }]) => mayBeFiltered) ? 'error' : 'warning';

@@ -10,7 +10,10 @@ function notListed(what: string): Finding {
   return finding('check.unknown', 'info', message, { action: 'Run keelson status again.' });
 }
 
-/** Finds administrators not listed in cluster.yaml. ServiceAccounts count only in keelson's bindings: many Kubernetes operators need full permissions. */
+/**
+ * Finds administrators that cluster.yaml does not list. A ServiceAccount is reported only if it is in one of keelson's role bindings, because many Kubernetes
+ * operators need full permissions.
+ */
 export const administrators: StatusCheck = ({ view: { desired }, grants = [] }) => {
   if (grants === null) return [notListed('the role bindings')];
   const isListed = grantedBy(desired.rights);

@@ -212,9 +212,9 @@ export interface StatusInput {
   waiting: WaitingObjects | null;
   /** The reasons why API servers cannot reach the OIDC issuer. */
   loginErrors: ReadonlyMap<HostId, string>;
-  /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when it did not list them. */
+  /** The role bindings of the whole cluster and of kube-system. Absent when no API server answers, and null when the list request failed. */
   grants?: readonly LiveGrant[] | null | undefined;
-  /** Some of the NetworkPolicies that nothing enforces. Absent when no API server answers, and null when it did not list them. */
+  /** Some of the NetworkPolicies that are not enforced. Absent when no API server answers, and null when the list request failed. */
   ignoredPolicies?: readonly string[] | null | undefined;
   /** Milliseconds since 1970. */
   now: number;

@@ -43,7 +43,10 @@ export const etcdVersion: UpgradeCheck = ({ view, change: { from, to } }) => {
   return [...obstacles, ...(stop === null ? [] : changesTooEarly(view, stop, from)), ...goneFlags(view, wanted)];
 };
 
-/** Finds etcd members whose Raft log would crash the new etcd. Only a warning in a resumed upgrade or after a restore, where API servers may need starting. */
+/**
+ * Finds etcd members whose Raft log would crash the new etcd. This is only a warning in a resumed upgrade or after a restore, because `apply` may then have to
+ * start stopped API servers.
+ */
 export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
   const severity = mustGoOn(view, change) ? 'warning' : 'error';
   const wanted = configuredEtcd(view);
@@ -58,8 +61,8 @@ export const etcdLogs: UpgradeCheck = ({ view, change, facts }) => {
 };
 
 /**
- * Finds members that join or leave while others still need the patch version (`stop`) required before etcd's next minor version. A new member
- * would start with that next minor version, and a leaving member would never be upgraded to `stop`.
+ * Finds etcd members that join or leave too early. Every member must run the patch version `stop` before etcd's next minor version. A new member would start
+ * with that minor version while others are still below `stop`. A leaving member would never be upgraded to `stop`.
  */
 function changesTooEarly(view: View, stop: string, from: string): readonly Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);

@@ -69,7 +69,10 @@ function unlisted(view: View, severity: Finding['severity']): readonly Finding[]
     );
 }
 
-/** Finds nodes under resource pressure: they accept no new pods, and may lose new images. On a control plane this is an error, even in a resumed upgrade. */
+/**
+ * Finds nodes under resource pressure. They accept no new pods, and may delete newly pulled images. On a control plane this is an error, even in a resumed
+ * upgrade.
+ */
 function underPressure(view: View): readonly Finding[] {
   return view.desired.nodes.flatMap(({ host, name, role }) => {
     const { pressures = [] } = nodeFactOf(view, name) ?? {};

@@ -10,9 +10,9 @@ import { list } from '../text.ts';
 import type { UpgradeCheck } from './types.ts';
 
 /**
- * Warns about nodes whose kubelet configuration does not match its patches: the patch has changed since the join, or an upgrade by an
- * older keelson has dropped it. An upgrade does not apply the patches, because a kubelet with another `cpuManagerPolicy`, for
- * example, does not start.
+ * Warns about nodes whose kubelet configuration does not match their kubeadm patches. Either a patch has changed since the join, or an upgrade by an older
+ * keelson has dropped its settings. An upgrade does not apply the patches, because the kubelet might not start, for example after a change of
+ * `cpuManagerPolicy`.
  */
 export const kubeletPatches: UpgradeCheck = ({ view }) => {
   const lacking = view.desired.nodes.map(({ host }) => ({ host, fields: lackingOn(view, host).join(', ') }));

@@ -155,8 +155,8 @@ function patches({ desired }: View): readonly Place[] {
 }
 
 /**
- * Returns the ConfigMaps of the kubelets and of kube-proxy. kube-proxy and the kubelets of joining machines start with their current content,
- * because changes in cluster.yaml are applied after the upgrade. The upgrade itself repairs each node's config.yaml.
+ * Returns the ConfigMaps of the kubelets and of kube-proxy. kube-proxy and the kubelets of joining machines start with these ConfigMaps as they are now,
+ * because changes in cluster.yaml are applied only after the upgrade. The upgrade itself repairs each node's config.yaml.
  */
 function configMaps(view: View): readonly Place[] {
   const cluster = clusterOf(view);

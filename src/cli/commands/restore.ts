@@ -58,7 +58,10 @@ export const restore: Handler = async (session, [named], options) => {
   return report === null ? 1 : 0;
 };
 
-/** Returns a backup's local file, downloading it from the targets if needed. With `isAsked` (a confirmation follows), an unreadable target only warns. */
+/**
+ * Returns a backup's local file, and downloads it from the targets if needed. If the user will be asked to confirm (`isAsked`), an unreadable target causes
+ * only a warning.
+ */
 async function localFile(session: Session, open: TargetOptions, named: string, isAsked: boolean): Promise<string> {
   const { backupToRestore } = await import('../../operations/backup/targets.ts');
   const fetching = backupToRestore(open, named, session.interruption.cancel, isAsked ? tellDoubt(session) : undefined);
@@ -79,8 +82,8 @@ async function unpack(session: Session, open: TargetOptions, file: string): Prom
 }
 
 /**
- * Asks the user to trust the host keys of new machines, because the vault has only the keys of the lost machines. `--yes` never answers this question.
- * Unless the vault has just come from the backup, asks only if no machine answers with its recorded key.
+ * Asks the user to trust the host keys of new machines, because the vault has only the keys of the lost machines. `--yes` never answers this question. If the
+ * vault was not just extracted from the backup, the user is asked only when no machine presents its recorded key.
  */
 async function trustMachines(session: Session, open: TargetOptions, isUnpacked: boolean): Promise<void> {
   const { scanCluster } = await import('../../operations/machines/trust.ts');

@@ -166,7 +166,7 @@ function joinAssignments(words: readonly string[]): string[] {
   return joined;
 }
 
-/** Returns one line for each candidate, with a tab between value and description. The last line tells the shell what else to add. */
+/** Returns one line for each candidate, with a tab between value and description. The last line tells the shell whether to offer files or directories too. */
 export function completionText({ candidates, also }: Completion): string {
   const lines = candidates.map(({ value, description }) => `${value}\t${description.split('\n')[0] ?? ''}`);
   return [...lines, `:${also}`].map((line) => `${line}\n`).join('');

@@ -28,7 +28,9 @@ export async function imported(file: string, given: Given): Promise<Imported> {
   });
 }
 
-/** Lists what was not carried over, by reason. The rarest reasons come first, because Kubespray's many unchanged defaults would hide them. */
+/**
+ * Lists the settings that were not imported, grouped by reason. The smallest groups come first, because Kubespray's many unchanged defaults would hide them.
+ */
 export function importLines({ notCarriedOver, notes }: Imported, { out, columns }: Session): string[] {
   const groups = [...Map.groupBy(notCarriedOver, ({ reason }) => reason)].sort(([, a], [, b]) => a.length - b.length);
   return [

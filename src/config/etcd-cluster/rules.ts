@@ -144,8 +144,8 @@ const cronJob: Rule = ({ spec, metadata }) => {
       action: 'shorten it, or remove spec.backup',
     });
   const schedule = parseSchedule(spec?.backup?.schedule ?? '');
-  // A schedule may limit both the day of the month and the day of the week. Kubernetes then runs the job when either one matches, but cron requires both if one
-  // is written like `*/2`.
+  // A schedule may limit both the day of the month and the day of the week. If one of the two is written like `*/2`, cron requires both to match. A CronJob
+  // cannot do that: it runs when either one matches.
   const bothDays = schedule !== null && schedule.days.length < 31 && schedule.weekdays.length < 7;
   if (bothDays && !schedule.eitherDay)
     found.push({

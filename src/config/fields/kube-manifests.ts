@@ -78,7 +78,10 @@ interface Parsed {
   where: (offset: number) => string;
 }
 
-/** Parses the file, tolerating indentation as kubectl does. If that fails too, returns the strict parser's errors, which point at the real mistake. */
+/**
+ * Parses the file strictly, and after an error again with kubectl's looser indentation rules. If both attempts fail, returns the errors of the first, which
+ * point at the real mistake.
+ */
 function parsed(text: string, file: string): Parsed {
   const isWhole = ({ documents }: Parsed): boolean => documents.every(({ errors }) => errors.length === 0);
   const strict = parsedStrictly(text, file);

@@ -89,7 +89,7 @@ export class Draft {
   }
 }
 
-/** Returns why a setting's proposal is not even validated; null if it is. `first` is an earlier proposal for the same field. */
+/** Returns why a proposed value is rejected before validation; null if there is no reason. `first` is an earlier proposal for the same field. */
 function objection(from: Setting, { path, value }: Proposal, first: Proposal | undefined): string | null {
   const text = JSON.stringify(value);
   if (holdsSecret(from, path)) return SECRET;

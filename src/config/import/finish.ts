@@ -14,7 +14,7 @@ import type { ConfigProblem } from '../yaml/problem.ts';
 import { type Draft, NEXT, type Proposal } from './draft.ts';
 import { placeOf, wordOf } from './setting.ts';
 
-// keelson's own validation decides what cluster.yaml keeps of a draft. So the readers need not know the rules, and the result is always valid.
+// keelson's own validation decides which imported values go into cluster.yaml. So the importers need not know the rules, and the result is always valid.
 
 /** Adds what cluster.yaml needs and the other tool's file does not say. */
 export function complete(draft: Draft, name: string): void {
@@ -45,7 +45,7 @@ export function complete(draft: Draft, name: string): void {
 }
 
 /**
- * Returns the text of a valid cluster.yaml, and moves each refused proposal to the draft's list of what is left. Throws if a machine, or the cluster as a
+ * Returns the text of a valid cluster.yaml. The draft records each refused value as a setting that was not imported. Throws if a machine, or the cluster as a
  * whole, is refused. `addresses` has the IP address of each machine that is listed by DNS name.
  */
 export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): { text: string; config: ClusterConfig } {

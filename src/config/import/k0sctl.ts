@@ -28,7 +28,8 @@ import {
 } from './rules.ts';
 import { at, isOn, type Setting, settingOf, wordOf } from './setting.ts';
 
-// This reader takes a k0sctl.yaml (https://github.com/k0sproject/k0sctl#configuration-file), and the ClusterConfig of k0s in it or after it.
+// Imports a k0sctl.yaml (https://github.com/k0sproject/k0sctl#configuration-file). The ClusterConfig of k0s may be embedded in it, or follow as another YAML
+// document.
 
 const SSH: Table = { user: 'ssh.user', port: 'ssh.port', keyPath: 'ssh.identityFile' };
 

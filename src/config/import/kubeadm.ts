@@ -21,7 +21,7 @@ import {
 } from './rules.ts';
 import { at, keyOf, type Setting } from './setting.ts';
 
-// This reader takes kubeadm's v1beta3 and v1beta4: https://kubernetes.io/docs/reference/config-api/kubeadm-config.v1beta4/
+// Imports a kubeadm configuration, v1beta3 or v1beta4: https://kubernetes.io/docs/reference/config-api/kubeadm-config.v1beta4/
 
 const OWN_KEYS = why('is not needed: keelson makes new tokens, keys and certificates');
 

@@ -108,7 +108,7 @@ export const version: Rule = (from, draft) => {
   draft.propose({ path: ['spec', 'kubernetesVersion'], value, from, otherwise: DEFAULT_VERSION });
 };
 
-/** Writes the name of the cluster or of a machine. If keelson refuses it, a DNS label that is made from it takes its place. */
+/** Proposes the name of the cluster or of a machine. If keelson refuses the name, a DNS label derived from it is used instead. */
 function proposeName(draft: Draft, path: Path, value: string, from: Setting): void {
   const label = value
     .toLowerCase()
@@ -167,8 +167,8 @@ export function schedulable(draft: Draft, host: Path): void {
 }
 
 /**
- * Chooses the pod network. keelson knows the settings of flannel and Cilium. Another one never becomes flannel, because flannel ignores NetworkPolicies, and a cluster
- * cannot change its pod network later.
+ * Chooses the pod network. keelson can configure flannel and Cilium; any other network becomes `none`. flannel is no substitute, because it ignores
+ * NetworkPolicies, and a cluster cannot change its pod network later.
  */
 export function podNetwork(draft: Draft, name: string, from?: Setting): void {
   draft.use(from);

@@ -25,7 +25,10 @@ export function patchFieldProblems(file: PatchFile, version: string): readonly (
   );
 }
 
-/** Finds settings that would make the kubelet exit, given a machine's patches and its `own` fields. A version that keelson does not know may have other rules. */
+/**
+ * Finds settings that would make the kubelet exit, given a machine's patches and its `own` fields. Checks nothing for a Kubernetes version that keelson does
+ * not know, because its rules may differ.
+ */
 export function kubeletProblems(
   { spec }: ClusterConfig,
   patches: readonly PatchFile[],

@@ -27,8 +27,8 @@ export function unknownFields(spec: Sections, place: Path = ['spec']): readonly 
 }
 
 /**
- * Finds settings that the configured versions lack. A kubelet silently ignores an unknown setting, and an older etcd exits.
- * A version that keelson does not know may have further fields, so the plan only warns about them.
+ * Finds settings that the configured Kubernetes or etcd version lacks. A kubelet silently ignores an unknown setting, and an older etcd exits. If keelson does
+ * not know the Kubernetes version, unknown fields may be valid, so the plan only warns about them.
  */
 export const newerFields: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion = '', etcd } = spec;

@@ -26,7 +26,10 @@ const kubeletValues: PlannedRule = (config, patches) =>
     action,
   }));
 
-/** Refuses a kubelet field that both a patch and a node's group or entry set. The patch applies only at the join, so it would be unclear which one counts. */
+/**
+ * Refuses a kubelet field that is set both by a kubeadm patch and by the node's group or host entry. The patch applies only at the join, so it would be
+ * unclear which value takes effect.
+ */
 const patchedTwice: PlannedRule = (config, patches) =>
   ofEachKubelet(config, patches, (files, _own, host) =>
     layersOf(config, host)

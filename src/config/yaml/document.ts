@@ -31,8 +31,8 @@ export interface ConfigDocument {
   problems: readonly DocumentProblem[];
 }
 
-// The limit for the number of values. Kubernetes supports 5,000 nodes, which have about 50,000 with ten fields each. A value counts again each time an alias repeats
-// it.
+// The limit for the number of values. The largest supported cluster has about 50,000: 5,000 nodes with ten fields each. A value counts again each time an
+// alias repeats it.
 const MAX_VALUES = 100_000;
 const MAX_DEPTH = 32;
 // The limit for the number of tokens. A real file with 5,000 machines has up to 400,000, but a single wrong character can produce far more.

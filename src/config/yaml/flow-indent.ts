@@ -17,7 +17,7 @@ export function withFlowIndented(text: string): string {
   return parts.join('') + text.slice(done);
 }
 
-/** Finds the first flow collection or quoted text after `from` that has several lines. The search ends at one that is never closed. */
+/** Finds the first flow collection or quoted string after `from` that spans several lines. Returns null on reaching an unclosed bracket or quote. */
 function nextMultiline(text: string, from: number): { start: number; end: number } | null {
   let end = from;
   for (const { type, start } of tokens(text, from)) {

@@ -120,7 +120,8 @@ function wrongType(path: Path, given: unknown, issue: z.core.$ZodIssue, schema: 
   const [typical] = schema?.examples ?? [];
   // If a list is expected and the file has a single value, the value is probably correct, and only the brackets are missing.
   const example = Array.isArray(typical) && isScalar(typical[0]) && isScalar(given) ? [given] : typical;
-  // A free-text field, such as a reason, has an example of several words. A boolean in such a field was meant as a switch, so quotes are not advised.
+  // A field whose example has several words takes free text, such as a reason. A user who writes a boolean there took the field for a switch, so the advice
+  // does not suggest quotes.
   const isSwitch = typeof given === 'boolean' && typeof typical === 'string' && typical.split(' ').length > 3;
   const needsQuotes = expected === 'string' && isScalar(given) && !isSwitch && fits(String(given), schema);
   const key = path.at(-1);

@@ -34,7 +34,7 @@ export function backupSecret(config: EtcdClusterConfig): KubeObject {
 
 /**
  * Returns the leftover backup objects (CronJob and Secret, without data) after backups were removed from the configuration. For a reset, returns the Secret
- * even if backups are still configured. If the user may not read the Secret, it counts as absent: the same role is needed to set up backups.
+ * even if backups are still configured. A Secret that the user may not read counts as absent, because such a user cannot have set up backups.
  */
 export async function backupRemains(
   api: Pick<KubeApi, 'get'>,

@@ -60,7 +60,10 @@ export function isCaNew(config: EtcdClusterConfig, secrets: SecretFacts): boolea
   return hasOtherSigner(config, secrets, [peerCertificate, clientCertificate]);
 }
 
-/** Whether keelson's CA in cert-manager has a new key since it issued `otherCertificate`, the certificate through which members trust it before a switch. */
+/**
+ * Whether keelson's CA in cert-manager has changed its key since it issued `otherCertificate`. Before a change of issuer, members learn the CA from that
+ * certificate's Secret.
+ */
 export function isOtherOutdated(config: EtcdClusterConfig, secrets: SecretFacts): boolean {
   return hasOtherSigner(config, secrets, [namesOf(config).otherCertificate]);
 }

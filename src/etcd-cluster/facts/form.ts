@@ -24,7 +24,10 @@ interface Speaking {
   isLate: boolean;
 }
 
-/** Returns the TLS settings that the etcd members get next. A TLS change has several stages, and advances only when all members have completed one. */
+/**
+ * Returns the TLS settings that the etcd members get next. A TLS change has several stages. The next stage begins only when all members have completed the
+ * current one.
+ */
 export function formAfter(config: EtcdClusterConfig, { set, pods, secrets, isHeld, isLate }: Speaking): TlsForm {
   const wanted = wantedForm(config);
   const [first] = pods;

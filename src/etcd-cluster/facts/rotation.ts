@@ -60,7 +60,10 @@ export async function readSetRotation(
   return { ...rotation, ports: await Promise.all(read) };
 }
 
-/** Returns the members that must restart to trust the right CAs in this pass of a CA rotation. None in the pass `issue`, which trusts the same two CAs. */
+/**
+ * Returns the members that must restart to trust the right CAs in this pass of a CA rotation. Returns none in the pass `issue`, because that pass does not
+ * change the trusted CAs.
+ */
 export function laggingIn({ pass }: RotationState, known: readonly PortFact[]): readonly OldTrust[] {
   if (pass === 'issue') return [];
   const wrong = known.filter(

@@ -255,8 +255,8 @@ export function isClaimOf({ metadata }: EtcdClusterConfig, claim: string): boole
 export { hasLatest, isObserved, isReady, isTrue, revisionOf } from './conditions.ts';
 
 /**
- * Returns the etcd versions that the members run, such as `v3.6.8`. Queries the members only when they may run another minor version than the configured one:
- * when the StatefulSet has another, or when `isBehind` says that a pod lacks the StatefulSet's latest settings.
+ * Returns the etcd versions that the members run, such as `v3.6.8`. Queries the members only if they may not run the configured minor version. That is the
+ * case when the StatefulSet has a different minor version, or when a pod lacks the StatefulSet's latest settings (`isBehind`).
  */
 async function runningVersions(
   etcd: Pick<EtcdAdmin, 'status'>,

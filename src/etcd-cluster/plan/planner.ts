@@ -106,7 +106,7 @@ function memberSteps(view: SetView): Candidate[] {
   return [
     // Members that have lost their data come first, because no other member may be stopped until they have the data again.
     ...pods.slice(0, standing).map(joins),
-    // A learner that needs new volumes was not promoted by the steps above. It moves first, because all other changes wait until it is ready.
+    // A learner that needs new volumes was not promoted by the steps above. It gets its new volumes first, because all other changes wait until it is ready.
     ...learners.map(moves),
     ...leavingPods(view).map((pod) => ({ step: setMemberLeaves, params: { pod }, why: 'the last one first' })),
     ...setFacts(view).storage.map(({ claim }) => ({

@@ -56,7 +56,10 @@ const volumesGone: Refusal = (view) => {
   return [refusal('set.volumes-gone', 'this etcd existed before, but all its volumes are gone')];
 };
 
-/** Refuses when members cannot be replaced, because their nodes are gone: all members, or so many that the bootstrap cannot reach a quorum. */
+/**
+ * Refuses when so many members have lost their nodes that they cannot be replaced. This applies if all have, or if too few are left for a quorum during the
+ * bootstrap.
+ */
 const nodesGone: Refusal = (view) => {
   const { claims, pods, stranded } = setFacts(view);
   if (stranded === null || stranded.length === 0 || pods.some(isReady)) return [];

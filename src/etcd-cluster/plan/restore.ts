@@ -14,7 +14,7 @@ export interface SetRestore {
   /** The time at which the restore was requested. It distinguishes this restore from an interrupted one. */
   at: string;
   /**
-   * `keelson reset` would have archived the vault of the backup's cluster here. If that directory exists (`isThere`), this etcd is that cluster's
+   * The directory in which `keelson reset` would have archived the vault of the backup's cluster. If it exists (`isThere`), this etcd is that cluster's
    * successor and may restore its backups.
    */
   retired?: { folder: string; isThere: boolean };

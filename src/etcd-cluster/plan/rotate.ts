@@ -22,8 +22,8 @@ import { neededFirst } from './planner.ts';
 import { setRefusals } from './refusals.ts';
 
 /**
- * Plans one pass of a rotation of the CA in the vault. The `ca.crt` of each Secret lists the CAs of the pass, so the StatefulSet never changes. An interrupted
- * pass is finished before the next one begins.
+ * Plans one pass (stage) of a rotation of the CA in the vault. The `ca.crt` of each Secret lists the CAs that are trusted in that pass, so the StatefulSet
+ * never changes. An interrupted pass is finished before the next one begins.
  */
 export function planSetRotation(view: SetView, config: Digest, now: string, intent: IntentOf<'rotate'>): PlanResult {
   const { rotation, ca } = setFacts(view);

@@ -27,8 +27,8 @@ function hasBegun(view: SetView): boolean {
 }
 
 /**
- * Whether to mark the bootstrap as complete before all other steps. After that, a member that has never started cannot start, and is replaced. So keelson
- * waits for such a member first, unless its node is gone or etcd.yaml has changed.
+ * Whether to mark the bootstrap as complete before all other steps. Once it is complete, a member that has never started can no longer start, and must be
+ * replaced. So keelson waits for such a member first, unless its node is gone or etcd.yaml has changed.
  */
 export function bootstrapEndsNow(view: SetView): boolean {
   if (view.desired.founded || !hasBegun(view)) return false;

@@ -19,8 +19,8 @@ import {
 } from './set.ts';
 
 /**
- * Returns the members that do not run because of their old settings, if a rolling update cannot give them the new ones. Such an update begins with the last
- * voter, and restarts a member only while all others are ready.
+ * Returns the members that are down because of their old settings, and that a rolling update would never reach. A rolling update begins with the voter of the
+ * highest ordinal, and restarts a member only while all others are ready.
  */
 export function stoppedByOldSettings(view: SetView): readonly string[] {
   const { config, founded, standing } = view.desired;
@@ -55,8 +55,8 @@ export function findsItsLog(view: SetView, { spec }: KubeObject): boolean {
 }
 
 /**
- * Returns why the StatefulSet's latest settings may stop members from starting during an unfinished rolling update; otherwise null. Without a
- * quorum only a missing image counts, because then members may have stopped for any reason.
+ * Returns why the StatefulSet's latest settings may stop members from starting during an unfinished rolling update; otherwise null. If etcd has no quorum,
+ * only a missing image is blamed on the settings, because members may then have stopped for any reason.
  */
 export function doubtAboutSettings(view: SetView): string | null {
   const { live } = statefulSetIn(view);

@@ -83,8 +83,8 @@ export const setBackup = defineStep<Record<string, never>, Readonly<Record<strin
 });
 
 /**
- * Returns a finding when keelson must not update the backup Secret: it belongs to somebody else, or the vault that backups are encrypted for is not available.
- * With a different vault, the owner of the original one could not decrypt new backups.
+ * Returns a finding when keelson must not update the backup Secret. Either the Secret belongs to somebody else, or the vault that backups are encrypted for is
+ * not available. If keelson used a different vault, the owner of the original vault could not decrypt new backups.
  */
 function otherVault(view: SetView): Finding | null {
   const { secret = null, vault } = setFacts(view).backup ?? {};

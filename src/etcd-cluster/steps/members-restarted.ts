@@ -28,8 +28,8 @@ import { removeObject } from './writes.ts';
 /**
  * Gives the new settings to stopped members that a rolling update would never reach. `pods` is a comma-separated list. No serving member is stopped.
  *
- * A lower partition would also restart the members above these. So the StatefulSet is created again: the controller then forgets the old settings, and creates
- * every missing pod with the new ones.
+ * Lowering the partition would also restart the members with higher ordinals. So the StatefulSet is recreated: the controller then forgets the old settings,
+ * and creates every missing pod with the new ones.
  */
 export const setMembersRestarted = defineStep<{ pods: string }, { pods: string }, SetView>({
   kind: 'set-members-restarted',
@@ -79,7 +79,7 @@ function outdatedAmong(pods: string, view: SetView): KubeObject[] {
   return outdated.flatMap((pod) => podIn(view, pod) ?? []).filter((pod) => !isReady(pod));
 }
 
-/** Whether new settings may not make the member ready, because a later plan must replace it, promote it, change its peer URL or restore it. */
+/** Whether the member needs more than new settings to become ready: a later plan must replace it, promote it, change its peer URL or restore it. */
 function needsLaterPlan(view: SetView, pod: string): boolean {
   if (lossOf(view, pod) !== null || memberOf(view, pod)?.isLearner === true || isMissed(view, pod)) return true;
   const { config, standing } = view.desired;

@@ -55,7 +55,7 @@ export async function haltMembers(world: World, view: SetView, on: HostId, halt:
   await applyObject(world, on, haltedObject(view.desired.config, halt));
 }
 
-/** Returns the peer URL of a member that starts now. An existing pod is recreated with its current settings, and keeps its URL. */
+/** Returns the peer URL that the member would use if it started now. If its pod exists, the pod is recreated with its current settings and keeps its URL. */
 export function ownUrl(view: SetView, pod: string): string {
   const { config, tls } = view.desired;
   const there = podIn(view, pod);

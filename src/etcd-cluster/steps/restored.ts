@@ -167,11 +167,11 @@ async function scaleToZero(world: World, view: SetView, on: HostId): Promise<voi
 
 /**
  * Waits until each restored member is scheduled on a node. A member whose node was lost gets a new volume, so its pod may take the only node on which a
- * restored member can run. In that case the pod is deleted, to free the node.
+ * restored member can run. In that case the lost member's pod and claims are deleted, to free the node.
  */
 async function untilPlaced(world: World, view: SetView, on: HostId): Promise<void> {
   const restored = membersToRestore(view);
-  // An interrupted restore may have removed the volumes of lost members already, so every member that is not restored counts.
+  // Every member that is not restored counts as lost, because an interrupted restore may already have removed the volumes of the lost members.
   const lost = podNames(view.desired.config, view.desired.standing).filter((pod) => !restored.includes(pod));
   const wait = { withinMs: PLACED_MS, everyMs: POLL_MS, mayStop: true, tells: true };
   await waitUntil(world, wait, async () => {

@@ -33,7 +33,10 @@ function toClients(to: Word, secret: string): readonly string[] {
   }[to];
 }
 
-/** Records in the vault that a pass of a CA rotation begins. The step is planned only when the previous pass is verified, or to roll that pass back. */
+/**
+ * Records in the vault that a pass (one stage) of a CA rotation begins. The step is planned only after the previous pass has been verified, or to roll back
+ * the previous pass.
+ */
 export const setRotationMoved = defineStep<{ to: Word }, { to: Word }, SetView>({
   kind: 'set-rotation-moved',
   risk: 'safe',

@@ -65,7 +65,8 @@ async function askHost(
     const isMember = desired.hosts.has(host.id);
     const isNode = desired.nodes.some((node) => node.host === host.id);
     const notAsked = (): typeof NOT_ASKED => NOT_ASKED;
-    // The machines must test each other's ports at about the same time. So that test is preceded only by probes that its listeners would disturb.
+    // The machines must test each other's ports at about the same time, so the port tests run early. Only the probes that the tests' listeners would disturb
+    // run before them.
     const read = {
       listeners: rest.add(listenersProbe),
       usersEndpoint: isNode ? rest.add(usersEndpointProbe) : notAsked,

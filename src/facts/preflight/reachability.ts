@@ -78,7 +78,8 @@ export function waysProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<Re
         const reach: Reach = state === 'ok' ? { is: 'reached' } : { is: 'failed', why: why || 'no answer' };
         found.set(Number(port), (found.get(Number(port)) ?? new Map()).set(address, reach));
       }
-      // An empty result means that the test did not run: every node has a target, because a control plane tests itself, and a worker each control plane.
+      // An empty result means that the test did not run. Every node has a target: a control plane connects to itself, and a worker connects to each control
+      // plane.
       if (found.size === 0)
         throw new UnreadableFact(
           result.stderr.trim().split('\n').at(-1) || 'the machine did not run the connection test',

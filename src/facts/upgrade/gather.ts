@@ -46,7 +46,10 @@ export async function gatherUpgrade(
   return { machines, certificates, replaying, workloads: found, deprecated };
 }
 
-/** Returns the etcd members whose write-ahead log has v2 API requests to replay. Skips unreadable logs: the run reads each again before it stops the member. */
+/**
+ * Returns the etcd members whose write-ahead log has v2 API requests to replay. Unreadable logs are skipped, because the run reads each member's log again
+ * before it stops that member.
+ */
 async function readLogs(
   view: View,
   hosts: UpgradeSources['hosts'],

@@ -56,7 +56,7 @@ export function placedPod(object: KubeObject): PlacedPod[] {
   return [pod];
 }
 
-/** A PVC's volume may exist on one node only. Host ports, anti-affinity and spread constraints may rule out all other nodes. */
+/** Whether the pod may be tied to its node. A PVC's volume may exist only there. Host ports, anti-affinity and spread constraints may rule out other nodes. */
 function mayBePinned(spec: NonNullable<PodShape['spec']>): boolean {
   const { volumes = [], containers = [], affinity, topologySpreadConstraints: spreads = [] } = spec;
   return (

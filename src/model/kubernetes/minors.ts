@@ -15,7 +15,9 @@ export interface Minor extends MinorRecord {
   readonly kubeadmDrops?: readonly string[];
   /** The oldest etcd that accepts the arguments that this version's kubeadm writes. Later versions inherit it. */
   readonly oldestEtcd?: string;
-  /** The oldest containerd that the containerd project supports with this version. Source: its RELEASES.md. Later versions inherit it. */
+  /**
+   * The oldest containerd that is supported with this Kubernetes version, according to containerd's RELEASES.md. Later Kubernetes versions inherit the value.
+   */
   readonly advisedContainerd?: string;
   /** The "Urgent Upgrade Notes" that keelson cannot check automatically. A note with `ifSet` concerns only a cluster.yaml whose JSON matches it. */
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];

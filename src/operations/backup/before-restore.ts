@@ -14,7 +14,8 @@ export interface SavedBefore {
 
 /**
  * Saves the cluster's data to the working directory before a restore replaces it. Returns null if no member answers. `restore --undo` restores this backup
- * instead of reusing the old data. Only a restore raises the revision, and watchers ignore revisions older than those they have seen.
+ * instead of reusing the old data directory. The reason is that only a restore raises etcd's revision, and watchers ignore revisions older than those they
+ * have seen.
  *
  * The current data may itself come from a restore: during an undo, or when an unfinished restore is repeated. Such data is saved under another name, which
  * `--undo` ignores. So `--undo` always finds the same file, however often a command is interrupted.

@@ -47,7 +47,10 @@ async function takeVault(file: string, options: OpenOptions, located: Located | 
   return files.length === 0 ? null : { files, folder, createdAt };
 }
 
-/** Copies records of stolen keys from the cluster's other backups in this directory. An older backup's vault has these keys, but no record of the theft. */
+/**
+ * Copies the records of stolen keys from the cluster's backups in `folder` to the vault. A vault from an older backup has the stolen keys, but no record of
+ * the theft.
+ */
 async function learnThefts(located: Located, folder: string): Promise<void> {
   const vault = openVault(located);
   // If the vault cannot be opened, the restore reports the error later.

@@ -14,7 +14,7 @@ import { unwritten } from './download.ts';
 export interface AddonNeeds {
   readonly kubernetesVersion: string;
   readonly images: readonly string[];
-  /** The archives of the charts that cluster.yaml names by their address. Other charts lie beside cluster.yaml, and travel with it. */
+  /** The archives of the charts that cluster.yaml refers to by URL. Other charts are stored beside cluster.yaml, and are copied along with it. */
   readonly charts: readonly string[];
 }
 

@@ -33,7 +33,10 @@ export interface KubeconfigRequest {
   superAdmin: boolean;
   /** The certificate's validity, as a Go duration. By default `spec.pki.leafValidity`, or one day for a super-admin. */
   validity?: string;
-  /** If set, keelson then tests the cluster's endpoint, and calls this function if the endpoint rejects the vault's CA. An unreachable endpoint is ignored. */
+  /**
+   * If this callback is set, keelson also tests the cluster's endpoint, and calls the callback if the endpoint rejects the vault's CA. An unreachable
+   * endpoint is ignored.
+   */
   warn?: (text: string) => void;
   to:
     | { is: 'output'; write: (text: string) => void }

@@ -121,7 +121,10 @@ export async function openEtcdCluster(options: OpenEtcdClusterOptions): Promise<
   };
 }
 
-/** Returns an etcd client that tests which CAs the members trust. It has its own port forwards, because kubectl may end one after a refused certificate. */
+/**
+ * Returns an etcd client that tests which CAs the members trust. The client has its own port forwards, because kubectl may close a forward after a member
+ * refuses a certificate.
+ */
 function clientOfVault(vault: Vault, proxy: KubectlProxy, namespace: string) {
   async function credentialsOf(ca: CertificatePair) {
     const { certificate, key } = await ephemeralClientCertificate(etcdClient, ca, systemClock);

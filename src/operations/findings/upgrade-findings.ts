@@ -30,8 +30,8 @@ export interface CheckedPlan {
 }
 
 /**
- * Runs the checks before a Kubernetes upgrade. Once a control plane has changed, an error that concerns only some nodes
- * does not refuse the plan while other work is left: the plan skips these nodes, and the next plan is refused.
+ * Runs the checks before a Kubernetes upgrade. Once a control plane has been upgraded, an error may block only some nodes. If other work is left, the plan
+ * then skips those nodes instead of being refused. The next plan is refused.
  */
 export async function checkUpgrade(
   made: MadePlan,

@@ -10,7 +10,10 @@ import { diskSpace } from '../../ports/commands/preflight/preflight.ts';
 import { auditGrows } from '../../state/audit-log.ts';
 import type { MadePlan } from '../run/run.ts';
 
-/** Checks that `spec.audit.space` fits on the control planes' disks if the plan enables or enlarges the audit log. Certificate renewals only warn. */
+/**
+ * Checks that `spec.audit.space` fits on the control planes' disks if the plan enables or enlarges the audit log. During a certificate renewal, all findings
+ * are only warnings.
+ */
 export async function findAuditSpace(
   { result, view }: MadePlan,
   { machines }: Pick<Ports, 'machines'>,

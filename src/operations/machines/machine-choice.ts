@@ -69,8 +69,8 @@ export async function heldBy(
 }
 
 /**
- * Refuses a misleading use of `--only` or `--except`. In `apply` these flags limit only upgrades, so somebody who wants
- * a canary for another change would otherwise restart every kubelet.
+ * Refuses a misleading use of `--only` or `--except`. In `apply` these flags limit only upgrades. Without the refusal, a user who wants to try another change
+ * on one node would restart every kubelet.
  */
 export function idleChoice({ intent, steps }: Plan, view: View): readonly Finding[] {
   if (intent.kind !== 'apply' || steps.some(isOfUpgrade) || stayingBehind(view, intent).length > 0) return [];

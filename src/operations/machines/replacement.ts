@@ -24,8 +24,8 @@ export async function forgetMachines(options: OpenOptions): Promise<void> {
 }
 
 /**
- * Calls {@link forgetMachines}, and then `trust`. If that fails before it has recorded a key, the old keys are put back, so
- * that the next command also notices the new machines.
+ * Calls {@link forgetMachines}, and then `trust`. If `trust` fails before it has recorded a host key, the old keys are put back, so that the next command
+ * also notices that the machines are new.
  */
 export async function withMachinesForgotten<T>(options: OpenOptions, trust: () => Promise<T>): Promise<T> {
   const { knownHostsFile } = await locate(options);

@@ -100,8 +100,8 @@ function partOf({ object, where }: KubeManifest): 'manifests' | 'crds' | 'hooks'
 }
 
 /**
- * Runs `helm template`. Many charts fail when the cluster lacks an API such as monitoring.coreos.com/v1, and name it in their message. The cluster may have
- * it, so the chart is rendered again with that API.
+ * Runs `helm template`. Many charts fail without an API such as monitoring.coreos.com/v1, and name that API in their error message. The real cluster may have
+ * the API, so the chart is rendered again with the API in `--api-versions`.
  */
 async function render({ entry }: Release, path: string, values: ChartValues, version: string): Promise<HelmResult> {
   const args = [

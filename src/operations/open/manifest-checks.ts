@@ -37,7 +37,10 @@ export function withoutProxyProblems(manifests: readonly KubeManifest[], config:
     : [];
 }
 
-/** Returns the problems of charts that only the cluster can confirm. A chart may choose its APIs by the cluster, and a running network keeps its subnet. */
+/**
+ * Returns warnings for chart problems that cannot be confirmed without the cluster. A chart may choose its APIs to suit the cluster, and a running pod
+ * network keeps its subnet.
+ */
 export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
   return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>
     [

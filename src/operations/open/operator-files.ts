@@ -41,7 +41,10 @@ interface ReadFiles {
   filesUnread?: Finding;
 }
 
-/** Reads the files that cluster.yaml refers to. `need` selects whether an unreadable file throws, is returned as a finding, or whether nothing is read. */
+/**
+ * Reads the files that cluster.yaml refers to. With `required`, an unreadable file throws. With `if-readable`, it becomes a finding. With `unread`, no file
+ * is read.
+ */
 export async function filesOf(
   need: 'required' | 'if-readable' | 'unread' = 'required',
   read: ReadConfig,

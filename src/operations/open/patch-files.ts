@@ -108,7 +108,10 @@ function notOfCluster(file: PatchFile, stacked: boolean): string | null {
   return 'is for an etcd on control planes, and spec.etcd.topology is external';
 }
 
-/** Finds a patch that binds the scheduler or controller manager beyond loopback. At the next boot, a `spec.monitoring` socket would take its port. */
+/**
+ * Finds a patch that binds the scheduler or controller manager to a non-loopback address. At the next boot, a systemd socket for `spec.monitoring` would take
+ * the component's port.
+ */
 function takesMetricsPort(file: PatchFile): string | null {
   if (targetOf(file) !== 'kube-controller-manager' && targetOf(file) !== 'kube-scheduler') return null;
   const flag = /^[^#\n]*(--bind-address=(?!127\.0\.0\.1)[\w.:$()]+)/m.exec(file.content)?.[1];

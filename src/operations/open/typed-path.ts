@@ -12,7 +12,7 @@ export interface TypedPath {
 
 /**
  * Expands `~` in a path from the command line or the environment, because shells do not expand it in `--vault=~/lab`. Earlier versions of keelson created a
- * directory literally named `~` instead. If `kept` is true and the path exists in that directory, it is still used.
+ * directory literally named `~` instead. If `kept` is true and the path exists in that directory, the path is not expanded.
  */
 export function typedPath(typed: string, kept: boolean): TypedPath {
   const [first = ''] = typed.split('/');

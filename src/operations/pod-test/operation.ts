@@ -37,7 +37,10 @@ interface Opened {
   ports: Ports;
 }
 
-/** A pod has this time to start, and then the same time to reach the others. After a run, CoreDNS and the pod network may still be starting. */
+/**
+ * The time that a test pod has to start. The pod then has the same time to reach the other pods. The limit is longer after a run, because CoreDNS and the pod
+ * network may still be starting.
+ */
 const LIMIT_MS = { asked: 30_000, afterRun: 120_000 };
 /** A network policy may be the cause of a warning, and then waiting does not help. */
 const WARNING_MS = 10_000;

@@ -20,8 +20,8 @@ export function encryptionFilesOn({ desired, facts }: View): readonly { on: Host
 }
 
 /**
- * Reads the encryption keys from the control planes. The newest configuration wins, because key rotation passes never overlap. Retired keys come from
- * the remains of the old vault. If that is lost, each backup still contains the keys that it needs.
+ * Reads the encryption keys from the control planes. The newest configuration wins, because the stages of a key rotation never overlap. Retired keys come
+ * from what is left of the old vault. If the old vault is lost, each backup still contains its own keys.
  */
 export async function recoverEncryption(
   view: View,

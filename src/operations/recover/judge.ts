@@ -115,8 +115,8 @@ function recordsOf({ desired, facts }: View): ReadonlyMap<HostId, HostRecord> {
 }
 
 /**
- * Returns refusals if no machine has recorded the cluster name that is in cluster.yaml. If only some machines have another name, they belong to another
- * cluster.
+ * Returns refusals if no machine has recorded the cluster name that is in cluster.yaml. If at least one machine has that name, the machines with another name
+ * count as part of another cluster.
  */
 function notNamed({ desired }: View, records: ReadonlyMap<HostId, HostRecord>): readonly Finding[] {
   const { name } = desired.cluster;

@@ -34,13 +34,16 @@ export interface FoundRotation {
   back?: true;
   stolen?: true;
   keys: ReadonlyMap<ClusterKeyName, BothKeys>;
-  /** The new Kubernetes CA's certificate, cross-signed by the old CA. If it must be recreated, the old CA instead. Null if neither is available. */
+  /**
+   * The new Kubernetes CA's certificate, cross-signed by the old CA. If that certificate must be signed again, this field holds the old CA. Null if neither
+   * is available.
+   */
   cross: string | Held | null;
 }
 
 /**
- * Finds a rotation in the pass `issue`. Only in that pass may certificates and tokens of both keys be in use, so the new vault has to trust both until the pass
- * is finished. Returns null in the other passes: one key has signed everything, and `apply` can drop the other.
+ * Finds a key rotation that is in its `issue` stage. Only then may certificates and tokens of both the old and the new key be in use, so the new vault must
+ * trust both keys until the stage ends. Returns null in the other stages: one key has signed everything, and `apply` can drop the other key.
  */
 export function rotationOf(view: View, among: readonly HostId[]): FoundRotation | null {
   const hosts = among.filter(

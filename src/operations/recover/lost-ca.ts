@@ -24,7 +24,7 @@ export interface LentClient {
   notAfter: string;
 }
 
-/** The validity that the lost etcd CA's certificates must have left, because the CA rotation needs some minutes until it can issue new ones. */
+/** The minimum time for which the lost etcd CA's certificates must still be valid. The CA rotation needs some minutes before it can issue new ones. */
 const LEAST_MS = 3_600_000;
 
 /**
@@ -81,8 +81,8 @@ export function firstEnd({ desired, facts }: View): string | undefined {
 }
 
 /**
- * Starts the rotation of an etcd CA whose private key is lost. `keelson rotate etcd-ca` later distributes the new CA to the members. Without a certificate to
- * borrow, the rotation begins with its last pass.
+ * Starts the rotation of an etcd CA whose private key is lost. `keelson rotate etcd-ca` later distributes the new CA to the members. If keelson cannot borrow
+ * a member's client certificate (`lent`), the rotation begins with its last stage, `drop`.
  */
 export async function replaceCa(
   view: View,

@@ -210,7 +210,10 @@ function tokenNote({ cluster }: Desired): { note?: string } {
   return cluster.token === null ? { note: 'the cluster’s token and uid are made by the first apply' } : {};
 }
 
-/** Returns the note for etcd's kubeadm configuration. For a stacked member, the note says that this file is only for etcd, and not for the API server. */
+/**
+ * Returns the note that is shown with etcd's kubeadm configuration. For a stacked member, the note says that the file is only for etcd's manifest, not for the
+ * API server's.
+ */
 function etcdNote(desired: Desired, node: unknown): { note?: string } {
   const { note } = tokenNote(desired);
   const notes = [...(note === undefined ? [] : [note]), ...(node === undefined ? [] : ['for etcd’s manifest alone'])];

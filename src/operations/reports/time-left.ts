@@ -16,8 +16,8 @@ function assumedMs({ kind, risk, params }: PlannedStep): number | undefined {
 }
 
 /**
- * Estimates the time that the upgrades and reboots of a plan still need, in milliseconds; null when none is left.
- * `reported` has the steps of a run in progress: the mean time of finished steps replaces the assumed time of similar steps.
+ * Estimates the time that the upgrades and reboots of a plan still need, in milliseconds; null when none is left. `reported` has the steps of a run in
+ * progress. Once steps have finished, their mean duration is used as the estimate for similar steps.
  */
 export function timeLeft(
   steps: readonly PlannedStep[],

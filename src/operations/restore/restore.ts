@@ -22,8 +22,8 @@ type Job = RestoreTargetRequest &
 const never = new AbortController().signal;
 
 /**
- * Restores a backup: plans, asks for confirmation, saves the current data, and restores etcd's data. On machines, only one member is restored, so
- * `apply` follows for all other machines. Returns the report of the last run; null when a plan was not confirmed.
+ * Restores a backup: plans, asks for confirmation, saves the current data, and restores etcd's data. In a cluster of machines, only one member is restored,
+ * and an `apply` then adds the other members again. Returns the report of the last run; null when a plan was not confirmed.
  */
 export async function restore(target: Target, request: RestoreTargetRequest): Promise<RunReport | null> {
   checkRestore(target.kind, request);
@@ -108,7 +108,10 @@ async function restoreMember(planned: PlannedBackup, job: Job): Promise<void> {
   });
 }
 
-/** Records in the vault that the cluster is rebuilt from the backup. The following apply creates it. Returns whether the user has agreed. */
+/**
+ * Asks for confirmation, and records in the vault that the cluster is to be rebuilt from the backup. The next apply creates the cluster. Returns whether the
+ * user has agreed.
+ */
 async function beginRebuild({ plan, seed, former, warnings, begin }: PlannedRebuild, job: Job): Promise<boolean> {
   job.note(
     `No machine has any data of ${job.target.name}. keelson creates the cluster again, with the data of ${seed.createdAt} (revision ${seed.revision}).`,

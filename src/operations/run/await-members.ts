@@ -114,7 +114,10 @@ function apiServerStarting({ result, view }: { result: PlanResult; view: View })
   return names.length === 0 ? null : `the API server of ${names.join(', ')} is not ready`;
 }
 
-/** Describes the control plane components that do not work yet. They only need time: if a file were missing, the plan would have a step to restore it. */
+/**
+ * Describes the control plane components that do not work yet. They are assumed to be starting, because the plan would have a repair step if one of their
+ * files were missing.
+ */
 function componentsStarting(view: View): string {
   return components
     .flatMap((component) => notAtWork(view, component).map(({ host, why }) => `${component} of ${host}: ${why}`))

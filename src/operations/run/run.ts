@@ -192,8 +192,8 @@ async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise
 }
 
 /**
- * Removes dead machines from the ports: unreachable workers, and unreachable machines that are leaving or were declared destroyed. The run neither locks these
- * machines nor waits for them.
+ * Removes dead machines from `ports.machines`: unreachable workers, and unreachable machines that are leaving or were declared destroyed. The run neither
+ * locks these machines nor waits for them.
  */
 export function withoutDead(ports: Ports, seen: View | undefined, intent: Intent): Ports {
   if (seen === undefined) return ports;

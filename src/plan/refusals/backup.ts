@@ -60,7 +60,9 @@ const movedOn: RestoreRefusal = ({ facts }, { backup }) => {
   ];
 };
 
-/** Refuses a restore while an API server uses an etcd member that the vault does not know. It would keep running, so two clusters would take writes. */
+/**
+ * Refuses a restore while an API server uses an etcd member that the vault does not know. That member would keep running, so two clusters would accept writes.
+ */
 const unknownServers: RestoreRefusal = (view, { destroyed }) => {
   const { desired, facts } = view;
   const vault = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value : {};
@@ -83,8 +85,8 @@ const unknownServers: RestoreRefusal = (view, { destroyed }) => {
 };
 
 /**
- * Refuses a restore while the control plane endpoint leads to a ready API server, although no known control plane works. A stacked cluster has
- * then gained control planes that are neither in this copy of the vault nor in any file on the older control planes.
+ * Refuses a restore while the control plane endpoint leads to a ready API server, although no known control plane works. This means that control planes were
+ * added after this copy of the vault was made. With stacked etcd, no file on the older control planes names them.
  */
 const unknownControlPlanes: RestoreRefusal = (view) => {
   const { desired, facts } = view;
@@ -103,7 +105,10 @@ const unknownControlPlanes: RestoreRefusal = (view) => {
   return [{ ...refusal('safety.vault-old', message, on), action }];
 };
 
-/** Refuses to restore a backup with retired encryption keys while a machine is down. Only `apply` gives API servers these keys, and it needs that machine. */
+/**
+ * Refuses a restore if the backup needs retired encryption keys and a machine is down. Only `apply` can give these keys to the API servers, and `apply` cannot
+ * run without that machine.
+ */
 export const retiredKeys: RestoreRefusal = (view, { backup }) => {
   const present = keysInUse(view.desired);
   if (!backup.keys?.inUse.some((id) => nameOfKey(id) === 'encryption-key' && !present.includes(id))) return [];

@@ -29,7 +29,10 @@ export const restore: PlanRefusal<IntentOf<'restore'>> = (view, { backup }) => {
   return [...moved, ...noFormerMember(view)];
 };
 
-/** Refuses a restore while only new or cleared machines answer. They cannot run etcd yet, and a rebuild requires that keelson finds all machines empty. */
+/**
+ * Refuses a restore while some etcd machines are unreachable and the others are new or cleared. The reachable ones cannot run etcd yet, and a rebuild requires
+ * that keelson finds all machines empty.
+ */
 function noFormerMember(view: View): Finding[] {
   const hosts = view.desired.members.map(({ host }) => host);
   // A replaced machine counts as unreachable, although its replacement answers.

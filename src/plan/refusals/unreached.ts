@@ -48,7 +48,10 @@ function effectOf(view: View): string {
     : 'Too few members of etcd answer for a quorum: etcd takes no writes until enough of them are back. ';
 }
 
-/** Whether a pending upgrade needs a replacement for this unreachable control plane. Only two of three etcd members are left, so neither of them may be stopped. */
+/**
+ * Whether this unreachable control plane must be replaced before a pending upgrade. That is so if only two of three etcd members are left, because neither of
+ * them may then be stopped.
+ */
 function needsAnother(view: View, host: HostId): boolean {
   const isStacked = view.desired.config.spec.etcd.topology === 'stacked';
   return (

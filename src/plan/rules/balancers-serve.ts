@@ -3,7 +3,10 @@ import { balancerProblem, balancerServices } from '../../state/reboot.ts';
 import { stoppedBy } from '../../steps/registry.ts';
 import type { SafetyRule } from '../types.ts';
 
-/** A load balancer machine may reboot only while another one can take over the virtual IP. If it is the only one, the reboot is allowed, and the plan shows it. */
+/**
+ * Lets a load balancer machine reboot only while another one can take over the virtual IP. A cluster's only load balancer machine may reboot, and the plan
+ * shows the outage.
+ */
 export const balancersServe: SafetyRule = (step, view) => {
   const { on, title } = step;
   if (!stoppedBy(step, view).includes('load-balancer') || balancerProblem(view, on) !== null) return [];

@@ -14,9 +14,8 @@ export interface WorkerSteps {
 }
 
 /**
- * Lists the steps that upgrade or reboot workers, zone by zone, and returns the key of each worker's last step. The next
- * worker begins as soon as the disruption budget allows. Only `pause` and `beforeBatch` need fixed batches, which wait for their
- * slowest worker.
+ * Lists the steps that upgrade or reboot workers, zone by zone, and returns the key of each worker's last step. The next worker begins as soon as the
+ * disruption budget allows. Fixed batches are used only if `pause` or `beforeBatch` is set. Each batch then waits for its slowest worker.
  */
 export function inBatches(
   view: View,

@@ -24,7 +24,9 @@ import { applyRefusals } from './apply/refusals.ts';
 
 type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
 
-/** These refusals of `apply` are skipped in a restore: it repairs their cause (lost data, quorum or machines), or needs different advice. */
+/**
+ * A restore skips these refusals of `apply`. Either the restore repairs their cause (lost data, quorum or machines), or their advice does not fit a restore.
+ */
 const CURED: readonly unknown[] = [
   unreached,
   foreignNodes,
@@ -41,7 +43,10 @@ const CURED: readonly unknown[] = [
   upgradeMembers,
 ];
 
-/** The `apply` that follows a restore starts the API servers. So its refusals are checked before the restore stops anything. */
+/**
+ * The refusals of the `apply` that follows a restore. They are checked before the restore stops anything, because that `apply` has to start the API servers
+ * again.
+ */
 const ofApply = applyRefusals
   .filter((refuses) => !CURED.includes(refuses))
   .map(

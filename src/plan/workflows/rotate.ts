@@ -56,14 +56,14 @@ function ending({ desired }: View, before: readonly Candidate[]): readonly Candi
   return found;
 }
 
-/** Returns the keys of the steps that a rotation pass must wait for: all except the optional ones (`mayWait`), but including the copies of the vault. */
+/** Returns the keys of the steps that a rotation pass must wait for. Optional steps (`mayWait`) are left out, except those that copy the vault. */
 export function keysOf(candidates: readonly Candidate[]): readonly string[] {
   return candidates
     .filter((one) => traitsOf(one).mayWait !== true || one.kind === vaultCopied.kind)
     .map(({ key }) => key);
 }
 
-/** Returns the trusted CAs and the rotation as the vault will have them in the state `to`. `next` is the CA with which a rotation begins. */
+/** Returns the trusted CAs and the rotation as the vault will have them in the state `to`. `next` is the new CA, if the rotation has not begun yet. */
 export function authorityAt(
   { caCertificate, rotation }: { caCertificate: string | null; rotation?: Rotation | undefined },
   to: RotationState,

@@ -27,7 +27,10 @@ export function runtime(): ReadCommand {
   return readCommand('runtime', script(text, []), { answers: [0, NOT_INSTALLED] });
 }
 
-/** Asks the running containerd for its version and its failed plug-ins. containerd keeps running without the plug-ins that the kubelet needs. */
+/**
+ * Asks the running containerd for its version and its failed plug-ins. The check is needed because containerd keeps running even if the plug-ins that the
+ * kubelet needs have failed.
+ */
 export function criPlugins(socket: string): ReadCommand {
   return readCommand('cri-plugins', script(shellFile(import.meta.url, './cri-plugins.sh'), [socket]));
 }

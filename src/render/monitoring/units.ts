@@ -18,7 +18,7 @@ WantedBy=sockets.target
 
 /**
  * Returns the service that forwards a socket's connections to a program's loopback port. The program itself does not listen on the machine's address, because
- * kubeadm and kube-proxy take one address for all machines. So monitoring also needs no restart of etcd or Kubernetes.
+ * kubeadm and kube-proxy accept only one listen address for all machines. Forwarding also means that enabling monitoring restarts neither etcd nor Kubernetes.
  */
 export function forwardService(what: string, socket: string, loopback: string, port: number): string {
   return `# Written by keelson.

@@ -13,8 +13,8 @@ const nameOf = ({ metadata: { namespace, name } }: KubeObject): string =>
   namespace === undefined ? name : `${namespace}/${name}`;
 
 /**
- * Removes the subjects that cluster.yaml no longer lists from keelson's RBAC bindings. It needs only one API server, and adds only the grants that replace
- * them. The step `rights-given` does the same later, and lists the changes.
+ * Removes the subjects that cluster.yaml no longer lists from keelson's RBAC bindings. The step needs only one API server, and adds only the grants that
+ * replace the revoked ones. The later step `rights-given` revokes the same grants, and lists the changes in the plan.
  */
 export const rightsRevoked = defineStep({
   kind: 'rights-revoked',

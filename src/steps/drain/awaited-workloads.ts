@@ -68,7 +68,10 @@ export async function awaitAgents(
   });
 }
 
-/** Waits until each workload has as many ready pods as before the drain. Once is enough, because drains of other nodes may disturb it again. */
+/**
+ * Waits until each workload has as many ready pods as before the drain. A workload has to reach that number only once, because drains of other nodes may evict
+ * its pods again.
+ */
 export async function awaitReplacements(
   world: World,
   place: Place,
@@ -84,7 +87,7 @@ export async function awaitReplacements(
   });
 }
 
-/** Reduces the Node's annotation to the workloads that still miss pods, and describes what they miss. The next drain of the node waits for them. */
+/** Keeps only the workloads that still lack pods in the Node's annotation, and describes what they lack. The node's next drain waits for these workloads. */
 export async function keepLacking(world: World, place: Place): Promise<readonly string[]> {
   const known = await readAwaited(world, place);
   if (known === null) return [];

@@ -25,8 +25,8 @@ export interface DrainOptions {
 }
 
 /**
- * Makes a node ready for its disruption: waits for its turn, cordons it, records its workloads, evicts its pods, and
- * runs `spec.upgrade.onDrainedNode`. After a failure the node is uncordoned, because its kubelet is unchanged.
+ * Prepares a node for its disruption: waits until the node may be drained, cordons it, records its workloads, evicts its pods, and runs
+ * `spec.upgrade.onDrainedNode`. After a failure the node is uncordoned, because its kubelet is unchanged.
  */
 export async function drainNode(
   world: World,

@@ -18,8 +18,8 @@ export async function servedWebhooks(
 }
 
 /**
- * Returns the webhooks that some of these pods serve, and that must admit their own new pods. After the last ready pod
- * of such a webhook has stopped, no replacement can be created.
+ * Returns the admission webhooks that some of these pods serve, and that are also called when their own pods are created. After the last ready pod of such a
+ * webhook has stopped, no replacement can be created.
  */
 export async function ownWebhooks(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[]): Promise<PodWebhook[]> {
   const found: PodWebhook[] = [];

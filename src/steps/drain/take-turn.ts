@@ -25,8 +25,8 @@ export async function takeTurn(world: World, view: View, { node, ask }: Drain): 
 }
 
 /**
- * Returns the PodDisruptionBudgets that cannot spare a pod for each node drained in parallel, and whose pods may be unable to run elsewhere.
- * Otherwise two drains could deadlock: each uses up one such budget, and waits for the other budget until it times out.
+ * Returns the PodDisruptionBudgets that cannot spare a pod for each node drained in parallel, and whose pods may be unable to run elsewhere. Nodes that share
+ * such a budget are not drained together. Otherwise two drains could deadlock: each uses up one budget, and waits for the other until it times out.
  */
 async function tightBudgets(kube: KubeApi, call: KubeCall, pods: readonly PlacedPod[], atOnce: number) {
   const pinned = pods.filter(mayBeBound);

@@ -119,7 +119,10 @@ export const encryptionRotated = defineStep({
   },
 });
 
-/** Switches the vault's encryption off in a restore, because the backup's objects need the user's own keys. No API server runs at that time. */
+/**
+ * Stops using the vault's encryption keys during a restore, because the backup's objects are encrypted with the user's own keys. No API server runs at that
+ * time.
+ */
 export const encryptionGivenUp = defineStep({
   kind: 'encryption-given-up',
   risk: 'safe',

@@ -141,8 +141,8 @@ function nothingAt(prefix: string): KeelsonError {
 }
 
 /**
- * Sends an empty patch, which cannot overwrite anybody's change. The API server then stores the object again, unless it uses the current key. Returns why
- * the patch failed, or null.
+ * Sends an empty patch, which cannot overwrite anybody's change. The API server then stores the object again, unless the object is already encrypted with the
+ * current key. Returns why the patch failed, or null.
  */
 async function rewrite({ world, resource, through }: Work, path: string): Promise<string | null> {
   const [namespace = '', name = ''] = path.split('/');

@@ -56,7 +56,7 @@ export async function bringData(
 
 /**
  * Checks that the backup file is readable, before the transfer starts. Otherwise a missing file would look like a transfer that the machine has interrupted.
- * The file may be missing when an apply on another computer continues the restore, because that apply uses the same path.
+ * The file may be missing when an apply on another computer continues the restore, because that apply looks for the file at the original path.
  */
 async function mustBeThere(file: string, content: AsyncIterable<Uint8Array>): Promise<void> {
   try {

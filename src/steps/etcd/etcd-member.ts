@@ -180,8 +180,8 @@ export async function memberBack(world: World, view: View, on: HostId): Promise<
   // No member answers without a quorum, so there is nothing to wait for.
   if (waitsForPeers(view)) return;
   await etcdStarts(world, view, on);
-  // The API server beside a stacked member has stopped too, and a busy machine needs minutes to start it. If it is still
-  // down after the wait, the safety rules refuse the next member.
+  // With a stacked etcd, the machine's API server has stopped too, and a busy machine needs minutes to start it. If the API server is still down after the
+  // wait, the safety rules refuse to restart the next member.
   const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
   if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);
 }

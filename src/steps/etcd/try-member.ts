@@ -10,7 +10,10 @@ import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { replayObstacle } from '../../state/etcd-change.ts';
 
-/** Tests a new manifest without disturbing the running member. Rejects when the machine cannot pull the image, or when etcd would not accept the arguments or the log. */
+/**
+ * Tests a new manifest without disturbing the running member. Rejects when the machine cannot pull the image, or when etcd would not accept the arguments or
+ * could not read its write-ahead log.
+ */
 export async function tryMember(world: World, view: View, on: HostId, manifest: string): Promise<void> {
   const image = manifestImage(manifest);
   if (image === null) return;

@@ -7,8 +7,8 @@ import { factOf } from '../../state/fact.ts';
 import { must } from './must.ts';
 
 /**
- * Writes files to a machine. The host adapter refuses to replace a file that root does not own. If the facts show another owner, as the plan did, this function
- * first changes the owner to root.
+ * Writes files to a machine. The host adapter refuses to replace a file that root does not own. If the facts show another owner, this function first changes
+ * the owner to root, as the plan has announced.
  */
 export async function placeFiles(world: World, view: View, on: HostId, files: readonly FileSpec[]): Promise<void> {
   const { at } = factOf(view, on, 'files');

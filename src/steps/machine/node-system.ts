@@ -103,7 +103,10 @@ function modulesThatAre(state: string, view: View, on: HostId): readonly string[
 /** No kernel module adds a sysctl with one of these names. */
 const OF_CORE = /^(?:vm|kernel|net\.core|net\.ipv[46](?!\.vs\.))\./;
 
-/** Finds a module or a sysctl of cluster.yaml that the kernel lacks. A sysctl that a module may add is judged when the modules are loaded. */
+/**
+ * Returns a finding when the kernel lacks a module or a sysctl that cluster.yaml names. A sysctl that a module may add is checked only after the modules are
+ * loaded.
+ */
 function lackOf(view: View, on: HostId): Finding | null {
   const layers = layersOf(view.desired.config, on);
   const [module] = modulesThatAre('missing', view, on);

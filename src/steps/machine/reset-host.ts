@@ -41,9 +41,9 @@ import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
 type Params = { scope: ResetScope };
 
 /**
- * Removes what keelson has created on a machine, and nothing else. The machine's record is removed last, so that keelson can recognise an interrupted reset and
- * continue it. If a machine has no record, nothing on it belongs to keelson, unless the vault knows the machine and it still has the cluster's CA. `kubeadm reset` is not used, because it also removes what others have created, and
- * leaves the pod network behind.
+ * Removes what keelson has created on a machine, and nothing else. The machine's record, host.json, is removed last, so that keelson can recognise and
+ * continue an interrupted reset. Without that record, nothing on the machine belongs to keelson, unless the vault knows the machine and the machine still has
+ * the cluster's CA. `kubeadm reset` is not used, because it also removes what others have created, and leaves the pod network behind.
  */
 export const resetHost = defineStep<Params, Params>({
   kind: 'reset-host',

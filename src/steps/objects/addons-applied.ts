@@ -25,8 +25,8 @@ import { isWorkload, mustApply, mustRemove, titleOf, unapplied } from './manifes
 import { disturbsPods, manifestChanges, removeReplacedJobs } from './manifest-plan.ts';
 
 /**
- * Installs `spec.addons` in their order, with helm or by server-side apply, and deletes a named add-on that is no longer listed. The step leaves objects alone
- * that a GitOps tool has taken over. It never deletes a release, or the objects of a user's file, because they may hold data.
+ * Installs `spec.addons` in their order, with helm or by server-side apply, and deletes a built-in add-on that is no longer listed. The step does not change
+ * objects that a GitOps tool has taken over. It never deletes a Helm release, or the objects of a user's file, because they may hold data.
  */
 export const addonsApplied = defineStep({
   kind: 'addons-applied',

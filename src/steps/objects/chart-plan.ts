@@ -100,7 +100,10 @@ function unbundled({ desired: { software } }: View, { manifests }: Chart): reado
     : [`nodes must pull ${list(lacking)}, which the bundle lacks (keelson bundle create --addons)`];
 }
 
-/** Whether keelson applies a CRD of a chart. It never overwrites one from elsewhere, because several charts bring the same CRDs in different versions. */
+/**
+ * Whether keelson applies a chart's CRD. keelson never overwrites a CRD that this release has not installed, because several charts include the same CRDs in
+ * different versions.
+ */
 export function isCrdNeeded({ sent, live }: ChartCrd, id: string): boolean {
   const annotations = live?.metadata.annotations ?? {};
   return (

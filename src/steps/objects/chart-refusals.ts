@@ -36,7 +36,8 @@ function ofPodNetwork(
       },
     );
   const { podSubnet } = desired.config.spec.network;
-  // A network that already runs with another subnet must keep it, because its pods have those addresses. And without an API server the release is unknown.
+  // The subnet is not checked if the pod network already runs with another one, because its pods have those addresses. Nor is it checked without an API
+  // server, because the release is then unknown.
   const isUnseen = desired.cluster.phase === 'handed-over' && deployed === undefined;
   if (isUnseen || desired.cluster.seed !== null || subnetProblems(deployed?.manifests ?? [], podSubnet).length > 0)
     return null;

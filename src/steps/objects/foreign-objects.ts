@@ -27,7 +27,10 @@ export function foreignObjects(view: View, manifests: readonly KubeManifest[]): 
   return finding('kube.foreign', 'error', message, { action });
 }
 
-/** Returns warnings about objects that keelson leaves to other managers: those with changed manifests, and named add-ons that cluster.yaml no longer lists. */
+/**
+ * Returns warnings about objects that keelson leaves to other managers. These are objects with a changed manifest that a GitOps tool manages, and built-in
+ * add-ons that cluster.yaml no longer lists.
+ */
 export function leftToOthers(view: View): readonly Finding[] {
   const fact = clusterOf(view)?.addons;
   if (fact === undefined) return [];

@@ -7,7 +7,10 @@ import { clusterOf } from '../../state/cluster-view.ts';
 import type { Change } from '../lib/types.ts';
 import { titleOf } from './manifest-changes.ts';
 
-/** Returns the Jobs and pods that an older keelson created from skipped Helm or Argo CD hooks. They are deleted first, because a pending one could run. */
+/**
+ * Returns the Jobs and pods that an older keelson created from Helm or Argo CD hooks, which are now skipped. They are deleted first, because a pending hook
+ * could still run.
+ */
 export function startedHooks(view: View, listed: readonly KubeManifest[]): readonly KubeObject[] {
   return listed.flatMap(({ object }) => clusterOf(view)?.hooks?.get(keyOf(object)) ?? []);
 }

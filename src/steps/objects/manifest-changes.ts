@@ -13,7 +13,10 @@ const ESTABLISH_MS = 30_000;
 /** How long to wait for a webhook or an operator that was just applied. Its image has to be pulled first. */
 export const START_MS = 300_000;
 
-/** Returns the manifests that the cluster does not have in this version. A Job that has deleted itself counts as applied if the last manifest was applied. */
+/**
+ * Returns the manifests whose current content has not been applied to the cluster. A Job that has deleted itself counts as applied if the last manifest in the
+ * list was applied.
+ */
 export function unapplied(
   manifests: readonly KubeManifest[],
   applied: ReadonlyMap<string, string> | undefined,

@@ -12,8 +12,8 @@ import type { Change } from '../lib/types.ts';
 const BUILT_IN: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public', 'kube-node-lease']);
 
 /**
- * Whether the object is a namespace that keelson creates for people who may run pods, without a stated Pod Security level. It gets `baseline`, because a
- * privileged pod on a control plane can read the CA's key. An existing namespace keeps its level, because its pods may need it.
+ * Whether the object is a new namespace that has editors or admins, but no Pod Security level. Such a namespace gets the level `baseline`, because a
+ * privileged pod on a control plane can read the CA's key. An existing namespace keeps its level, because its pods may need that level.
  */
 export function getsBaseline(view: View, object: KubeObject): boolean {
   const { name, labels } = object.metadata;

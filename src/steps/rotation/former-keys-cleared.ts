@@ -75,7 +75,8 @@ async function restartClients(world: World, view: View, call: KubeCall): Promise
   await awaitNamespaces(world, view, call);
   const published = world.clock.now().toISOString();
   const workloads = clusterOf(view)?.trust?.workloads.map(({ ref }) => ref) ?? [];
-  // DaemonSets come first, because Deployments need the pod network and Services. All restart together, because one may wait for a webhook that needs another.
+  // DaemonSets come first, because Deployments need the pod network and Services. All DaemonSets restart together, because one may wait for a webhook that
+  // needs another DaemonSet.
   const daemonSets = workloads.filter(({ kind }) => kind === 'DaemonSet');
   await Promise.all(daemonSets.map((ref) => deletePods(world, call, ref)));
   for (const ref of workloads.filter(({ kind }) => kind !== 'DaemonSet'))

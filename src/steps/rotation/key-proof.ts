@@ -80,7 +80,9 @@ function ofServers({ controlPlanes }: Desired, ask: (on: HostId) => Promise<stri
   return [...controlPlanes.keys()].map((on) => ({ on, who: 'the API server', ask: () => ask(on) }));
 }
 
-/** Returns the checks of whether a client of this CA is accepted. The front proxy's client has a fixed name, and acts on behalf of a user. */
+/**
+ * Returns checks that test whether servers accept a client certificate from this CA. The front proxy's client has a fixed name, and acts on behalf of a user.
+ */
 async function ofClients(
   { pki, kube, signal }: World,
   desired: Desired,

@@ -26,8 +26,8 @@ export async function restartPods(world: World, call: KubeCall, ref: KubeRef, ma
 }
 
 /**
- * Deletes all pods of a DaemonSet. A rolling update would stall at a Node of the backup whose machine is gone. The pods are kept while a webhook for their
- * replacements does not answer: that webhook may need them, for its network or its Service.
+ * Deletes all pods of a DaemonSet. A rolling update would stall at a restored Node whose machine is gone. The pods are kept while an admission webhook for
+ * their replacements does not answer, because the webhook's own network or Service may depend on these pods.
  */
 export async function deletePods(world: World, call: KubeCall, ref: KubeRef): Promise<void> {
   const [{ kube }, { namespace = '', name }] = [world, ref];

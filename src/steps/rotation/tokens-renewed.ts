@@ -6,7 +6,10 @@ import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 import { restartPods } from './restart-pods.ts';
 
-/** Restarts the pod network after the service account signing key has changed. Calico copies its token to each node, and renews it only after hours. */
+/**
+ * Restarts the pod network after the service account signing key has changed. This is needed because Calico copies its token to each node, and renews the copy
+ * only after hours.
+ */
 export const tokensRenewed = defineStep({
   kind: 'tokens-renewed',
   traits: { changesCluster: true, seenByApi: true },

@@ -36,7 +36,7 @@ export async function dnsRolledOut(world: World, view: View, call: KubeCall, bef
   });
   if (late !== null) {
     const { wanted, available, ready } = countsOf(last);
-    // An upgrade that is run again finds the stalled rollout as `before`. It still fails here, because no new pod is ready.
+    // When the upgrade is run again, `before` is already the stalled rollout. The upgrade still fails here, because no new pod is ready.
     if (available < wanted && (ready === 0 || available < countsOf(before).available))
       throw await stalled(world, view, call, late);
     world.note(`CoreDNS is not complete yet: ${late}`);

@@ -10,8 +10,8 @@ import { notAtWork } from '../../state/components-at-work.ts';
 import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
-// The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So their
-// preflight checks run earlier. They never stop a rollback or the repair of a control plane.
+// The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So keelson runs their preflight checks
+// earlier. These checks never block a rollback or the repair of a control plane.
 
 /** Runs the preflight checks of `kubeadm upgrade node`. On a control plane they also pull the images of CoreDNS and pause. */
 export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {

@@ -11,9 +11,9 @@ import type { Change } from '../lib/types.ts';
 import { withPresentEtcd } from './new-manifests.ts';
 
 /**
- * Returns the files that the upgrade of a control plane replaces. The differences show other edits of cluster.yaml, and
- * edits by hand that will be lost. The machine's current kubeadm has generated the texts, because a plan installs no
- * other version. So the texts omit changes that only the new kubeadm makes.
+ * Returns the files that the upgrade of a control plane replaces. The diffs show other changes to cluster.yaml, and manual edits that will be lost. The
+ * machine's current kubeadm generates the new manifests for the diffs, because planning installs no other version. So the diffs omit changes that only the new
+ * kubeadm makes.
  */
 export function manifestChanges(view: View, on: HostId, to: string): readonly Change[] {
   const { components: made, manifests } = view.facts.hosts.get(on) ?? {};

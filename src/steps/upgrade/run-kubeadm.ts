@@ -24,9 +24,8 @@ import { presentKubeletConfig } from './next-kubelet-config.ts';
 export type Patches = Readonly<Record<string, string>>;
 
 /**
- * Runs `kubeadm upgrade apply` or `kubeadm upgrade node` with the new kubeadm. Its phase `kubelet-config` replaces the
- * node's config.yaml with the cluster's ConfigMap. So the phase runs only when it has other work to do, and then with a
- * patch that puts the node's own settings in the place of the ConfigMap's.
+ * Runs `kubeadm upgrade apply` or `kubeadm upgrade node` with the new kubeadm. kubeadm's phase `kubelet-config` replaces the node's config.yaml with the
+ * cluster's ConfigMap. So the phase is skipped unless kubeadm has to change the kubelet's files. If the phase runs, a patch preserves the node's own settings.
  */
 export async function upgradeWithKubeadm(
   world: World,

@@ -71,7 +71,10 @@ export function keepersOfCopies(view: View): readonly HostId[] {
   return config.spec.backup === undefined ? [] : hosts;
 }
 
-/** Returns the planned pass of each rotation, for the digests in the copied files. So a plan that advances a rotation also updates the copies. */
+/**
+ * Returns the planned pass of each rotation. The passes go into the digests in the copied files, so that a plan that advances a rotation also updates the
+ * copies.
+ */
 function passesOf({ desired: { rotation, keyRotation, encryption } }: View): unknown {
   return [rotation && wordOf(rotation), keyRotation && wordOf(keyRotation), encryption?.serial].map(
     (one) => one ?? null,

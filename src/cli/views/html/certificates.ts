@@ -20,7 +20,10 @@ function filesOf(certificates: readonly CertificateReport[]): CertificateFile[] 
   );
 }
 
-/** Returns the time line's rows for certificates, one for each expiry day. Only a file's first copy to expire counts, so more machines add no rows. */
+/**
+ * Returns the time line's rows for certificates, one for each expiry day. If several machines have the same file, only its earliest expiry is shown, so more
+ * machines add no rows.
+ */
 export function certificateRows({ certificates, renewedUntil }: StatusReport): Dated[] {
   const isCa = ({ first }: CertificateFile): boolean => first.subject === first.issuer;
   const days = Map.groupBy(filesOf(certificates), (file) => `${isCa(file)} ${file.first.notAfter.slice(0, 10)}`);

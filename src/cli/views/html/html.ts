@@ -19,7 +19,10 @@ export type Html = Markup;
 /** What a template may contain. `false`, `null` and `undefined` leave nothing, and lists are joined. */
 export type Content = Html | string | number | false | null | undefined | readonly Content[];
 
-/** The only way to create markup. Escapes every value that is not already markup. Attributes must be double-quoted, and take no URL from a value. */
+/**
+ * Creates markup; nothing else may. Escapes every value that is not already markup. In a template, put attributes in double quotes, and never interpolate a
+ * URL into one.
+ */
 export function html(literals: TemplateStringsArray, ...values: readonly Content[]): Html {
   return new Markup(literals.map((literal, n) => literal.replace(/\n +/g, '\n') + textOf(values[n])).join(''));
 }

@@ -36,7 +36,7 @@ export function stepList(plan: Plan, { hosts, voters }: PlanReport, numbers: Rea
   return html`<ol class="steps card">${drawn}</ol>`;
 }
 
-/** Returns a key that is equal for steps that differ only in the machine's name, address and id. Destructive steps always stand alone. */
+/** Returns a key that is equal for steps that differ only in the machine's name, address and id. Destructive steps are never grouped. */
 function workOf({ id, kind, on, title, risk, changes, effect, quorum }: PlannedStep, address = ''): string {
   if (risk === 'destructive') return id;
   const mark = (word: string): string => (word === on ? '\0name' : word === address ? '\0address' : word);

@@ -1,6 +1,9 @@
 import { html } from './html.ts';
 
-/** The stylesheet of all HTML reports. A tone's class sets the colours `--tone` and `--wash` for elements to use. Printing uses the light theme. */
+/**
+ * The stylesheet of all HTML reports. The CSS class of each `Tone`, such as `good` or `bad`, sets the colours `--tone` and `--wash`. Printing uses the light
+ * theme.
+ */
 export const stylesheet = html`
   :root {
     color-scheme: light;

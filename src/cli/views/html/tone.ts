@@ -10,7 +10,7 @@ export interface Toned {
 
 const WORST_FIRST = ['bad', 'warn', 'good'] as const;
 
-/** Converts a coloured terminal text to text with the tone of its most serious colour, so that the HTML report and the terminal always agree. */
+/** Converts coloured terminal text to plain text and a `Tone`. The most serious colour decides the tone, so the HTML report and the terminal always agree. */
 export function toned(draw: (style: Style) => string): Toned {
   const used = new Set<Tone>();
   const paint = (tone: Tone) => (text: string) => {

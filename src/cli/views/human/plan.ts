@@ -188,8 +188,8 @@ function byHost({ steps, leaving = [] }: Plan, hosts: PlanReport['hosts']): Grou
 }
 
 /**
- * Groups machines that have the same steps. The groups are ordered by their first machine. A few machines with disruptive steps or with diffs are shown in full.
- * A reset is the exception: grouping makes the differences between its machines easier to see.
+ * Groups machines that have the same steps. The groups are ordered by their first machine. Machines with disruptive steps or diffs are grouped only if there
+ * are many of them. A reset groups even a few machines, because the differences between them are then easier to see.
  */
 function alike(
   groups: readonly Group[],
@@ -219,7 +219,7 @@ function sameAs(twin: Group, groups: readonly Group[], numbers: ReadonlyMap<Step
   return `the same as ${twin.host}, ${word} ${ranges(steps.map((s) => numbers.get(s.id) ?? 0))}${marks}`;
 }
 
-/** Returns a key that is equal for machines with the same steps. Returns null if a step is destructive, because such steps always stand alone. */
+/** Returns a key that is equal for machines with the same steps. Returns null if a step is destructive, because such steps are never grouped. */
 function workOf(
   { host, address = host, steps }: Group,
   kind: PlanReport['intent']['kind'],

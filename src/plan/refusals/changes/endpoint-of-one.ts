@@ -6,8 +6,8 @@ import { clusterOf } from '../../../state/cluster-view.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses several new control planes when the endpoint is the address of one of them. The endpoint cannot change later, so an existing cluster with such an
- * endpoint keeps it.
+ * Refuses to create a cluster with several control planes if the endpoint is the address of one of them. An existing cluster is not refused, because its
+ * endpoint cannot be changed.
  */
 export const endpointOfOne: PlanRefusal = (view) => {
   const { config } = view.desired;

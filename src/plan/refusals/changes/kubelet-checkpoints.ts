@@ -7,7 +7,10 @@ import { isListedNode } from '../../../state/known-machine.ts';
 import { contradictedCheckpoints } from '../../../state/kubelet-checkpoints.ts';
 import type { PlanRefusal } from '../types.ts';
 
-/** Refuses kubelet settings that contradict a checkpoint on a machine of an external etcd. On a node, a step drains it and removes the checkpoint. */
+/**
+ * Refuses kubelet settings that contradict a kubelet checkpoint file on a dedicated etcd machine. Nodes are not refused, because a step drains the node and
+ * removes the file.
+ */
 export const kubeletCheckpoints: PlanRefusal = (view) => {
   const found = view.desired.machines.flatMap(({ id }) => conflictOn(view, id) ?? []);
   return [...Map.groupBy(found, ({ action }) => action)].map(([action, same]) => {

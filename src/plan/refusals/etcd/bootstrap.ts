@@ -9,8 +9,8 @@ import { holdsData } from '../../../state/new-member.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses to bootstrap a cluster unless the vault records no cluster, and all machines are known to have no etcd data. Data from an interrupted bootstrap is
- * accepted. It is recognised by the machine's record and by the token in the machine's kubeadm configuration.
+ * Refuses a bootstrap unless two things are certain: the vault records no cluster, and no machine has etcd data. Data from an interrupted bootstrap is
+ * accepted. keelson recognises such data by its host record on the machine, and by the token in the machine's kubeadm configuration.
  */
 export const founding: PlanRefusal = (view) => {
   if (isBootstrapped(view.desired.cluster.phase)) return [];
@@ -38,7 +38,10 @@ export const founding: PlanRefusal = (view) => {
   });
 };
 
-/** Refuses a host record that names an unknown etcd cluster. In a restore, the vault may be old, or the machine has missed an earlier restore. */
+/**
+ * Refuses a machine whose host record names an etcd cluster that the vault does not know. In a restore, either the vault is outdated, or the machine has
+ * missed an earlier restore.
+ */
 function unknownCluster(view: View, host: HostId, id: string): Finding {
   const found = refusal(
     'safety.vault-old',

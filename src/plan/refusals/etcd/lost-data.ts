@@ -34,7 +34,8 @@ export const lostData: PlanRefusal<IntentOf<'apply'>> = (view, intent) => {
   const losses = { members, gone, aside: gone.filter(({ host }) => isBetween(view, host)), former };
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
-  // If the plan only replaces etcd's certificates, the working API servers prove a quorum. etcd's member list can be read after this plan has run.
+  // The quorum is not checked if the plan only replaces etcd's certificates: the working API servers prove that there is one. etcd's member list can be read
+  // only after this plan has run.
   return situationOf(view).etcd === 'needs-certificates' ? [] : withoutQuorum(view, losses);
 };
 
@@ -97,7 +98,8 @@ function isEmpty({ facts }: View, host: HostId): boolean {
 /** Finds members that have started during the bootstrap, and have no data any more. etcd does not let such a member start again. */
 function lostFounders(view: View): Finding[] {
   if (view.desired.cluster.phase !== 'founding') return [];
-  // Only client URLs prove that a member has started: initial members have names at once. Member lists without a quorum count too, as etcd asks any member.
+  // Only client URLs prove that a member has started, because initial members have names even before they start. Lists from members without a quorum count
+  // too, because a starting etcd asks any member.
   const started = memberLists(view).flatMap((list) => list.filter(({ clientUrls }) => clientUrls.length > 0));
   const lost = view.desired.members.filter((member) => {
     const etcdProcess = view.facts.hosts.get(member.host)?.etcdProcess;

@@ -50,7 +50,10 @@ const olderVersion: RestoreRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', message), action }];
 };
 
-/** Refuses a newer Kubernetes version when control planes have survived the loss of etcd. The restore would run `kubeadm init` there, not a checked upgrade. */
+/**
+ * Refuses a newer Kubernetes version when control planes have survived the loss of etcd. The restore would upgrade them with `kubeadm init`, without the
+ * checks of an upgrade.
+ */
 const newerVersion: RestoreRefusal = (view) => {
   const { controlPlanes, config } = view.desired;
   const now = config.spec.kubernetesVersion;
@@ -61,7 +64,10 @@ const newerVersion: RestoreRefusal = (view) => {
   return [{ ...refusal('change.kubernetes-version', message), action }];
 };
 
-/** The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. Those of `apply` are checked when its plan is made. */
+/**
+ * The refusals for a new bootstrap from a backup, when no machine in cluster.yaml has any data of the cluster. The refusals of the following `apply` are
+ * checked when that apply is planned.
+ */
 export const rebuildRefusals: readonly RestoreRefusal[] = [
   heldElsewhere,
   oldVault,

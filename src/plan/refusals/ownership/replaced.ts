@@ -2,8 +2,8 @@ import { refusal } from '../../../model/finding.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses to replace a machine while the old machine, recognised by its machine-id, still answers: a running machine must not be removed from the cluster this
- * way.
+ * Refuses to replace a machine while the old machine still answers, because a replacement must not remove a running machine from the cluster. The old machine
+ * is recognised by its machine-id.
  */
 export const replaced: PlanRefusal = (view) => {
   return view.desired.leaving.flatMap(({ host, machineId, replaced: isReplaced }) => {

@@ -35,8 +35,8 @@ export const upgradeMembers: PlanRefusal = (view, intent) => {
 };
 
 /**
- * Refuses to combine a restore of a stacked etcd with an upgrade that no control plane has begun. A restore stops all API servers. The upgrade would start each
- * one only while the others work, and a missing control plane needs an API server to join.
+ * Refuses to combine a restore of a stacked etcd with an upgrade that no control plane has begun. A restore stops all API servers. The upgrade could not start
+ * them again, because it changes a control plane only while the others work. A missing control plane could not join without an API server either.
  */
 export const upgradeAfterRestore: PlanRefusal = (view) => {
   const change = versionChangeOf(view);

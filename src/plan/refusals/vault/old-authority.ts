@@ -18,7 +18,8 @@ export function oldAuthority(view: View): Finding[] {
   if (caCertificate === null) return [];
   const trusted = certificatesIn(caCertificate);
   const known = [...trusted, ...certificatesIn(rotation?.other ?? '')];
-  // Only a CA that was created after the last apply counts as newer. A recovered vault knows only the CA that signed when it was recovered, but is not outdated.
+  // An unknown CA counts as newer only if it was created after the last apply. Otherwise a recovered vault would look outdated, because it knows only the CA
+  // that was signing at the time of the recovery.
   const applied = stampOf(inventoryIn(view)?.appliedAt ?? '');
   const newest = [applied, ...known.map(madeAt)].toSorted().at(-1) ?? '';
   for (const host of appliedMachines(view)) {
@@ -62,8 +63,8 @@ function stampOf(time: string): string {
 }
 
 /**
- * Whether a machine's CA file comes from a later rotation pass than the vault records. In the pass `issue`, the sign is that the file holds only one CA. In the
- * other passes, the sign is that the file begins with the CA that does not sign yet.
+ * Whether a machine's CA file comes from a later rotation pass than the vault records. If the vault records the pass `issue`, a later file holds only one CA.
+ * If the vault records another pass, a later file begins with the CA that does not sign yet.
  */
 export function isOfLaterPass(
   present: readonly string[],

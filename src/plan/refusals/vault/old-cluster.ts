@@ -48,8 +48,8 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
 };
 
 /**
- * Whether a restore that the vault does not record has stopped members, and no reachable machine has the restored data. That restore was interrupted, or used
- * another copy of the vault. The restored member may run on any unreachable machine, and is a quorum by itself.
+ * Whether keelson cannot find the data of a restore: the restore has stopped members, the vault does not record it, and no reachable machine has the restored
+ * data. That restore was interrupted, or used another copy of the vault. The restored member may run on any unreachable machine, and is a quorum by itself.
  */
 function hasLostTrack(view: View, known: readonly HostId[]): boolean {
   return (

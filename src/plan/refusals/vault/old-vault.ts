@@ -31,8 +31,8 @@ export const oldVault: PlanRefusal = (view) => {
     ...listed,
     ...leaving.map(({ host }) => host).filter((host) => isEnded(host) || hasOurRecord(view, host)),
   ];
-  // The old data and the restored data may be on different machines, and cluster.yaml may list neither. Without a sign of a restore, leaving machines are left
-  // out: they may have missed an earlier restore.
+  // The old data and the restored data may be on different machines, and cluster.yaml may list neither. So leaving machines are checked too, but only if a
+  // restore has set this cluster's data aside. Otherwise they may just have missed an earlier restore.
   const hosts = all.some(isEnded) ? all : listed;
   const recorded = hosts.flatMap((host) => {
     const fact = view.facts.hosts.get(host)?.record;

@@ -58,7 +58,10 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   return [handed, ...spreadDns(site, [handed]), ...away];
 }
 
-/** Returns the machines on which `kubeadm init` may have run. If the first control plane in cluster.yaml is damaged, another one comes first in the plan. */
+/**
+ * Returns the machines on which `kubeadm init` may have run. These are the plan's first control plane (`first`), and the first one in cluster.yaml. The two
+ * differ if the latter is damaged.
+ */
 function initHosts({ desired, facts }: View, first: Node): readonly HostId[] {
   const [listed = first.host] = desired.controlPlanes.keys();
   const node = facts.hosts.get(listed)?.node;

@@ -8,7 +8,7 @@ import {
 } from '../../../steps/kubernetes/control-plane/component-files.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the step that places the components' files on a control plane. Returns its key, or `after` if the machine needs no files. */
+/** Lists the step that places the files that the control plane components read. Returns the step's key, or `after` if the machine needs no such files. */
 export function giveFiles(view: View, on: HostId, after: readonly string[], add: Add): readonly string[] {
   return setsOf(view, on).length === 0 ? after : [add(componentFiles, on, after, 'its components read them')];
 }

@@ -18,15 +18,21 @@ import { encryptionInUse, encryptionMoved, encryptionRotated } from '../../../st
 import { formerValuesCleared, objectsRewritten } from '../../../steps/encryption/objects-rewritten.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Returns the view as it will be once the next pass of an encryption change has begun; the same view if none can begin. `rotation` asks for a new key. */
+/**
+ * Returns the view as it will be once the next pass of an encryption change has begun. Returns the view unchanged if no pass can begin. If `rotation` is set,
+ * the pass introduces a new key.
+ */
 export function atNextPass(view: View, rotation?: EncryptionState['rotation']): View {
   const next = view.desired.controlPlanes.size === 0 ? null : nextPass(view, rotation);
   return next === null ? view : { ...view, desired: { ...view.desired, encryption: { ...next.state, sha256: '' } } };
 }
 
-/** The steps that an API server needs before it starts with the vault's encryption keys. Each is added once. The functions return step keys to wait for. */
+/**
+ * Functions that add the steps that an API server needs before it starts with the vault's encryption keys. They add each step only once, and return the step
+ * keys to wait for.
+ */
 export interface EncryptionKeys {
-  /** Begins the encryption pass, and copies the encryption keys to etcd and all existing control planes. etcd must run once the steps in `after` are done. */
+  /** Begins the encryption pass, and copies the encryption keys to etcd and all existing control planes. The steps in `after` must leave etcd running. */
   readonly begin: (after: readonly string[]) => readonly string[];
   readonly give: (on: HostId, after: readonly string[]) => readonly string[];
 }
@@ -84,7 +90,8 @@ export function completePass(view: View, after: readonly string[], add: Add): vo
   const why = 'API servers encrypt an object only when they write it';
   let last = add(objectsRewritten, OPERATOR, [used], why, { history: hasHistory ? 'clear' : 'keep' });
   const leader = leaderOf(view);
-  // Clearing old values pauses a member, which a two-member etcd cannot afford. keelson's note in etcd records the pending clean-up until a third member joins.
+  // Clearing old values pauses a member, so a two-member etcd would lose its quorum. keelson then records in etcd that the clean-up is pending, and does it
+  // when a third member has joined.
   const members = hasHistory && desired.members.length !== 2 ? desired.members.map(({ host }) => host) : [];
   for (const on of members.toSorted((a, b) => Number(a === leader) - Number(b === leader)))
     last = add(formerValuesCleared, on, [last], 'every backup would otherwise contain the old values');

@@ -10,8 +10,8 @@ import { trustPublished } from '../../../steps/rotation/trust-published.ts';
 import type { Add } from '../../candidate.ts';
 
 /**
- * Lists the steps that update kubelets to the vault's keys during and after a rotation: control planes one by one, then as many workers at a time as
- * may be unavailable. So a failed restart affects only a few nodes. Returns the keys of the last steps.
+ * Lists the steps that update the kubelets to the vault's keys during and after a rotation. Control planes are updated one by one, then as many workers at a
+ * time as may be unavailable. So a failed restart affects only a few nodes. Returns the keys of the last steps.
  */
 export function giveKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   if (formerKeyStillSigns(view)) return [];
@@ -29,7 +29,10 @@ export function giveKeys(view: View, after: readonly string[], add: Add): readon
   return [...begin, ...given.slice(-atOnce)];
 }
 
-/** Lists the step that updates the cluster's objects in a key rotation. With a new Kubernetes CA it waits while a worker is down: pods cannot restart there. */
+/**
+ * Lists the step that updates the cluster's objects in a key rotation. If the Kubernetes CA is rotated, the step is postponed while a worker is down, because
+ * pods cannot restart on that worker.
+ */
 export function publishKeys(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   if (desired.keyRotation === undefined) return after;

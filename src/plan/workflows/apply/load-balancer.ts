@@ -79,8 +79,8 @@ export function keepBalancer(
 }
 
 /**
- * Returns the load balancer's machines: running ones first, new ones last. They must list a new machine as a peer before it starts. Otherwise it would
- * take the virtual IP while another machine still holds it.
+ * Returns the load balancer's machines: running ones first, new ones last. The running machines must list a new machine as a peer before it starts. Otherwise
+ * the new machine would take the virtual IP while another machine still holds it.
  */
 function knownFirst(view: View, { hosts }: HaproxyKeepalived): readonly HostId[] {
   const rank = (host: HostId): number => (balances(view, host) ? 0 : isKnown(view, host) ? 1 : 2);
@@ -102,8 +102,8 @@ function deadOnes(view: View): { dead?: string } {
 }
 
 /**
- * Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The others must keep it as a peer. Only
- * an API server can tell that an unreachable control plane is dead: after a power cut it may still be booting.
+ * Whether a machine that cluster.yaml no longer lists may still run keepalived, even if it cannot leave in this plan. The other machines must then keep it as
+ * a peer. An unreachable control plane counts while no API server answers, because it may still be booting after a power cut.
  */
 export function hasLeavingPeer(view: View): boolean {
   const awaitsApi = situationOf(view).api === 'silent' && standingControlPlanes(view).length > 0;

@@ -158,8 +158,8 @@ export function prepareNode(view: View, on: HostId, begin: readonly string[], cl
 }
 
 /**
- * Lists the step for a node's name, and returns its key if other steps must wait for it. They need not wait if the host name is right and no other step writes
- * the kubelet's flags. A saved plan without the step then still runs.
+ * Lists the step that keeps a node's name fixed, and returns the step's key if other steps must wait for it. They need not wait if the host name is right and
+ * no other step writes the kubelet's flags. So a saved plan that lacks this step can still run.
  */
 function keepNodeName(view: View, on: HostId, after: string, add: Add): readonly string[] {
   if (flagsWithNodeName(view, on) === null && wrongNodeName(view, on) === null) return [];

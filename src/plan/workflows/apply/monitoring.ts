@@ -2,7 +2,10 @@ import type { View } from '../../../facts/types.ts';
 import { endedSockets, metricsPorts } from '../../../steps/monitoring/metrics-ports.ts';
 import type { Add } from '../../candidate.ts';
 
-/** Lists the steps that close the metrics ports after `spec.monitoring` was removed. They come first, as kubeadm or a component may need such a port now. */
+/**
+ * Lists the steps that close the metrics ports after `spec.monitoring` was removed. These steps come first, because kubeadm or a component may need such a
+ * port now.
+ */
 export function closeMetrics(view: View, after: readonly string[], add: Add): readonly string[] {
   const { config, machines } = view.desired;
   if (config.spec.monitoring !== undefined) return [];

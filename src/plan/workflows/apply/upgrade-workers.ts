@@ -41,7 +41,7 @@ export function upgradeWorkers(
   const rank = (on: HostId): number => (isUnfinished(view, on) || isClosed(view, on) ? 0 : 1);
   const hosts = [...prepared.keys()].filter((on) => canChange(view, on, hop)).toSorted((a, b) => rank(a) - rank(b));
   const atOnce = workersAtOnce(view);
-  // The steps for containerd are not limited by the budget. Each waits for an earlier worker instead, so that a faulty
+  // The disruption budget does not limit the steps that replace containerd. Each of them waits for an earlier worker's upgrade instead, so that a faulty
   // containerd does not reach all workers. In a downgrade, containerd changes in the next plan.
   const renewed: string[] = [];
   const addWorker = (on: HostId, before: readonly string[]): string => {
@@ -58,8 +58,8 @@ export function upgradeWorkers(
 }
 
 /**
- * Whether a worker can change to the target version now. It cannot while the user has yet to install a binary, or if it has to
- * change in the other direction, as when the control planes go back to a version that it has not reached yet.
+ * Whether a worker can change to the target version now. It cannot while the user has yet to install a binary. Nor can it change in the opposite direction to
+ * the cluster. For example, a worker may be older than the version to which the control planes are downgraded.
  */
 function canChange(view: View, on: HostId, hop: VersionChange): boolean {
   if (isAwaited(view, on, 'kubelet') || isAwaited(view, on, 'kubeadm')) return false;
@@ -74,7 +74,9 @@ export function prepare(on: HostId, hops: readonly VersionChange[], after: reado
   return last;
 }
 
-/** Lists the steps that install the packages of the binaries that a node runs after the step `upgraded`. Returns the key of the last step. */
+/**
+ * Lists the step that installs a node's new packages after the step `upgraded`, when the node already runs their binaries. Returns the key of the last step.
+ */
 export function installPackages(view: View, on: HostId, hop: VersionChange, upgraded: string, add: Add): string {
   if (view.desired.software.source !== 'packages') return upgraded;
   return add(packagesUpgraded, on, [upgraded], 'the machine already runs their binaries by then', hop);

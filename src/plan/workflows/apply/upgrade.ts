@@ -76,7 +76,7 @@ export function upgradeCluster(view: View, change: VersionChange, held: Readonly
   const unheld = new Map(prepared.filter(([on]) => !held.has(on)));
 
   const signed = signKubelets(view, 'first', care.cleared, add);
-  // These steps do not depend on the preparation of the workers: with a thousand workers, each later step would have a thousand dependencies.
+  // These steps do not depend on the preparation of the workers. Otherwise, with a thousand workers, each later step would have a thousand dependencies.
   let last = joinReplacements(view, hop, care.completeEtcd([...keyed, ...ready, ...signed]), add);
   last = restartComponents(view, hop, last, add);
   if (!waits || servers.length > 0) last = patchEtcd(view, last, add);
@@ -140,7 +140,10 @@ function hopsOf(view: View, { from, to }: VersionChange): readonly VersionChange
   return stops.slice(1).map((stop, n) => ({ from: stops[n] ?? from, to: stop }));
 }
 
-/** Lists the steps that update the cluster's settings, and then those of the other control planes, to the version `hop.to`. */
+/**
+ * Lists the steps that update the cluster's settings to the version `hop.to` on the first control plane, and then the node settings of the other control
+ * planes.
+ */
 function bringSettings(
   [first, ...others]: readonly HostId[],
   hop: VersionChange,
@@ -175,8 +178,8 @@ function importInTurn(
 
 /**
  * Returns the control planes in upgrade order. Machines whose API server or etcd member is down come first, because their upgrade disturbs nobody. Machines
- * with another broken component follow, because no working one may stop until then. Next is a machine that an interrupted run has cordoned, so that no two are
- * cordoned at once. The leader of etcd comes last, so that the leadership moves only once.
+ * with another broken component follow, because no working control plane may stop while they are broken. Next is a machine that an interrupted run has
+ * cordoned, so that no two are cordoned at once. The leader of etcd comes last, so that the leadership moves only once.
  */
 function inOrder(view: View): readonly HostId[] {
   const down = new Set(notAtWork(view, 'kube-apiserver').map(({ host }) => host));

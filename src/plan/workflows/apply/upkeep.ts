@@ -107,7 +107,9 @@ export function controlPlaneUpkeep(
   };
 }
 
-/** Updates the kubelets and kube-proxy to match cluster.yaml, one node after the other, and the workers group by group. */
+/**
+ * Updates the kubelets and kube-proxy to match cluster.yaml. The kubelets are updated one at a time, and one worker group is finished before the next begins.
+ */
 export function keepNodes(view: View, after: readonly string[], add: Add): readonly string[] {
   const { desired } = view;
   let previous = after;

@@ -15,8 +15,8 @@ export const KUBEADM_ANSWERS = [0, 1, 3, SAME_KUBEADM, NOT_INSTALLED];
  * Prints the static pod manifest that the machine's own kubeadm generates from a configuration on stdin. kubeadm writes only into a temporary directory under
  * /run. The command removes that directory, because a read command must leave no files.
  *
- * The command prints a stamp of kubeadm's binary to stderr. If the stamp equals `known`, the command prints no manifest, and exits with {@link SAME_KUBEADM}.
- * This saves time: starting kubeadm costs 30 ms of CPU time, and a run needs the manifest often.
+ * The command prints a stamp to stderr, which identifies kubeadm's binary. If the stamp equals `known`, the command prints no manifest, and exits with
+ * {@link SAME_KUBEADM}. This saves time: starting kubeadm costs 30 ms of CPU time, and a run needs the manifest often.
  *
  * Patches may follow the configuration (`withPatches`). The command writes them to a temporary directory, and points the configuration at that directory.
  *

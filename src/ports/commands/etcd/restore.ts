@@ -4,7 +4,7 @@ import { script, type WriteCommand, writeCommand } from '../../command.ts';
 /** The prefix of the directories in etcd's data directory that contain the data from before a restore. */
 export const BEFORE_RESTORE = '.etcd-before-';
 
-/** The word that stands for the cluster id in the name of a set-aside data directory, if the member was removed from etcd by a restore or with etcdctl. */
+/** The text that replaces the cluster id in the name of a set-aside data directory. It is used if a restore or etcdctl has removed the member from etcd. */
 export const LET_GO = 'removed';
 
 /** The prefix of a directory with restored etcd data that no etcd has used yet. The name ends with the restore's unique token. */

@@ -64,7 +64,10 @@ function joinCommand(config: Secret | string, text: string, args: readonly strin
   return writeCommand('kubeadm', script(text, args), { stdin: config, mayBeLong: true, timeoutMs: TIMEOUT_MS });
 }
 
-/** Creates missing kubeconfigs. An empty file counts as missing, because a container's mount creates an empty file where none exists. `trusted` replaces the one CA that kubeadm writes into them. */
+/**
+ * Creates missing kubeconfigs. An empty file counts as missing, because a container's mount creates an empty file where none exists. If `trusted` is set, its
+ * CAs replace the single CA that kubeadm writes into each kubeconfig.
+ */
 export function kubeadmKubeconfigs(names: readonly string[], config: string, trusted = ''): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-kubeconfigs.sh');
   return writeCommand('kubeadm-kubeconfigs', script(text, [btoa(trusted), ...names]), {
@@ -75,8 +78,8 @@ export function kubeadmKubeconfigs(names: readonly string[], config: string, tru
 }
 
 /**
- * The directory where kubeadm issues an API server's new certificates before they replace the old ones. In the usual directory kubeadm keeps existing
- * certificates.
+ * The directory where kubeadm issues an API server's new certificates before they replace the old ones. A separate directory is needed, because kubeadm does
+ * not overwrite existing certificates.
  */
 export const ISSUED = '/run/keelson/issued';
 

@@ -13,8 +13,9 @@ export function serviceReach(api: string, dns: string, name: string): ReadComman
 }
 
 /**
- * Asks DNS servers for a name, all at once. Prints `answer=ADDRESS|HEX` for each, where HEX is as for {@link serviceReach}, or empty. Prints `resolver=missing`
- * if `resolvConf` names a file that does not exist. `pod` is the uid of a pod, from whose network namespace the queries are sent. Without it, the machine asks.
+ * Asks DNS servers for a name, all at once. Prints `answer=ADDRESS|HEX` for each, where HEX is as for {@link serviceReach}, or empty. Prints
+ * `resolver=missing` if `resolvConf` names a file that does not exist. `pod` is the uid of a pod, from whose network namespace the queries are sent. Without
+ * `pod`, they are sent from the host network.
  */
 export function podReach(resolvConf: string, name: string, servers: readonly string[], pod = ''): ReadCommand {
   const text = shellFile(import.meta.url, './pod-reach.sh');

@@ -10,7 +10,7 @@ import { type ReadCommand, readCommand, script } from '../../command.ts';
  * - `argv=WORD` for each argument of the process
  * - `set=NAME=VALUE` for each variable in the service's environment files that the command line uses
  * - `seen=PATH` for every other existing path in the arguments and variables
- * - `says=PATH|FILE` for each file that contains more than comments, where FILE is such a PATH or a file in the directory PATH
+ * - `says=PATH|FILE` for each file that contains more than comments. PATH is a `seen` path, and FILE is that path or a .cfg file in that directory.
  */
 export function balancerUse(configs: readonly string[]): ReadCommand {
   const text = shellFile(import.meta.url, './balancer-use.sh');

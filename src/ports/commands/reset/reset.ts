@@ -41,7 +41,7 @@ export const UNSEEN = 72;
  * Prints `NAMESPACE/ID` for each container that does not belong to `pods`. In the kubelet's namespace only running containers count. In other namespaces all
  * containers and images count. If such a namespace has neither, its snapshots and content count.
  *
- * A stopped containerd cannot be queried, so the command exits with {@link UNSEEN}, unless the directory `state` is empty or the file `seen` exists. A reset
+ * A stopped containerd cannot be queried. The command then exits with {@link UNSEEN}, unless the directory `state` is empty or the file `seen` exists. A reset
  * creates `seen` after this check, before it stops containerd.
  */
 export function otherContainers(socket: string, pods: WhosePods, state: string, seen: string): ReadCommand {

@@ -55,7 +55,7 @@ export function tryServer(
 
 /**
  * Returns arguments with which an API server reads its admission configuration although it has no etcd. From 1.36 on, the proxy between API servers is on by
- * default, and waits for etcd before that file is read. So the trial switches the proxy off, with the `--peer-` flags that need it.
+ * default, and waits for etcd before that file is read. So these arguments switch the proxy off, and omit the `--peer-` flags, which require the proxy.
  */
 function readingAdmission(argv: readonly string[]): readonly string[] {
   if (!argv.some((word) => word.startsWith('--admission-control-config-file='))) return argv;
@@ -66,8 +66,8 @@ function readingAdmission(argv: readonly string[]): readonly string[] {
 }
 
 /**
- * Makes the new kubelet validate `config`, and the flags of the machine's current kubelet except those that the new version
- * no longer has. If `config` is null, the kubelet only parses the flags.
+ * Makes the new kubelet validate `config` and the flags of the machine's current kubelet. The flags in `goneFlags` are left out, because the new version no
+ * longer has them. If `config` is null, the kubelet only parses the flags.
  */
 export function tryKubelet(folder: string, goneFlags: readonly string[], config: string | null = null): WriteCommand {
   const text = shellFile(import.meta.url, './try-kubelet.sh');

@@ -42,8 +42,8 @@ export const apiServersBack = defineStep({
 });
 
 /**
- * Returns special advice when all control planes in cluster.yaml are new or cleared, and the old ones are down. apply cannot repair the old API servers in this case,
- * because it repairs only machines that cluster.yaml lists.
+ * Returns special advice when all control planes in cluster.yaml are new or were reset, and the old ones are down. `keelson apply` cannot repair the old API
+ * servers in this case, because it repairs only machines that cluster.yaml lists.
  */
 function formerAdvice(view: View): { action?: string } {
   const { leaving, controlPlanes } = view.desired;

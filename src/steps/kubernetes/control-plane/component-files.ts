@@ -110,7 +110,7 @@ async function tryFiles(world: World, view: View, on: HostId, { folder }: FileSe
     await mustAccept(world, view, on, 'kube-apiserver', manifest);
   } catch (error) {
     if (!(error instanceof KeelsonError) || error.code !== 'kube.component-down') throw error;
-    // A missing file outside this directory is no error: a later step may write it. The API server is tested again before its restart.
+    // A missing file outside keelson's mounted directory is not an error: a later step may write it. The API server is tested again before its restart.
     if (error.message.includes('no such file') && !error.message.includes(FILES_VOLUME.mountPath)) return;
     await must(world, removePaths([folder]));
     const action =

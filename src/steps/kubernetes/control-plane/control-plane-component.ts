@@ -78,7 +78,8 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const restarts = other || lags || (running.length > 0 && (edited || left));
     const reads = hasOtherKeys ? 'to read the changed keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
-    // `text` is the manifest for the current pass of a key rotation. If this plan begins the next pass, the arguments that it changes are added here.
+    // `text` is the manifest for the current pass of a key rotation. If this plan begins the next pass, the arguments that change in that pass are listed
+    // here.
     for (const argument of changedByPass(view.desired, text))
       changes.push({ summary: `set ${argument} in ${componentManifests[component]}` });
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });

@@ -16,8 +16,8 @@ import { runPhase } from '../kubeadm/kubeadm.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
 /**
- * Recreates missing kubeconfigs of a control plane, with the machine's own kubeadm and the CA on that machine. A CA rotation also replaces those for other
- * CAs. A later step restarts their components.
+ * Recreates missing kubeconfigs of a control plane, with the machine's own kubeadm and the CA on that machine. During a CA rotation, the step also replaces
+ * kubeconfigs with outdated CAs. A later step restarts the components that use them.
  */
 export const controlPlaneKubeconfigs = defineStep({
   kind: 'control-plane-kubeconfigs',

@@ -86,7 +86,8 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
     const uploads = controlPlane?.certificates !== 'manual' && stacked;
     await awaitFormerKubelet(world, view, on);
     await placeOwnSettings(world, view, on);
-    // While the old CA cross-signs the new one, keelson issues the API server's certificate, and kubeadm keeps it. kubeadm's own would lack the chain.
+    // While the old CA cross-signs the new one, keelson issues the API server's certificate, and kubeadm keeps it. A certificate from kubeadm would lack the
+    // cross-signed chain.
     if (chainOf(view.desired) !== '') await issueCertificates(world, view, on, ['apiserver']);
     await withBootstrapToken(world, cluster.through, `keelson joins ${on}`, async (token) => {
       const certificateKey = uploads ? await uploadKeys(world, cluster.through, token) : undefined;

@@ -51,8 +51,8 @@ export const kubeletConfig = defineStep({
 });
 
 /**
- * Returns the KubeletConfiguration with the settings of cluster.yaml applied: those of the node `on`, or without it those of all nodes. Fields in `patched` stay
- * unchanged, and so do values that kubeadm or the machine determines.
+ * Returns the KubeletConfiguration with the settings of cluster.yaml applied. With `on`, these are that node's settings; without `on`, the settings common to
+ * all nodes. Fields in `patched` stay unchanged, and so do values that kubeadm or the machine determines.
  */
 export function withKubeletSettings(
   view: View,

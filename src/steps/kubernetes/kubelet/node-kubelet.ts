@@ -75,8 +75,8 @@ function isStopped(view: View, on: HostId): boolean {
 
 /**
  * Returns the kubelet's files to write. A stopped kubelet also gets its new configuration before it starts, because the current configuration may have a
- * setting that makes the kubelet exit at each start. The kubelet of a worker that still has an older version may not understand the new configuration.
- * A configuration that contradicts a checkpoint waits for the step that drains the node.
+ * setting that makes the kubelet exit at each start. There are two exceptions. A worker's kubelet with an older version may not understand the new
+ * configuration. A configuration that contradicts a kubelet checkpoint is left for the step that drains the node.
  */
 function filesOf(view: View, on: HostId): FileSpec[] {
   const config = isStopped(view, on) && !hasOldKubelet(view, on) ? kubeletFile(view, on) : null;

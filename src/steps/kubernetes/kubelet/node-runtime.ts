@@ -52,7 +52,7 @@ export const nodeRuntime = defineStep({
     // becomes a node.
     if (kept && !stands && factOf(view, on, 'runtime').is === 'absent')
       changes.push({ summary: `see that ${paths.containerdConfig}, which stays as it is, suits a node` });
-    // This step enables and starts containerd. If somebody else has configured containerd, the step that installs it starts it instead.
+    // This step enables and starts containerd. If somebody else has configured containerd, the step that installs the packages starts containerd instead.
     if (!isSomebodysConfig(files.text.get(paths.containerdConfig))) {
       if (unit?.enabled !== true) changes.push({ summary: `enable ${CONTAINERD}` });
       if (unit?.active !== 'active') changes.push({ summary: `start ${CONTAINERD}` });

@@ -20,8 +20,8 @@ const LIMIT_MS = 120_000;
 const PAUSE_MS = 1_000;
 
 /**
- * Checks once for each node and machine that the node reaches the cluster's Services and DNS through its own kube-proxy and the pod network. A node can be
- * Ready even if kube-proxy cannot write the node's network rules.
+ * Checks that the node reaches the cluster's Services and DNS through its own kube-proxy and the pod network. The check runs once, and again if the Node or
+ * its machine is replaced. A node can be Ready even if kube-proxy cannot write the node's network rules.
  */
 export const nodeNetwork = defineStep({
   kind: 'node-network',

@@ -23,7 +23,7 @@ import { OUT_OF_SERVICE, taintText as textOf } from './cordon.ts';
 const OUR_TAINTS = 'keelson.dev/taints';
 const OUR_LABELS = 'keelson.dev/labels';
 
-/** kubeadm gives control planes this label. It would keep Services of the type LoadBalancer away from one that is also a worker. */
+/** kubeadm gives control planes this label. On a control plane that is also a worker, the label would keep away the traffic of LoadBalancer Services. */
 const NO_LOAD_BALANCERS = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
 /**
