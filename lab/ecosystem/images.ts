@@ -1,6 +1,8 @@
 import { link, mkdir, mkdtemp, readFile, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { TarEntry } from '../../src/files/tar.ts';
+import { ensureBase } from '../base-image.ts';
+import { baseEntries } from '../bundle/base-entries.ts';
 import { run } from '../bundle/command.ts';
 import { type ImageSpec, writeImageArchive } from '../bundle/image-archive.ts';
 import { cacheDir, ownArchitecture, type ReadyBundle } from '../bundle/index.ts';
@@ -52,11 +54,17 @@ export async function traefikImage(): Promise<Image> {
     await rename(join(prefix, 'bin/traefik'), output);
     return TRAEFIK;
   });
+  // The program needs the dynamic loader, which comes with any program of Debian.
+  const libc = await baseEntries(await ensureBase(() => undefined), ownArchitecture(), {
+    programs: ['/usr/bin/true'],
+    plugins: [],
+    links: {},
+  });
   const program: TarEntry = { type: 'file', path: 'traefik', mode: 0o755, from: path };
   return {
     reference: `docker.io/library/traefik:v${TRAEFIK}`,
     entrypoint: ['/traefik'],
-    entries: [...systemEntries, program],
+    entries: [...systemEntries, ...libc, program],
   };
 }
 

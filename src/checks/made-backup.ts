@@ -104,7 +104,7 @@ export function fromFuture(made: readonly MadeBackup[], last: MadeBackup | null,
  * been wrong.
  */
 function clocksDiffer({ name, member }: MadeBackup, other: string): Finding {
-  const message = `the clocks of machines differ: ${said(member)} made ${said(name)} after ${said(other)}, which has a later time`;
+  const message = `the clocks of machines differ: ${said(member)} made ${said(name)} after ${said(other)}, but the older backup has the later timestamp`;
   const action = 'Correct the clocks of the machines, and make a new backup: keelson backup create --to-targets.';
   return finding('backup.future', 'error', message, { action });
 }

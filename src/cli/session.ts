@@ -60,7 +60,7 @@ export interface Session {
 }
 
 function notAsked(why: string, instead: string): KeelsonError {
-  return new KeelsonError('usage', `${why}, and this needs an answer`, { action: `Give ${instead}.` });
+  return new KeelsonError('usage', `${why}, but this command needs an answer`, { action: `Give ${instead}.` });
 }
 
 export function makeSession(io: Io, options: GlobalOptions, interruption: Interruption, prompter: Prompter): Session {

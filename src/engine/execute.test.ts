@@ -294,7 +294,7 @@ describe('executePlan: verification and retries', () => {
     const outcome = await run();
     expect(outcome.error?.toJSON()).toMatchObject({
       code: 'step.not-settled',
-      message: 'applied, but not finished after 3 s: a is missing',
+      message: 'the step was applied, but has not finished after 3 s: a is missing',
       host: 'h1',
       step: 'do a on h1',
     });
@@ -328,7 +328,7 @@ describe('executePlan: verification and retries', () => {
     };
     expect((await run()).error).toMatchObject({
       code: 'kube.unreachable',
-      message: 'applied, but no API server can confirm the result',
+      message: 'the step was applied, but no API server can confirm the result',
     });
   });
 

@@ -49,7 +49,9 @@ export async function executePlan<V>(plan: Plan, deps: EngineDeps<V>, signals: R
   const steps = bindSteps(plan, ctx);
 
   const onStop = () =>
-    abort(new KeelsonError('interrupted', 'stopped at once; the result of the running steps is unknown'));
+    abort(
+      new KeelsonError('interrupted', 'keelson stopped at once; the result of the steps that were running is unknown'),
+    );
   if (signals.stop.aborted) onStop();
   signals.stop.addEventListener('abort', onStop, { once: true });
   try {

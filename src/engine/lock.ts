@@ -337,7 +337,7 @@ function noMajority(all: number, unreachable: readonly UnreachableHost[]): Keels
   const which = unreachable.map((u) => `${u.host} (${u.because})`).join(', ');
   return new KeelsonError(
     'lock.no-majority',
-    `the lock needs ${quorumOf(all)} of ${all} machines; unreachable: ${which}`,
+    `keelson must reach ${quorumOf(all)} of ${all} machines to lock the cluster; unreachable: ${which}`,
   );
 }
 

@@ -119,7 +119,9 @@ function judge<V>(step: StepRun<V>, ctx: RunContext<V>, view: V): Verdict<V> {
   const { planned, bound } = step;
   const check = checkOf(step, view, ctx.deps.views);
   if (check.is === 'satisfied' && isBlind(step, ctx, view)) {
-    const error = new KeelsonError('kube.unreachable', 'no API server of the cluster is ready');
+    const error = new KeelsonError('kube.unreachable', 'no API server of the cluster is ready', {
+      action: 'Run keelson status to see why. When an API server is ready, run the same command again.',
+    });
     return { is: 'refused', by: 'rules', error };
   }
   if (check.is === 'satisfied') return { is: 'satisfied' };
@@ -170,5 +172,8 @@ function fromFindings(findings: readonly Finding[]): KeelsonError {
 }
 
 function riskier(planned: PlannedStep, risk: Risk, changes: string): KeelsonError {
-  return new KeelsonError('step.riskier', `this was planned as ${planned.risk}, but would now be ${risk}: ${changes}`);
+  return new KeelsonError(
+    'step.riskier',
+    `the risk of this step was ${planned.risk} in the plan, but is now ${risk}: ${changes}`,
+  );
 }

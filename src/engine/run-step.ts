@@ -76,7 +76,10 @@ async function attempt<V>(step: StepRun<V>, ctx: RunContext<V>): Promise<StepEnd
   const seconds = Math.round(settleLimitMs(step, ctx) / 1000);
   return giveUp(
     step,
-    new KeelsonError('step.not-settled', `applied, but not finished after ${seconds} s: ${settled.late}`),
+    new KeelsonError(
+      'step.not-settled',
+      `the step was applied, but has not finished after ${seconds} s: ${settled.late}`,
+    ),
   );
 }
 

@@ -58,7 +58,7 @@ export async function settle<V>(step: StepRun<V>, ctx: RunContext<V>, before: V)
       signal: ctx.hard,
     });
     if (waited.is === 'late' && unseen)
-      throw new KeelsonError('kube.unreachable', 'applied, but no API server can confirm the result');
+      throw new KeelsonError('kube.unreachable', 'the step was applied, but no API server can confirm the result');
     if (waited.is === 'late') return lost ? 'again' : { late: waited.state };
     if (waited.value === 'settled') return 'settled';
     lost = true;

@@ -34,7 +34,8 @@ export function turns(): Turns {
           const next = change.promise;
           const turn = await read();
           if (signal.aborted) throw new KeelsonError('interrupted', 'not begun', { cause: signal.reason });
-          if (hasFailed) throw new KeelsonError('interrupted', 'not begun, because another node has failed');
+          if (hasFailed)
+            throw new KeelsonError('interrupted', 'this step did not start, because a step on another node has failed');
           if (isFree(turn)) return void taken.set(step, turn);
           if (round === 0) waits(turn);
           await next;

@@ -52,11 +52,11 @@ function refusal(host: HostId, said: string, state: string, result: CommandResul
   }
   const output = plainText(result.stderr);
   if (said.startsWith('full'))
-    return diskFull(host, `${host} cannot record a write in ${directory}`, {
+    return diskFull(host, `${host} cannot write the state of keelson’s lock to ${directory}`, {
       mount: said.slice('full '.length),
       output,
     });
-  return new KeelsonError('host.command-failed', `${host} cannot record a write in ${directory}`, {
+  return new KeelsonError('host.command-failed', `${host} cannot write the state of keelson’s lock to ${directory}`, {
     host,
     output,
   });

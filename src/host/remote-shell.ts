@@ -230,7 +230,12 @@ export function createRemoteShell(streams: ShellStreams, options: ShellOptions):
       );
       return;
     }
-    end(new KeelsonError('host.unreachable', 'a file that was to be sent has become shorter', { host }));
+    end(
+      new KeelsonError('host.unreachable', `a local file became shorter while keelson was sending it to ${host}`, {
+        host,
+        action: 'Check that no other program is changing the file, then run the same command again.',
+      }),
+    );
   }
 
   async function run(requests: readonly ShellRequest[], signal: AbortSignal): Promise<readonly CommandResult[]> {
@@ -258,10 +263,14 @@ export function createRemoteShell(streams: ShellStreams, options: ShellOptions):
 export const CUT_OFF = Symbol('cut off');
 
 function cutOff(host: HostId): KeelsonError {
-  return new KeelsonError('host.unreachable', `the shell on ${host} was ended by another command`, {
-    host,
-    cause: CUT_OFF,
-  });
+  return new KeelsonError(
+    'host.unreachable',
+    `keelson closed its shell on ${host}, because an earlier command in that shell did not complete`,
+    {
+      host,
+      cause: CUT_OFF,
+    },
+  );
 }
 
 function sizeOf(input: Buffer | StreamedInput | undefined): number {

@@ -56,10 +56,14 @@ export function createWriteHost(
     try {
       const started = await act(startUnit(unit, longCommands, command, bytesOf(command.stdin)), signal);
       if (started.exitCode !== 0) {
-        const failed = new KeelsonError('host.command-failed', `${id} could not start the unit of ${command.builder}`, {
-          host: id,
-          output: started.stderr,
-        });
+        const failed = new KeelsonError(
+          'host.command-failed',
+          `${id} could not start the systemd unit that runs ${command.builder}`,
+          {
+            host: id,
+            output: started.stderr,
+          },
+        );
         throw metFullDisk(id, command.builder, started) ?? failed;
       }
       const begin = clock.monotonicMs();

@@ -92,9 +92,13 @@ function noKubectl(): KeelsonError {
 }
 
 function noShell(): KeelsonError {
-  return new KeelsonError('kube.unreachable', `there is no ${SHELL} on this computer, and kubectl is started with it`, {
-    action: 'Use an image with a shell, such as the image of keelson.',
-  });
+  return new KeelsonError(
+    'kube.unreachable',
+    `there is no ${SHELL} on this computer, but keelson needs it to start kubectl`,
+    {
+      action: 'Use an image with a shell, such as the image of keelson.',
+    },
+  );
 }
 
 function notStarted(said: string, why: string): KeelsonError {

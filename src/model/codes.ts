@@ -1946,7 +1946,8 @@ export const errorCodes = {
   'restore.stolen': {
     exit: 0,
     when: 'This is a warning before a restore: the backup was made while the cluster still trusted keys that are now recorded as stolen in the vault.',
-    action: 'Take a later backup if there is one. Otherwise run keelson rotate all --stolen right after the restore.',
+    action:
+      'Restore a later backup if there is one. Otherwise run keelson rotate all --stolen right after the restore.',
   },
   'restore.unfounded': {
     exit: 5,

@@ -131,7 +131,7 @@ function applying({
   const saved = approved?.intent.kind === 'apply' ? approved.intent : undefined;
   const choice = { only, except };
   if (saved !== undefined && isChosen(choice))
-    throw new KeelsonError('usage', 'the nodes of a saved plan cannot be changed', {
+    throw new KeelsonError('usage', '--only and --except cannot be used with a saved plan', {
       action: 'Leave out --only and --except here, and give them to keelson plan --out.',
     });
   return {

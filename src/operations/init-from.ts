@@ -106,10 +106,11 @@ async function readInto(draft: Draft, source: SourceFile): Promise<string> {
   if (documents?.some(({ parts }) => parts.some(isGroup)) === false)
     throw new KeelsonError(
       'usage',
-      `${source.file} is no inventory of Kubespray, and no file of KubeOne, k0sctl or kubeadm`,
+      `${source.file} is neither a Kubespray inventory nor a configuration file of KubeOne, k0sctl or kubeadm`,
       {
         where: source.file,
-        action: 'Give such a file. For a plain list of machines, write hosts: { file: FILE } in cluster.yaml.',
+        action:
+          'Give a file in one of these formats. For a plain list of machines, write hosts: { file: FILE } in cluster.yaml.',
       },
     );
   const { readKubespray } = await import('../config/import/kubespray.ts');

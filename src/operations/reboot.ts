@@ -77,8 +77,8 @@ export async function previewReboot(
 
 function wantedBy({ hosts = [], all = false, only = [], except = [] }: WhichMachines): Wanted {
   if (all && hosts.length > 0)
-    throw new KeelsonError('usage', '--all stands for every machine, but machines are named here', {
-      action: 'Name the machines, or give --all.',
+    throw new KeelsonError('usage', '--all cannot be combined with machine names', {
+      action: 'Give either machine names or --all.',
     });
   const choice = { only, except };
   return {

@@ -58,7 +58,7 @@ export function formerHosts(
     if (taken !== undefined && isNamed(named, name))
       throw new KeelsonError(
         'reset.current-member',
-        `${name} had the address ${address}, which now belongs to ${taken[0]}`,
+        `${name} cannot be reset: its former address ${address} now belongs to ${taken[0]}`,
       );
   }
   const addresses = new Set(listed.values());
@@ -118,15 +118,18 @@ export function resetIntent(machines: Iterable<HostId>, { hosts, except }: Reset
   if (named.length > 0 && left.length > 0)
     throw new KeelsonError(
       'usage',
-      '--except works only when the whole cluster is reset, but machines are named here',
+      '--except works only when the whole cluster is reset, so it cannot be combined with machine names',
       {
-        action: 'Name the machines, or give --except.',
+        action: 'Give either machine names or --except.',
       },
     );
   // A reset that names all machines is a reset of the whole cluster.
   if (named.length > 0 && named.length < all.length) return { kind: 'reset', scope: 'hosts', hosts: named, except: [] };
   const rest = all.filter((host) => !left.includes(host));
-  if (rest.length === 0) throw new KeelsonError('usage', 'every machine is left out: there is nothing to reset');
+  if (rest.length === 0)
+    throw new KeelsonError('usage', '--except names every machine, so there is nothing to reset', {
+      action: 'Name fewer machines in --except.',
+    });
   return { kind: 'reset', scope: 'cluster', hosts: rest, except: left };
 }
 

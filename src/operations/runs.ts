@@ -55,6 +55,9 @@ async function readLeniently(store: Runs, run: RunId): Promise<RunRecord<RunEven
 export async function readRun(store: Runs, id: string): Promise<RunRecord<RunEvent>> {
   if (id !== 'last') return store.read(id as RunId);
   const [newest] = await store.list();
-  if (newest === undefined) throw new KeelsonError('vault.run-unknown', 'There is no run yet.');
+  if (newest === undefined)
+    throw new KeelsonError('vault.run-unknown', 'keelson has not recorded any run of this cluster yet.', {
+      action: 'Check that you are in the right directory. keelson apply records the first run.',
+    });
   return store.read(newest);
 }

@@ -197,5 +197,5 @@ function checkName(name: string): void {
 }
 
 function refused(what: string): KeelsonError {
-  return new KeelsonError('pki.request-invalid', `No certificate can hold ${what}.`);
+  return new KeelsonError('pki.request-invalid', `A certificate cannot be issued with ${what}.`);
 }

@@ -39,7 +39,7 @@ export function changedRecord(
 ): EncryptionRecord {
   const keys = new Map([...added, ...(present?.keys ?? [])]);
   if (state.serial < (present?.state.serial ?? 0))
-    throw new KeelsonError('vault.conflict', 'The vault has a later state of the encryption.');
+    throw new KeelsonError('vault.conflict', 'The vault has newer encryption settings than this run.');
   const unknown = state.reads.find((name) => !keys.has(name));
   if (unknown !== undefined) throw new KeelsonError('vault.conflict', `The vault has no encryption key ${unknown}.`);
   return { state, keys };

@@ -107,7 +107,11 @@ async function reached<T>(host: HostId, call: () => Promise<T>): Promise<T> {
 }
 
 function refusedBy(host: HostId, name: string, message: string): KeelsonError {
-  return new KeelsonError('kube.answer', `the API server refuses the lock, Lease ${name}: ${message}`, { host });
+  return new KeelsonError(
+    'kube.answer',
+    `the API server refuses a request for keelson’s lock (Lease ${name}): ${message}`,
+    { host },
+  );
 }
 
 function stateOf({ metadata, spec }: KubeObject): LockState {

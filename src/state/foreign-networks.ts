@@ -26,7 +26,7 @@ export function foreignNetwork(
   return finding(
     'check.cni',
     'error',
-    `${on} has ${file}: its pods would get that network instead of the one of the cluster`,
+    `${on} has ${file}: pods there would use this CNI configuration instead of the cluster’s pod network`,
     {
       host: on,
       action: `Move ${file} to another directory: only the first file in the CNI directory is used.`,

@@ -17,7 +17,7 @@ export function nextBoot({ desired, facts }: View, host: HostId): readonly Findi
     found.push(
       finding('check.swap', 'warning', message, {
         host,
-        action: 'Remove the entry for swap there, or mask the unit of the swap.',
+        action: 'Remove the swap entry from the named file, or mask the systemd unit that turns swap on.',
       }),
     );
   }

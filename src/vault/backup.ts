@@ -82,7 +82,7 @@ export async function* backupFiles(file: string, identityFile: string): AsyncGen
     if (opened.is === 'not-for-us')
       throw new KeelsonError(
         'vault.identity-wrong',
-        `${identityFile} does not open ${file}, unless the file’s first lines are damaged`,
+        `${identityFile} does not open ${file}: the identity is wrong, or the backup’s first lines are damaged`,
         { where: file },
       );
     if (opened.is === 'damaged') throw damaged(file, 'it is not a backup, or its beginning is missing or damaged');

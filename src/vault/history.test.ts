@@ -107,7 +107,9 @@ it('an older keelson opens the vault until it has a history, and then says that 
     return decodeHeader(reveal(text), name).version;
   };
   expect([await versionOf('before'), await versionOf('trust')]).toEqual([1, 2]);
-  expect(() => checkVersion(2, 'cluster.age')).toThrow('has version 2; this keelson knows 1');
+  expect(() => checkVersion(2, 'cluster.age')).toThrow(
+    'has format version 2, but this keelson reads only up to version 1',
+  );
 });
 
 it('a sealed copy gives the same vault, and keeps recorded host keys', async () => {

@@ -21,7 +21,11 @@ export async function recordKeyRotation(place: Place, vault: OpenVault, record: 
 /** Ends a rotation: writes the keys that stay, and then removes the record. */
 export async function endKeyRotation(place: Place, vault: OpenVault, record: KeyRotationRecord | null): Promise<void> {
   if (record === null) return;
-  if (record.pass !== 'drop') throw new KeelsonError('vault.conflict', 'Both keys of the rotation are still trusted.');
+  if (record.pass !== 'drop')
+    throw new KeelsonError(
+      'vault.conflict',
+      'The rotation cannot end: the old key and the new key are both still trusted.',
+    );
   await writeSigners(place, vault, record);
   await writeHistory(place, vault, withRotation(vault.identity.history, record, true));
   await failingAs(place.paths.keyRotation, () => place.fs.unlink(place.paths.keyRotation));

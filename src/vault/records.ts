@@ -358,7 +358,11 @@ export function decodeHeader(text: string, where: string): z.infer<typeof header
 export function checkVersion(version: number, where: string, newest = VERSION): void {
   if (version >= VERSION && version <= newest) return;
   if (!(version > VERSION)) throw damaged(where, 'it has no known version');
-  throw new KeelsonError('vault.version', `${where} has version ${version}; this keelson knows ${newest}.`, { where });
+  throw new KeelsonError(
+    'vault.version',
+    `${where} has format version ${version}, but this keelson reads only up to version ${newest}.`,
+    { where, action: 'Use the version of keelson that wrote the file, or a newer one.' },
+  );
 }
 
 export function damaged(where: string, why: string): KeelsonError {

@@ -61,7 +61,10 @@ async function openJournal<Event>(fs: FileSystem, folder: string, run: RunId): P
   const path = join(folder, `${run}${SUFFIX}`);
   const handle = await fs.open(path, 'ax', 0o600).catch((error: unknown) => {
     if (errorCode(error) !== 'EEXIST') throw unwritable(path, error);
-    throw new KeelsonError('vault.conflict', `The run ${run} has a journal already.`, { where: path });
+    throw new KeelsonError('vault.conflict', `A journal file with the run ID ${run} already exists.`, {
+      where: path,
+      action: 'Run the same command again.',
+    });
   });
   await giveToCaller(handle, folder).catch((error: unknown) => {
     throw unwritable(path, error);

@@ -387,9 +387,13 @@ async function reseal(context: Context, vault: OpenVault): Promise<void> {
     writeAtomic(fs, path, await seal(content, recipients), async (text) => {
       const opened = await unseal(text, vault.age);
       if (opened.is === 'opened' && reveal(opened.plaintext) === reveal(content)) return;
-      throw new KeelsonError('vault.write-failed', `${path} could not be opened after it was sealed again.`, {
-        where: path,
-      });
+      throw new KeelsonError(
+        'vault.write-failed',
+        `${path} was re-encrypted, but the new file could not be decrypted. The old file is kept.`,
+        {
+          where: path,
+        },
+      );
     });
   if (vault.caKey !== null && chainIn(vault.rotation) === '')
     await replace(paths.caKey, encodeCaKey(vault.caKey, vault.identity.clusterUid));

@@ -284,7 +284,7 @@ describe.concurrent('a chart', () => {
 
   it.for([
     ['flux', 'helm-controller', 'deployed', 'helm-controller manages it'],
-    ['busy', 'Helm', 'pending-upgrade', 'somebody else’s helm has not finished'],
+    ['busy', 'Helm', 'pending-upgrade', 'somebody else’s helm command has not finished'],
   ] as const)('is left alone while another program has its release: %s', async ([name, manager, status, reason]) => {
     await (await listing(name, { settings: SETTINGS })).apply();
     await helm(name, 'upgrade', name, join(folder, name));

@@ -80,7 +80,7 @@ function pinnedToCordoned({ view, purpose, leaving }: DrainInput): Finding[] {
       !isClosed(view, pod.host),
   );
   return [...Map.groupBy(pinned, ({ host }) => host)].map(([host, pods]) => {
-    const message = `${host} was cordoned by somebody else and stays so, but these pods may be unable to run elsewhere: ${list(pods.map(podName))}`;
+    const message = `${host} was cordoned by somebody else and will stay cordoned, but these pods may be unable to run on another node: ${list(pods.map(podName))}`;
     return finding('drain.worse-off', 'warning', message, {
       host,
       action: `Uncordon ${host}, or leave it out with --except ${host}.`,

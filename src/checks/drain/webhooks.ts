@@ -39,7 +39,7 @@ function problemsOf(hook: PodWebhook, { view, purpose, hasBegun, workloads, leav
     return [finding('upgrade.webhook', 'error', message, { host })];
   }
   if (others.length >= workersAtOnce(view)) return [];
-  const message = `${title} must admit its own new pods, and all of them are on ${list([host, ...others])}: keelson evicts them one at a time`;
+  const message = `${title} must admit its own new pods, and all its current pods are on ${list([host, ...others])}: keelson evicts these pods one at a time`;
   const action = 'Make sure that another node can run a pod of the webhook. Otherwise the drain fails.';
   return [finding('upgrade.webhook', 'warning', message, { action })];
 }

@@ -49,7 +49,7 @@ export const uncompacted: StatusCheck = ({ view }) => {
     finding(
       'status.no-compaction',
       'info',
-      'etcd keeps every value that a key ever had, unless its clients compact it',
+      'automatic compaction is off: etcd keeps every old revision unless a client runs a compaction',
     ),
   ];
 };

@@ -154,6 +154,6 @@ export const clusterId: StatusCheck = ({ view, cluster }) => {
   if (ours === null || !isBootstrapped(view.desired.cluster.phase)) return [];
   const strangers = cluster.clusterIds.filter((id) => id !== ours);
   if (strangers.length === 0) return [];
-  const message = `members belong to etcd cluster ${strangers.join(', ')}, but the vault records cluster ${ours}`;
+  const message = `etcd members report the cluster ID ${strangers.join(', ')}, but the vault records the ID ${ours}`;
   return [finding('safety.cluster-id', 'error', message)];
 };

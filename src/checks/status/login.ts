@@ -6,6 +6,6 @@ import type { StatusCheck } from './types.ts';
 export const login: StatusCheck = ({ loginErrors }) =>
   [...loginErrors].map(([host, error]) => {
     // The end of the error is kept, because it has the cause.
-    const message = `the API server on ${host} answers “Unauthorized” to everybody from access.login: ${plainText(error, 300)}`;
+    const message = `the API server on ${host} answers “Unauthorized” to all OIDC users (access.login): ${plainText(error, 300)}`;
     return finding('status.login', 'warning', message, { host });
   });

@@ -176,7 +176,9 @@ function outOfReach({ facts }: View, { members }: ObservedCluster): Finding {
   if (leaderless.length === 0)
     return finding('status.out-of-reach', 'error', `${away}: cannot tell whether etcd takes writes`);
   const message = `${away}, and ${list(leaderless)} ${leaderless.length === 1 ? 'sees' : 'see'} no leader: etcd probably takes no writes`;
-  return finding('status.out-of-reach', 'error', message, { action: 'Bring one of them back with its disk.' });
+  return finding('status.out-of-reach', 'error', message, {
+    action: 'Bring back a member that does not answer, with its data.',
+  });
 }
 
 /** Whether the member reports that it has no leader, or lost its leader during the request. */

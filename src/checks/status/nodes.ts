@@ -162,7 +162,7 @@ export const nodeNetworks = ofCluster(({ view, plan }) => {
     const former = nodeStateOf(view, host) === null ? null : formerSubnet(view, host);
     if (former !== null) {
       const message = `other machines do not reach the pods of ${host}: ${former}`;
-      const details = { host, action: 'Run keelson apply, which starts them again.', ...insteadOfApply(plan) };
+      const details = { host, action: 'Run keelson apply, which restarts these pods.', ...insteadOfApply(plan) };
       return [finding('node.network', 'error', message, details)];
     }
     if (isNetworkSeen(node, machineFacts(view, host))) return [];

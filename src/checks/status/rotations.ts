@@ -42,12 +42,16 @@ export function ofEtcdCa(rotation: Rotation, caCertificate: string | null, now: 
   const since = `since ${begunAt.slice(0, 10)}`;
   if (back === true) {
     const action = 'Run keelson rotate etcd-ca --undo to continue the rollback.';
-    return [finding('status.rotation', 'info', `the rotation of etcd’s CA is being undone ${since}`, { action })];
+    return [
+      finding('status.rotation', 'info', `the rotation of etcd’s CA, in progress ${since}, is being undone`, {
+        action,
+      }),
+    ];
   }
   const former = tryParseCertificate((pass === 'trust' ? caCertificate : rotation.other) ?? '');
   const end = former === null ? '' : `; the old CA expires on ${former.notAfter.slice(0, 10)}`;
   const number = NUMBERS[pass];
-  const message = `etcd’s CA is being replaced ${since}: pass ${number} of 3 has begun${end}`;
+  const message = `the rotation of etcd’s CA has been in progress ${since}: pass ${number} of 3 has begun${end}`;
   const endsSoon = now !== null && hasEnded(rotation.other, new Date(now.getTime() + WARNS_MS));
   if (chainIn(rotation) === '' || !endsSoon) return [finding('status.rotation', 'info', message)];
   return [
@@ -68,7 +72,7 @@ function ofEncryption(view: View): Finding[] {
     return [finding('status.rotation', 'info', message, { action: 'Run keelson rotate encryption-key to go on.' })];
   }
   if (isLastState(desired, state) && (noteIn(view) === undefined || isProved(view, state))) return [];
-  const message = 'not all objects in etcd are known to be encrypted as cluster.yaml says';
+  const message = 'keelson has not confirmed that all objects in etcd are encrypted as cluster.yaml specifies';
   return [finding('status.rotation', 'info', message, { action: 'Run keelson apply.' })];
 }
 

@@ -6,7 +6,7 @@ import { list, said } from '../text.ts';
 import type { StatusCheck } from './types.ts';
 
 function notListed(what: string): Finding {
-  const message = `the API server did not list ${what}, so keelson cannot judge them`;
+  const message = `the API server did not list ${what}, so keelson cannot check them`;
   return finding('check.unknown', 'info', message, { action: 'Run keelson status again.' });
 }
 

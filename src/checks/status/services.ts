@@ -36,7 +36,7 @@ export function stoppedServices({ view, plan, kubeletErrors }: StatusInput, host
     const action = 'Correct what the kubelet’s error names, such as a field of spec.kubelet, then run keelson apply.';
     found.push(finding('status.kubelet', 'warning', message, { host, action }));
   } else if (wrongName !== null) {
-    const message = `the host name of ${host} has changed to ${said(wrongName)}, and its kubelet takes that for the node’s name`;
+    const message = `the host name of ${host} has changed to ${said(wrongName)}, and its kubelet uses the new name as the node’s name`;
     const action = 'Run keelson apply, which sets the kubelet’s --hostname-override and restarts it.';
     found.push(finding('status.kubelet', 'warning', message, { host, action, ...insteadOfApply(plan) }));
   } else if (!isUp(kubelet)) {

@@ -37,7 +37,7 @@ export const unread: StatusCheck = ({ view }) =>
       finding(
         'check.unknown',
         'warning',
-        `could not be read on ${host}: ${list(same.map(({ what }) => what))} (${said(because)})`,
+        `keelson could not read the following on ${host}: ${list(same.map(({ what }) => what))} (${said(because)})`,
         { host, action: `Fix the cause on ${host}, then run keelson status again.` },
       ),
     );

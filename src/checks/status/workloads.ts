@@ -96,7 +96,7 @@ function missing({ desired, facts }: View): readonly Finding[] {
           'error',
           `the ClusterRoleBinding ${RIGHTS} is missing: admin.conf and the files from keelson kubeconfig have no permissions`,
           {
-            action: `With the file of keelson kubeconfig --super-admin: kubectl create clusterrolebinding ${RIGHTS} --clusterrole=cluster-admin --group=${RIGHTS}.`,
+            action: `Get a kubeconfig with keelson kubeconfig --super-admin, and use it to run kubectl create clusterrolebinding ${RIGHTS} --clusterrole=cluster-admin --group=${RIGHTS}.`,
           },
         ),
       ]

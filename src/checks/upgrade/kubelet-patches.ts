@@ -24,7 +24,7 @@ export const kubeletPatches: UpgradeCheck = ({ view }) => {
         'warning',
         `the kubelet on ${list(nodes.map(({ host }) => host))} differs from its patches in ${fields}, and the upgrade keeps its current settings`,
         {
-          action: `Patches apply only when a node joins. Move these fields to spec.kubelet or to a group, or set them in ${paths.nodeKubeletConfig} and run keelson apply.`,
+          action: `Patches apply only when a node joins. Move these fields to spec.kubelet or to a group in spec.groups, or set them in ${paths.nodeKubeletConfig} and run keelson apply.`,
         },
       ),
     );

@@ -44,8 +44,8 @@ export const backupCreate: Handler = async (session, _args, { out, force, toTarg
 /** Makes one of the machines create a backup and send it to the targets of spec.backup. */
 function backUpToTargets(session: Session, other: Record<string, unknown>): Promise<number> {
   if (other.out !== undefined || other.force === true)
-    throw new KeelsonError('usage', 'with --to-targets there is no file on this computer', {
-      action: 'Leave out --out and --force, or --to-targets.',
+    throw new KeelsonError('usage', '--to-targets writes no local file, so --out and --force do not apply', {
+      action: 'Leave out --out and --force, or leave out --to-targets.',
     });
   const run = async (target: Target): Promise<number> => {
     const { planOf } = await import('../../operations/run/run.ts');

@@ -51,7 +51,7 @@ async function explainFields(session: Session, asked: string): Promise<void> {
       asked,
       [...codes, ...fieldPaths()].filter((path) => depth(path) === depth(asked)),
     );
-    throw new KeelsonError('usage', `there is no code and no field ${JSON.stringify(asked)}`, {
+    throw new KeelsonError('usage', `${JSON.stringify(asked)} is neither an error code nor a field`, {
       action:
         near === undefined
           ? 'List all codes with keelson explain, and the fields with keelson explain spec.'

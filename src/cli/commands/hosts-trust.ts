@@ -94,7 +94,7 @@ async function mayRecord(session: Session, fresh: readonly ScannedHost[]): Promi
   const prompter = session.ask('--yes, or --fingerprint HOST=FINGERPRINT for each machine');
   const question = `Have you compared the fingerprints? Record ${count(open.length, 'key')} as ${open.map((f) => f.host ?? f.place).join(', ')}?`;
   if (!(await prompter.confirm(question)))
-    throw new KeelsonError('usage', 'nothing was recorded', {
+    throw new KeelsonError('usage', 'you did not confirm the host keys, so nothing was recorded', {
       action: 'Compare the fingerprints with those that the machines’ consoles show. Then run the same command again.',
     });
 }
@@ -109,7 +109,7 @@ async function mayReplace(
   const prompter = session.ask('--yes');
   const question = `${which} ${names.join(', ')} permanently lost? Its data is given up, and the machine that answers now takes its place.`;
   if (!(await prompter.confirm(question)))
-    throw new KeelsonError('usage', 'nothing was recorded', {
+    throw new KeelsonError('usage', 'you did not confirm the replacement, so nothing was recorded', {
       action:
         'Do not replace a machine that may come back. If it is permanently lost, run keelson hosts trust --replace NAME, or --replace-all for all machines.',
     });
@@ -151,9 +151,13 @@ function parseFingerprints(given: unknown): Map<string, string> {
     list.map((text) => {
       const [, host, fingerprint] = /^([^=]+)=(SHA256:[A-Za-z0-9+/]{43})=?$/.exec(text) ?? [];
       if (host === undefined || fingerprint === undefined) {
-        throw new KeelsonError('usage', `${JSON.stringify(text)} is not HOST=SHA256:...`, {
-          action: 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on the machine shows it.',
-        });
+        throw new KeelsonError(
+          'usage',
+          `--fingerprint ${JSON.stringify(text)} does not have the form HOST=SHA256:...`,
+          {
+            action: 'To see the fingerprint, run ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on the machine.',
+          },
+        );
       }
       return [host, fingerprint];
     }),

@@ -20,7 +20,7 @@ export const render: Handler = async (session, [directory], options) => {
       'usage',
       '--monitoring is for a cluster of machines, and this file describes an EtcdCluster',
       {
-        action: 'Let Prometheus read the port etcd-metrics of its pods.',
+        action: 'Configure Prometheus to scrape the port etcd-metrics of the etcd pods.',
       },
     );
   }

@@ -31,7 +31,7 @@ export const reset: Handler = async (session, [named], options) => {
 
 export function checkName(given: string | null, cluster: string): void {
   if (given === null || given === cluster) return;
-  throw new KeelsonError('usage', `--confirm ${given}: the cluster is called ${cluster}`, {
+  throw new KeelsonError('usage', `--confirm ${given} does not match: the cluster is called ${cluster}`, {
     action: 'Check that this is the right cluster. Nothing was changed.',
   });
 }
@@ -45,7 +45,7 @@ export async function askName(
   const prompter = session.ask(`--confirm ${cluster}`);
   const question = `${what} Type the cluster’s name (${cluster}) to go on`;
   if (await isTyped(prompter, question, cluster)) return;
-  throw new KeelsonError('usage', 'the name was not the cluster’s', {
+  throw new KeelsonError('usage', 'you did not type the cluster’s name', {
     action: 'Nothing was changed. Run the same command again, and type the name.',
   });
 }

@@ -96,7 +96,7 @@ async function trustMachines(session: Session, open: TargetOptions, isUnpacked: 
   if (session.options.yes)
     throw new KeelsonError(
       'host.key-changed',
-      `the vault has other host keys for ${list(changed.map(({ host, place }) => host ?? place))}`,
+      `the SSH host keys of ${list(changed.map(({ host, place }) => host ?? place))} differ from those in the vault`,
       {
         action: `If the old machines are permanently lost, run ${nextCommand(session.options, 'hosts trust --replace-all')}. Then run the same command again.`,
       },

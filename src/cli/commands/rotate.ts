@@ -76,10 +76,14 @@ function showStatus(session: Session): Promise<number> {
 
 async function rotateVault(session: Session, hasMore: boolean): Promise<number> {
   if (hasMore)
-    throw new KeelsonError('usage', 'keelson rotate vault takes no other name, and no flag of a rotation', {
-      action:
-        'Run keelson rotate vault alone. It encrypts the vault’s files again without a question, and changes no machine.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'keelson rotate vault takes no other argument, and no --undo, --dry-run or --stolen',
+      {
+        action:
+          'Run keelson rotate vault alone. It re-encrypts the vault’s files without asking for confirmation, and changes no machine.',
+      },
+    );
   const { sealVaultAgain } = await import('../../operations/seal-again.ts');
   const report = await sealVaultAgain(await openOptions(session));
   await session.print(document('VaultSealed', report), () => [

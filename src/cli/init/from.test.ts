@@ -416,8 +416,8 @@ kind: Other
 });
 
 it.each<[string, string, string[], string]>([
-  ['an empty file', '', [], 'a is no inventory of Kubespray'],
-  ['another kind of file', 'kind: Cluster\nspec: { hosts: [a] }\n', [], 'a is no inventory of Kubespray'],
+  ['an empty file', '', [], 'a is neither a Kubespray inventory'],
+  ['another kind of file', 'kind: Cluster\nspec: { hosts: [a] }\n', [], 'a is neither a Kubespray inventory'],
   ['broken YAML', `all:\n  hosts: "${SECRET}\\q"\n`, [], 'a:2: is not valid YAML'],
   [
     'a broken variable',

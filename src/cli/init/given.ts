@@ -24,9 +24,13 @@ export function checkBundle(source: ClusterAnswers['source'], bundle: string | u
 /** Throws if there are load balancer machines but no virtual IP. keelson cannot choose the address itself. */
 export function checkVirtualIp(hosts: readonly Host[], virtualIp: string | undefined): void {
   if (virtualIp !== undefined || hosts.every(({ role }) => role !== 'load-balancer')) return;
-  throw new KeelsonError('usage', '--load-balancer needs --virtual-ip ADDRESS, which these machines hold', {
-    action: 'Give --virtual-ip with an unused address of their subnet.',
-  });
+  throw new KeelsonError(
+    'usage',
+    '--load-balancer needs --virtual-ip ADDRESS, the address that the load balancers share',
+    {
+      action: 'Give --virtual-ip with an unused address of their subnet.',
+    },
+  );
 }
 
 export type Entrance = Pick<ClusterAnswers, 'virtualIp' | 'endpoint'>;

@@ -118,7 +118,7 @@ export const oldVault: Refusal = (view) => {
     return isNewer || (rotation !== null && isOfLaterPass(present, trusted, rotation));
   });
   if (ahead === undefined) return [];
-  const message = `Secret ${ahead.secret} has different CAs from this copy of the vault: the CA was rotated after the copy was made`;
+  const message = `Secret ${ahead.secret} and this copy of the vault contain different CAs: the CA was rotated after the copy was made`;
   return [finding('safety.vault-old', 'error', message, { action: 'Use the newest copy of the vault directory.' })];
 };
 

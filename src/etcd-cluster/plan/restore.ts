@@ -31,7 +31,9 @@ export function planSetRestore(view: SetView, config: Digest, now: string, resto
   const params = { file, bytes: String(bytes), createdAt, revision, token: at };
   const intent = { kind: 'restore', backup, destroyed: [] } as const;
   const candidates = [{ step: setRestored, params, why: 'all members are created again together' }];
-  const warnings = [finding('restore.loses', 'warning', `everything that was written since ${createdAt} is lost`)];
+  const warnings = [
+    finding('restore.loses', 'warning', `the restore discards everything that was written since ${createdAt}`),
+  ];
   return { ...sealed(view, candidates, intent, config, now), warnings };
 }
 
@@ -44,8 +46,8 @@ function otherCluster(view: SetView, { backup, retired }: SetRestore): readonly 
   // A backup that was made without a vault has no cluster uid, so keelson cannot tell whose it is, and accepts it.
   if (vault?.is !== 'open' || clusterUid === '' || clusterUid === vault.identity.clusterUid) return [];
   if (retired?.isThere === true) return [];
-  const message = `${file} is a backup of another ${cluster} (${clusterUid}) than the one of this vault (${vault.identity.clusterUid})`;
-  const action = `Use a backup of this etcd. If this etcd has replaced the one in the backup, confirm this first: mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
+  const message = `${file} is a backup of another etcd named ${cluster}: its UID is ${clusterUid}, but this vault has ${vault.identity.clusterUid}`;
+  const action = `Use a backup of this etcd. If this etcd has replaced the one in the backup, first create this directory as confirmation: mkdir ${retired?.folder ?? `retired-${clusterUid}`}`;
   return [finding('restore.other-cluster', 'error', message, { action })];
 }
 
@@ -63,7 +65,7 @@ function unfit(view: SetView, { etcdVersion }: BackupToRestore): readonly Findin
       finding(
         'config.backup',
         'error',
-        'a restore needs an image with a shell from spec.backup, but spec.backup is not set',
+        'a restore needs the image of spec.backup, which has a shell, but spec.backup is not set',
         { action },
       ),
     ];

@@ -198,7 +198,11 @@ async function begin(world: World, { desired: { config } }: SetView, on: HostId,
     { apiVersion: 'batch/v1', kind: 'Job' },
     { namespace, labels: backupSelector(config) },
   );
-  if (jobs.is !== 'ok') throw new KeelsonError('kube.refused', 'the Jobs of backups cannot be listed');
+  if (jobs.is !== 'ok')
+    throw new KeelsonError('kube.refused', 'keelson cannot list the backup Jobs', {
+      action:
+        'Check that the API server is ready and that your kubeconfig may list Jobs. Then run the same command again.',
+    });
   for (const job of jobs.objects) {
     const { conditions = [] } = (job.status ?? {}) as JobStatus;
     const hasEnded = conditions.some(
@@ -208,7 +212,10 @@ async function begin(world: World, { desired: { config } }: SetView, on: HostId,
   }
   const { apiVersion, kind, metadata } = cronJob;
   const got = await kube.get(call, { apiVersion, kind, name: metadata.name, namespace });
-  if (got.is !== 'ok') throw new KeelsonError('kube.refused', `CronJob ${metadata.name} cannot be read`);
+  if (got.is !== 'ok')
+    throw new KeelsonError('kube.refused', `CronJob ${metadata.name} cannot be read`, {
+      action: 'Check that the CronJob exists and that your kubeconfig may read it. Then run the same command again.',
+    });
   const { jobTemplate } = cronJob.spec as { jobTemplate: { metadata: object; spec: object } };
   const owner = { apiVersion, kind, name: metadata.name, uid: got.object.metadata.uid ?? '', controller: true };
   const made = await kube.create(call, {

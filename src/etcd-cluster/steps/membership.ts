@@ -20,6 +20,7 @@ export function throughOther(view: SetView, pod: string): EtcdEndpoint {
     throw new KeelsonError(
       'etcd.not-healthy',
       `the membership of ${pod} cannot be changed, because no other member is ready`,
+      { action: 'Run keelson status, and read the logs of the other etcd pods. Then run the same command again.' },
     );
   return memberEndpoint(view.desired.config, other.metadata.name);
 }

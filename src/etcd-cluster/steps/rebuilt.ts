@@ -52,7 +52,10 @@ export const setRebuilt = defineStep<Record<string, never>, Readonly<Record<stri
       const pods = await readPods(world.kube, { on, signal: world.signal }, view.desired.config);
       return pods.length === 0 ? null : `${pods.map(({ metadata }) => metadata.name).join(' and ')} still run`;
     });
-    if (why !== null) throw new KeelsonError('kube.refused', `the pods do not stop: ${why}`);
+    if (why !== null)
+      throw new KeelsonError('kube.refused', `the etcd pods did not stop in time: ${why}`, {
+        action: 'Run kubectl describe pod to see why. Then run the same command again.',
+      });
     // Unbound claims are removed last: if this step is interrupted, they still prove that etcd never had a quorum, and so has stored no data.
     for (const claim of empty) await removeObject(world, on, claim);
   },

@@ -130,7 +130,7 @@ export async function untilPod(
     if (!isEnding && (pod?.status as PodStatus | undefined)?.phase === 'Failed') throw failed(name, namespace, pod);
     return got.is === 'refused' ? got.message : look(pod);
   });
-  if (why !== null) throw new KeelsonError('kube.refused', `pod ${name} takes too long: ${why}`);
+  if (why !== null) throw new KeelsonError('kube.refused', `keelson timed out waiting for pod ${name}: ${why}`);
 }
 
 function failed(name: string, namespace: string, pod: KubeObject | null): KeelsonError {

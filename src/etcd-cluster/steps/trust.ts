@@ -28,7 +28,11 @@ export const setTrust = defineStep<Record<string, never>, Readonly<Record<string
     if (missing.length > 0)
       throw new KeelsonError(
         'kube.refused',
-        `Secret ${missing.join(' and ')} has no CA: the certificate is not issued`,
+        `Secret ${missing.join(' and ')} has no CA, because the certificate has not been issued`,
+        {
+          action:
+            'If cert-manager issues the certificate, run kubectl describe certificate to see why. Then run the same command again.',
+        },
       );
     const object = trustObject(view.desired.config, wanted ?? '');
     await (wanted === null ? removeObject : applyObject)(world, on, object);

@@ -55,7 +55,7 @@ export async function ownerFault(
   const volume = name === undefined ? {} : await specOf({ apiVersion: 'v1', kind: 'PersistentVolume', name });
   const { hostPath, local, nfs } = volume as Volume;
   const path = hostPath?.path ?? local?.path ?? nfs?.path ?? 'FOLDER';
-  const message = `${pod.metadata.name} may not write to its volume: members run as user ${user}, and the volume belongs to another one`;
+  const message = `${pod.metadata.name} may not write to its volume: members run as user ${user}, and the volume belongs to another user`;
   const action = `On ${nfs?.server ?? nodeName}: chown -R ${user}:${user} ${path}. Or set spec.pods.user to the owner of the directory. Then run keelson apply again.`;
   return new KeelsonError('set.volume-owner', message, { action });
 

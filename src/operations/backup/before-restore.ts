@@ -53,7 +53,10 @@ export async function lastSaved(cluster: string, folder = '.'): Promise<string> 
   );
   const last = found.sort().at(-1);
   if (last !== undefined) return join(folder, last);
-  throw new KeelsonError('restore.no-way-back', `no file ${beginning(cluster)}….backup is in the working directory`);
+  throw new KeelsonError(
+    'restore.no-way-back',
+    `the working directory has no backup from before a restore (${beginning(cluster)}*.backup)`,
+  );
 }
 
 function beginning(cluster: string): string {

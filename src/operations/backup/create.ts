@@ -80,6 +80,10 @@ export async function createBackup(
     throw new KeelsonError(
       'vault.absent',
       'keelson needs the vault to connect to etcd, but the vault is missing or cannot be decrypted',
+      {
+        action:
+          'Check that you are in the right directory, and give your age identity with --identity FILE. If the vault is lost, restore its directory from a backup, or run keelson vault recover.',
+      },
     );
   const { identity } = facts.vault.value;
   const { member, revision, etcdVersion, snapshot, partial } = await begin(context, view, signal);

@@ -61,9 +61,13 @@ export async function backupFromMember(
     throw new KeelsonError(
       'vault.absent',
       'keelson needs the vault to connect to etcd, but the vault is missing or cannot be decrypted',
+      {
+        action:
+          'Check that you are in the right directory, and give your age identity with --identity FILE. If the vault is lost, restore its directory from a backup.',
+      },
     );
   const best = await latestMember(ports, view, signal);
-  if (best === undefined) throw new KeelsonError('backup.member', 'no machine has data of etcd that can be read');
+  if (best === undefined) throw new KeelsonError('backup.member', 'no machine has readable etcd data');
   const endpoint = survivorEndpoint(best.host);
   const read = await ports.etcd.get(endpoint, 'keelson/cluster', signal, { linearizable: false });
   const snapshot = await ports.etcd.snapshot(endpoint, signal);

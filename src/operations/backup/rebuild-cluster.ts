@@ -59,6 +59,10 @@ export async function planRebirth(
     throw new KeelsonError(
       'vault.absent',
       'a restore needs the keys in the vault, but the vault is missing or cannot be decrypted',
+      {
+        action:
+          'Check that you are in the right directory, and give your age identity with --identity FILE. If the vault is lost, restore its directory from a backup.',
+      },
     );
   const { sha256, bytes: sizeBytes, createdAt, revision, etcdVersion } = backup;
   const bump = bumpOf(Number(revision), ports.clock.now());

@@ -62,7 +62,8 @@ async function newestOfOurs(opened: OpenTargets, list: BackupList, signal: Abort
   }
   throw new KeelsonError(
     'backup.unfetched',
-    `all backups on the targets are of other clusters named ${opened.cluster}`,
+    `all backups on the targets belong to other clusters that are also named ${opened.cluster}`,
+    { action: 'Check that the vault belongs to this cluster. keelson backup list shows the backups.' },
   );
 }
 

@@ -35,7 +35,7 @@ export async function previousBundle(folder: string, wanted: Wanted): Promise<Bu
   throw new KeelsonError(
     'usage',
     `${folder} holds a bundle of Kubernetes ${found.kubernetesVersion} for ${found.architecture}, which a cluster may still need`,
-    { where: folder, action: 'Choose another directory with --out, or remove that one.' },
+    { where: folder, action: 'Choose another directory with --out, or remove the old bundle’s directory.' },
   );
 }
 

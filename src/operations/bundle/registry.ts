@@ -123,7 +123,7 @@ export function registryClient(http: Http, mirrors: Mirrors, patience: Patience)
         if (reply.status !== 200) throw new Refused(`${reply.url.host} answers with status ${reply.status}`);
         const type = reply.headers['content-type']?.replace(/;.*$/, '').trim() ?? '';
         if (name.startsWith('sha256:') && `sha256:${sha256(bytes)}` !== name)
-          throw new KeelsonError('bundle.checksum', `the manifest of ${image} is not the one with the digest ${name}`);
+          throw new KeelsonError('bundle.checksum', `the manifest of ${image} does not match the digest ${name}`);
         // A simple mirror may not send the right Content-Type. In that case the `mediaType` field of the manifest is used.
         const { mediaType } = typed.safeParse(parseJson(bytes.toString('utf8'))).data ?? {};
         return { type: [...INDEX, ...MANIFEST].includes(type) ? type : (mediaType ?? type), bytes };
@@ -145,7 +145,10 @@ export function registryClient(http: Http, mirrors: Mirrors, patience: Patience)
       ({ type, bytes } = await manifestBytes(image, ours.digest, signal));
     }
     if (!MANIFEST.includes(type))
-      throw new KeelsonError('bundle.image', `the registry describes ${image} as "${type}", which keelson cannot read`);
+      throw new KeelsonError(
+        'bundle.image',
+        `the manifest of ${image} has the media type "${type}", which keelson cannot read`,
+      );
     return { mediaType: type, bytes, ...understood(manifestSchema, bytes, image), ...pinned };
   }
 
@@ -161,6 +164,6 @@ function understood<T>(schema: z.ZodType<T>, bytes: Buffer, image: string): T {
   const [issue] = read.error.issues;
   throw new KeelsonError(
     'bundle.image',
-    `the registry’s description of ${image} cannot be read: ${issue?.path.join('.')} ${issue?.message}`,
+    `the manifest of ${image} cannot be read: ${issue?.path.join('.')} ${issue?.message}`,
   );
 }

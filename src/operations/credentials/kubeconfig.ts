@@ -107,9 +107,13 @@ export async function makeKubeconfig(
   request: KubeconfigRequest,
 ): Promise<KubeconfigReport> {
   if (!nodesOf(config).some((node) => node.role === 'control-plane'))
-    throw new KeelsonError('usage', 'cluster.yaml lists no control plane: etcd alone has no kubeconfig', {
-      action: 'Use this command for a cluster with control planes.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'cluster.yaml lists no control plane, and a cluster with only etcd has no kubeconfig',
+      {
+        action: 'Use this command for a cluster with control planes.',
+      },
+    );
   const { superAdmin, to } = request;
   const ca = await vault.clusterKey('kubernetes-ca');
   const cluster = config.metadata.name;
@@ -158,9 +162,13 @@ async function written(
 
 function loginOf({ spec }: ClusterConfig, { user, validity, superAdmin }: KubeconfigRequest): KubectlLogin {
   if (user !== undefined || validity !== undefined || superAdmin)
-    throw new KeelsonError('usage', '--login writes one file for everybody, without a certificate', {
-      action: 'Leave out --user, --validity and --super-admin.',
-    });
+    throw new KeelsonError(
+      'usage',
+      '--login writes one file for everybody and issues no certificate, so the flags for a certificate do not apply',
+      {
+        action: 'Leave out --user, --validity and --super-admin.',
+      },
+    );
   const login = spec.access?.login;
   if (login === undefined)
     throw new KeelsonError('usage', 'cluster.yaml configures no OIDC login', {

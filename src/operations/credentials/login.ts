@@ -27,8 +27,11 @@ export async function storeLogins(options: OpenOptions, { host, ask, note }: Log
   const logins = loginsOf(config.spec);
   if (host !== undefined && !logins.some((login) => login.host === host)) {
     const known = logins.map((login) => login.host);
-    throw new KeelsonError('usage', `cluster.yaml names no account at ${host}`, {
-      action: known.length === 0 ? 'Add a user to its entry in spec.registries first.' : `Name ${known.join(' or ')}.`,
+    throw new KeelsonError('usage', `cluster.yaml configures no user name for ${host}`, {
+      action:
+        known.length === 0
+          ? 'First add a user to the entry of this registry in spec.registries.'
+          : `Run keelson login with ${known.join(' or ')}.`,
     });
   }
   const vault = openVault(located);

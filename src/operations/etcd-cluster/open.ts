@@ -159,7 +159,11 @@ async function credentialsIn(config: EtcdClusterConfig, kube: KubeApi, name: str
   const call = { on: KUBERNETES, signal: AbortSignal.timeout(TIMEOUT_MS) };
   const got = await kube.get(call, { apiVersion: 'v1', kind: 'Secret', namespace, name });
   if (got.is !== 'ok')
-    throw new KeelsonError('kube.refused', `Secret ${name} cannot be read, but keelson needs it to ask the members`);
+    throw new KeelsonError(
+      'kube.refused',
+      `Secret ${name} cannot be read, but keelson needs it to connect to the etcd members`,
+      { action: `Check that the Secret exists and that you may read it: kubectl -n ${namespace} get secret ${name}` },
+    );
   const { data = {} } = got.object as { data?: Readonly<Record<string, string>> };
   const text = (key: string): string => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
   // Also reads the trust bundle, because during a change of the issuer some members have certificates from the old issuer, and others from the new one.

@@ -44,7 +44,7 @@ export async function readEtcdClusterRotation(
   const { ca, sealed, rotation } = setFacts(view);
   const { name } = context.config.metadata;
   if (sealed !== null) throw new KeelsonError(sealed.code, sealed.because);
-  if (ca === null) throw new KeelsonError('vault.absent', `no vault here has a CA of ${name}`);
+  if (ca === null) throw new KeelsonError('vault.absent', `keelson finds no vault that contains the CA of ${name}`);
   const report = { cluster: name, etcdCa: caOf(ca) };
   return rotation === null ? report : { ...report, rotation: progressOf(rotation, passLacks(view)) };
 }

@@ -40,7 +40,7 @@ export function setTarget(context: EtcdClusterContext): Target {
 async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: PlanRequest): Promise<Planned> {
   if (wanted.kind === 'reset' && wanted.hosts.length > 0)
     throw new KeelsonError('usage', 'an etcd on Kubernetes is removed as a whole', {
-      action: 'Run the command without machines. To remove members, lower spec.replicas and run keelson apply.',
+      action: 'Run the command without machine names. To remove members, lower spec.replicas and run keelson apply.',
     });
   if (wanted.kind === 'back-up')
     throw new KeelsonError('usage', 'an etcd on Kubernetes sends backups to its targets only on its schedule', {
@@ -49,7 +49,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
   if (wanted.kind === 'reboot')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to reboot', {
       action:
-        'Its pods move when the nodes of their cluster are drained. Give -f with the file of a cluster of machines.',
+        'The etcd pods move when their nodes are drained. To reboot machines, give a file of kind Cluster with -f.',
     });
   if (wanted.kind === 'apply' && wanted.choice !== undefined)
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no nodes to choose', {
@@ -57,7 +57,7 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
     });
   if (wanted.kind === 'rotate' && wanted.keys !== undefined)
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no Kubernetes keys', {
-      action: 'Run keelson rotate etcd-ca, or give -f with the file of a cluster of machines.',
+      action: 'Run keelson rotate etcd-ca, or give a file of kind Cluster with -f.',
     });
   if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
   const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;

@@ -14,9 +14,13 @@ export function unnamedRemovals(
     (name) => hosts.some(({ host }) => host === name) && !leaving.some(({ host }) => host === name),
   );
   if (stays.length > 0) {
-    throw new KeelsonError('usage', `--remove ${stays.join(', ')}: ${hostsFile ?? 'cluster.yaml'} lists it`, {
-      action: `First remove the machine from ${hostsFile ?? 'spec.hosts in cluster.yaml'}. --remove only confirms this.`,
-    });
+    throw new KeelsonError(
+      'usage',
+      `--remove ${stays.join(', ')}: a machine cannot be removed while ${hostsFile ?? 'cluster.yaml'} lists it`,
+      {
+        action: `First remove the machine from ${hostsFile ?? 'spec.hosts in cluster.yaml'}. --remove only confirms that removal.`,
+      },
+    );
   }
   return leaving.map(({ host }) => host).filter((host) => !named.includes(host));
 }

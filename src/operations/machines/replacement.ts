@@ -100,6 +100,6 @@ function mayGo(inventory: Inventory, names: readonly string[]): void {
   if (member !== undefined && !stay.some(({ roles }) => roles.includes('etcd')))
     throw new KeelsonError(
       'safety.all-data-gone',
-      `--replace ${member.name}: then no member of etcd with data would be left`,
+      `--replace ${member.name}: this would leave no etcd member that has the data`,
     );
 }

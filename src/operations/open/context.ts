@@ -131,7 +131,8 @@ async function readHostsFile(text: string, name: string): Promise<HostsFile | un
   } catch (error) {
     throw new KeelsonError('config.unreadable', `${name}:${named.line}: spec.hosts.file: ${cannotRead(file, error)}`, {
       where: file,
-      action: 'Write that file again, or correct the path. The cluster.yaml in a backup lists the machines itself.',
+      action:
+        'Create the hosts file again, or correct its path. If the file is lost, the cluster.yaml in a backup lists the machines.',
       cause: error,
     });
   }

@@ -26,7 +26,7 @@ export async function softwareOf(
   if (need === 'required') return { software: await readSoftware(config, folder, offline) };
   try {
     if (need === 'if-readable') return { software: await readSoftware(config, folder, offline) };
-    throw new KeelsonError('software.bundle', 'the software’s source was not looked at');
+    throw new KeelsonError('software.bundle', 'this command does not read the software source (spec.software)');
   } catch (error) {
     const { code, message, action } = asKeelsonError(error);
     return { software: { source: 'preinstalled' }, softwareUnread: { code, severity: 'error', message, action } };

@@ -88,7 +88,10 @@ async function awaitPods(
   let pods = new Map<string | undefined, KubeObject>();
   const until = async () => {
     const listed = await listAll(kube, call, POD, { namespace: TEST_NAMESPACE, labels: `${TEST_LABEL}=${test}` });
-    if (listed.is !== 'ok') throw new KeelsonError('kube.refused', `the test pods cannot be read: ${listed.message}`);
+    if (listed.is !== 'ok')
+      throw new KeelsonError('kube.refused', `the test pods cannot be read: ${listed.message}`, {
+        action: 'Fix the cause that the message names, then run keelson test.',
+      });
     pods = new Map(listed.objects.map((pod) => [(pod as PodShape).spec?.nodeName, pod]));
     const isSettled = listed.objects.every((pod) => resultOf(pod) !== null);
     return isSettled ? ({ is: 'met', value: null } as const) : ({ is: 'waiting', state: '' } as const);

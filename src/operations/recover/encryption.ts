@@ -51,7 +51,7 @@ export async function recoverEncryption(
   if (other !== undefined)
     throw new KeelsonError(
       'recover.keys-differ',
-      `the control planes have different encryption keys named ${other[0]}`,
+      `the control planes have different encryption keys under the same name, ${other[0]}`,
     );
   return { encryption: { state: first.state, keys } };
 }

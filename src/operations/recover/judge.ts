@@ -62,7 +62,7 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
       finding(
         'recover.no-cluster',
         'error',
-        `the vault is that of cluster ${uid}, and the machines belong to ${other.clusterUid}`,
+        `the vault belongs to cluster ${uid}, but the machines belong to ${other.clusterUid}`,
         {
           action: 'If these are the right machines, move the vault’s directory away, and run the same command again.',
         },

@@ -85,7 +85,7 @@ export function caReplaced({ desired }: View, lent: LentClient | null): Finding 
       },
     );
   const who = desired.controlPlanes.size === 0 ? 'members' : 'members and API servers';
-  const message = `${LOST}, and its certificates cannot be used any longer: keelson makes a new CA, which replaces it in one pass`;
+  const message = `${LOST}, and the certificates that it signed can no longer be used. keelson creates a new CA, which replaces the old CA in one pass`;
   return finding('recover.ca-replaced', 'warning', message, {
     action: `After this, run keelson rotate etcd-ca. All ${who} restart, and etcd is down meanwhile; its data stays. Other clients of etcd then need new files: keelson certificates client.`,
   });

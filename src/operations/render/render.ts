@@ -95,7 +95,8 @@ export async function renderFiles(options: RenderOptions, signal: AbortSignal): 
 export async function checkFolder(directory: string, force: boolean): Promise<void> {
   const entries = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
-    throw new KeelsonError('usage', `${directory} is not a directory that can be written`, {
+    throw new KeelsonError('usage', `${directory} is not a directory, or you have no access to it`, {
+      action: 'Choose another directory, or correct its permissions.',
       where: directory,
       cause: error,
     });

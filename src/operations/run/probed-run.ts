@@ -22,7 +22,7 @@ export async function probedRun(
   const tooLong = (): KeelsonError =>
     new KeelsonError(
       'safety.max-gap',
-      `a write had to wait for longer than ${maxGap?.text}, and the run has stopped before its next step`,
+      `a test write to the cluster took longer than --max-gap ${maxGap?.text}, so keelson stopped before its next step`,
     );
   let ended: Ended;
   try {

@@ -214,7 +214,7 @@ const cases: readonly Case[] = [
     when: 'a member answers for another cluster',
     scene: { etcd: endpoints({ 'etcd-2': answering(2, { status: { clusterId: 'c9' } }) }) },
     says: [
-      'error safety.cluster-id -: members belong to etcd cluster c9, but the vault records cluster c1',
+      'error safety.cluster-id -: etcd members report the cluster ID c9, but the vault records the ID c1',
       'error status.cluster-split -: the members belong to 2 different clusters: c1, c9',
       'error status.member-down etcd-2: member etcd-2 is not healthy: it is a member of cluster c9',
     ],
@@ -331,7 +331,7 @@ const cases: readonly Case[] = [
     says: [
       'error status.alarm-corrupt -: alarm CORRUPT raised by etcd-0: members hold different data at the same revision; what clients read depends on the member they ask; keelson cannot tell whose data is right',
       'warning status.database-size etcd-0: the database of etcd-0 is 85 MiB of 100 MiB (85 %), 80 MiB of it in use',
-      'info status.no-compaction -: etcd keeps every value that a key ever had, unless its clients compact it',
+      'info status.no-compaction -: automatic compaction is off: etcd keeps every old revision unless a client runs a compaction',
     ],
   },
   {

@@ -138,6 +138,6 @@ export function theftWarnings(view: View, { backup }: IntentOf<'restore'>): read
   const stolen = stolenAfter(view, backup);
   if (stolen.length === 0) return [];
   const message = `${backup.file} is from a time when the cluster trusted keys that are stolen: ${list(namesOf(stolen))}`;
-  const action = `Take a later backup if there is one. Otherwise run ${commandAfterTheft(stolen)} right after the restore. keelson status fails until then.`;
+  const action = `Restore a later backup if there is one. Otherwise run ${commandAfterTheft(stolen)} right after the restore. keelson status fails until then.`;
   return [finding('restore.stolen', 'warning', message, { action })];
 }

@@ -81,11 +81,15 @@ function hostWarnings(view: View, on: HostId, { scope }: ResetIntent): Finding[]
   if (foreign.length === 0) return [];
   const shown = foreign.slice(0, 5).join(', ');
   const more = foreign.length > 5 ? ` and ${foreign.length - 5} more` : '';
-  return [finding('reset.left-in-place', 'info', `not keelson’s, and left on ${on}: ${shown}${more}`, { host: on })];
+  return [
+    finding('reset.left-in-place', 'info', `these files are not keelson’s, so they stay on ${on}: ${shown}${more}`, {
+      host: on,
+    }),
+  ];
 }
 
 function leftOut(on: HostId): Finding {
-  const message = `${on} is left out: it keeps its data and keys, and the vault stays`;
+  const message = `the reset skips ${on}: the machine keeps its data and keys, and keelson keeps the vault`;
   return finding('reset.left-out', 'warning', message, { host: on });
 }
 
@@ -96,7 +100,7 @@ function unknownMachines(view: View): Finding[] {
   const names = new Set([...members, ...(clusterOf(view)?.nodes.keys() ?? [])]);
   const unknown = [...names].filter((name) => name !== '' && !known.has(name));
   if (unknown.length === 0) return [];
-  const message = `the reset leaves data and keys on ${list(unknown)}, which the cluster includes, but neither cluster.yaml nor the vault lists`;
+  const message = `the reset leaves data and keys on ${list(unknown)}: the cluster has machines that neither cluster.yaml nor the vault lists`;
   return [finding('reset.unknown-machine', 'warning', message)];
 }
 

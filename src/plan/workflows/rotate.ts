@@ -95,8 +95,8 @@ function viewAt({ desired, facts }: View, to: RotationState, cross: string | und
 /** Warns that rotating a stolen etcd CA interrupts a two-member etcd: it accepts no writes while either member restarts. */
 export function stopOfEtcd({ desired }: View, { stolen, keys, encryption }: IntentOf<'rotate'>): readonly Finding[] {
   if (stolen !== true || keys !== undefined || encryption === true || desired.members.length !== 2) return [];
-  const message = 'etcd has two members: it takes no writes while either restarts, and pods keep running';
+  const message = 'etcd has only two members, so it takes no writes while either restarts; pods keep running';
   const action =
-    'To avoid that, add a third member first. The other keys need not wait for it: keelson rotate kubernetes-ca front-proxy-ca service-account-key --stolen.';
+    'To avoid that, add a third member first. You can rotate the other keys now: keelson rotate kubernetes-ca front-proxy-ca service-account-key --stolen.';
   return [finding('safety.quorum', 'warning', message, { action })];
 }

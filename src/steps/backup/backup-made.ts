@@ -37,7 +37,7 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
     if (!isThere(files, paths.backupTimer))
       return {
         is: 'blocked',
-        finding: finding('backup.unscheduled', 'error', `${on} does not know of spec.backup yet`, { host: on }),
+        finding: finding('backup.unscheduled', 'error', `spec.backup has not been applied to ${on} yet`, { host: on }),
       };
     if (isOther(files.text.get(paths.backupDone), after)) return { is: 'satisfied' };
     return needed([{ summary: 'make a backup, verify it with a test restore, and send it to the targets' }]);

@@ -129,7 +129,7 @@ async function awaitOrStop(
   ];
   throw new KeelsonError(
     'drain.worse-off',
-    `pods that were ready before ${node} was disturbed are not ready after ${within}: ${late}`,
+    `pods that were ready before keelson began work on ${node} are not ready after ${within}: ${late}`,
     { action: action.filter((text) => text !== '').join(' ') },
   );
 }

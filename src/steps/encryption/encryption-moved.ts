@@ -63,7 +63,10 @@ export const encryptionMoved = defineStep<Params, Stored>({
     };
     const next = nextPass(view, rotation === 'none' ? undefined : begun, world.random.hex(4));
     if (next?.pass !== to || next.state.serial !== serial)
-      throw new KeelsonError('plan.stale', 'the control planes or etcd have changed: this pass cannot begin now');
+      throw new KeelsonError(
+        'plan.stale',
+        'the control planes or etcd have changed, so the planned encryption change cannot begin',
+      );
     const added = await keysFrom(world, noteIn(view), next.state);
     if (next.creates !== undefined)
       added.set(next.creates, new Secret(Buffer.from(world.random.hex(KEY_BYTES), 'hex').toString('base64')));

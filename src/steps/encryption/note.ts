@@ -40,7 +40,7 @@ export async function changeNote(
   change: (note: EncryptionNote) => Partial<EncryptionNote>,
 ): Promise<string> {
   const note = await readNote(world, view);
-  if (note === null) throw new KeelsonError('plan.stale', `${ENCRYPTION_KEY} has gone from etcd`);
+  if (note === null) throw new KeelsonError('plan.stale', `the etcd key ${ENCRYPTION_KEY} no longer exists`);
   return writeNote(world, view, { ...note, ...change(note) });
 }
 

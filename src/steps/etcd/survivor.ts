@@ -66,6 +66,10 @@ export const etcdSurvivor = defineStep<Work, Work>({
       return status.value.leaderId === null ? 'it has not read its log yet' : null;
     });
     if (why !== null)
-      throw new KeelsonError('etcd.not-healthy', `an etcd with the data of ${on} does not start: ${why}`, { host: on });
+      throw new KeelsonError(
+        'etcd.not-healthy',
+        `a temporary etcd with a copy of the data of ${on} does not start: ${why}`,
+        { host: on },
+      );
   },
 });

@@ -51,8 +51,14 @@ export const containerdSettings = defineStep({
     const files = factOf(view, on, 'files');
     const merged = mergedOn(view, on, dropInSettings(view.desired, on));
     if (merged === null) {
-      const message = `${PATH} on ${on} is not TOML, so no drop-in can be merged into it`;
-      return { is: 'blocked', finding: finding('check.runtime', 'error', message, { host: on }) };
+      const message = `${PATH} on ${on} is not valid TOML, so no drop-in can be merged into it`;
+      return {
+        is: 'blocked',
+        finding: finding('check.runtime', 'error', message, {
+          host: on,
+          action: 'Correct that file. Then run the same command again.',
+        }),
+      };
     }
     const lines = [...merged.lines];
     const restarts = lines.length > 0 || isUnread(view, on);

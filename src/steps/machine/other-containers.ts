@@ -31,6 +31,6 @@ export async function othersContainers(host: ReadHost, view: View, signal: Abort
     );
   const others = stdout.split('\n').filter((line) => line !== '');
   if (others.length === 0) return null;
-  const message = `keelson’s containerd on ${host.id} also has ${others.slice(0, 5).join(', ')}`;
+  const message = `keelson’s containerd on ${host.id} holds data that is not the cluster’s: ${others.slice(0, 5).join(', ')}`;
   return new KeelsonError('reset.foreign-containers', message, { host: host.id });
 }

@@ -198,7 +198,7 @@ describe('what a reset takes from a node', () => {
   it('names what lies beside it and stays', () => {
     const result = planned(viewOf(stacked, { 'cp-0': controlPlane, 'worker-0': worker }), ['cp-0', 'worker-0']);
     expect(result.ok && result.warnings.map((w) => w.message)).toEqual([
-      'not keelson’s, and left on cp-0: /etc/kubernetes/manifests/theirs.yaml',
+      'these files are not keelson’s, so they stay on cp-0: /etc/kubernetes/manifests/theirs.yaml',
     ]);
   });
 

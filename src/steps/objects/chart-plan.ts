@@ -162,12 +162,12 @@ export function releasesOfOthers(view: View): readonly Finding[] {
     if (manager === null) return [];
     if (manager !== 'helm')
       return [finding('kube.skipped', 'warning', `keelson skips the release ${id}, because ${manager} manages it`)];
-    const action = `Wait for that helm. If it has ended, run helm rollback ${name} -n ${namespace}, or helm uninstall if the release has never worked.`;
+    const action = `Wait for that command. If it is no longer running, run helm rollback ${name} -n ${namespace}, or helm uninstall if the release has never worked.`;
     return [
       finding(
         'kube.skipped',
         'warning',
-        `keelson skips the release ${id}, because somebody else’s helm has not finished`,
+        `keelson skips the release ${id}, because somebody else’s helm command has not finished`,
         { action },
       ),
     ];

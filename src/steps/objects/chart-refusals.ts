@@ -32,7 +32,7 @@ function ofPodNetwork(
       'error',
       `the release ${id} has the chart ${deployed.title}, and cluster.yaml names ${chart.title}`,
       {
-        action: 'Name the release’s own chart: keelson does not replace one pod network with another.',
+        action: 'Name the installed chart in cluster.yaml: keelson does not replace one pod network with another.',
       },
     );
   const { podSubnet } = desired.config.spec.network;
@@ -45,7 +45,7 @@ function ofPodNetwork(
   const action = `Set the subnet in ${entry.values ?? 'a file of values'}. For Cilium, write ipam: { mode: kubernetes }.`;
   return problem === undefined
     ? null
-    : finding('kube.manifest', 'error', `the release ${id} has another subnet: ${problem}`, { action });
+    : finding('kube.manifest', 'error', `the release ${id} has the wrong pod subnet: ${problem}`, { action });
 }
 
 function ofDryRun({ id, entry: { name, namespace } }: Release, failure: string): Finding | null {

@@ -49,7 +49,7 @@ export function leftToOthers(view: View): readonly Finding[] {
       'warning',
       `keelson does not delete ${name}, because somebody has also applied its ${titleOf(object)} (${manager})`,
       {
-        action: `Apply that object's own manifest again. Then delete the other objects of ${name} with kubectl, its ServiceAccount last.`,
+        action: `Apply the other manifest that defines this object again. Then delete the other objects of ${name} with kubectl, its ServiceAccount last.`,
       },
     ),
   );

@@ -45,5 +45,9 @@ export async function createWithBaseline(world: World, call: KubeCall, name: str
   const metadata = { name, labels: { [POD_SECURITY]: 'baseline' } };
   const created = await world.kube.create(call, { apiVersion: 'v1', kind: 'Namespace', metadata });
   if (created.is !== 'ok' && created.is !== 'exists')
-    throw new KeelsonError('kube.refused', `namespace ${name} is not created: ${created.message}`, { host: call.on });
+    throw new KeelsonError(
+      'kube.refused',
+      `the API server refused to create the namespace ${name}: ${created.message}`,
+      { host: call.on },
+    );
 }

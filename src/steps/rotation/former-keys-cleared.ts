@@ -56,9 +56,14 @@ export const formerKeysCleared = defineStep({
     const secrets = await readOldTokens(world.kube, call, signerOf(view.desired, 'service-account'));
     const removed = await world.kube.remove(call, EXTENSION_TRUST);
     if (secrets === null || removed.is === 'refused')
-      throw new KeelsonError('kube.refused', 'the API server does not let keelson clear the objects', {
-        host: call.on,
-      });
+      throw new KeelsonError(
+        'kube.refused',
+        'the API server refused to list the ServiceAccount token Secrets, or to delete the ConfigMap kube-system/extension-apiserver-authentication',
+        {
+          action: 'Check the log of the API server for the reason. Then run the same command again.',
+          host: call.on,
+        },
+      );
     for (const secret of secrets) await mustPatch(world, call, secret, { data: { token: null } });
     if (hasFormerCa(view)) await restartClients(world, view, call);
     await recordCleared(world, view);

@@ -67,7 +67,11 @@ export const etcdPatched = defineStep<Params, Params>({
   apply: async ({ version }, world, view, on) => {
     const present = manifestOn(view, on) ?? (await makeManifest(world, view, on, 'running')).text;
     const former = manifestImage(present);
-    if (former === null) throw new KeelsonError('etcd.ends', `${paths.manifest} on ${on} names no image`, { host: on });
+    if (former === null)
+      throw new KeelsonError('etcd.ends', `${paths.manifest} on ${on} names no image`, {
+        host: on,
+        action: 'Restore the image field in that manifest. Then run the same command again.',
+      });
     const image = etcdImageOf(former, version);
     const text = present.replaceAll(former, image);
     await bringImage(world, view, on, image);

@@ -38,7 +38,7 @@ export const presentImages = defineStep({
     const { software } = view.desired;
     const action =
       software.source === 'bundle'
-        ? `Copy the bundle of that version to ${software.bundle.directory}/${WAY}/present, or let ${on} reach the registry. Then run the same command again.`
+        ? `Copy the bundle of the cluster’s current Kubernetes version to ${software.bundle.directory}/${WAY}/present, or let ${on} reach the registry. Then run the same command again.`
         : `Let ${on} reach the registry, and run the same command again.`;
     throw new KeelsonError('upgrade.image', message, { host: on, action });
   },

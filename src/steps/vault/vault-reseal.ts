@@ -42,7 +42,7 @@ export const vaultReseal = defineStep({
  */
 export function unclearRecipients({ remove, own, listed }: Reseal): Finding | null {
   if (remove.length === 0 || listed) return null;
-  const message = `the vault can be opened by ${remove.join(', ')}, but spec.vault.recipients contains neither this nor your own public key: keelson cannot tell whether the list is complete`;
+  const message = `spec.vault.recipients lacks both your own public key and ${remove.join(', ')}, which can open the vault now: keelson cannot tell whether the list is complete`;
   const action = `To take this access away, add your own public key to spec.vault.recipients: ${own[0] ?? ''}. To keep this access, add ${remove.join(', ')} again.`;
   return finding('vault.recipients-unclear', 'error', message, { action });
 }

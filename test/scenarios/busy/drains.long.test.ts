@@ -16,7 +16,7 @@ describe('an agent that crashes beside the new kubelet', () => {
     expect(await cluster.run({ request: { only: ['control-plane'] } })).toBe('done');
     await deploy(cluster.sim, agent('csi', NEW));
     expect(await cluster.run()).toBe(
-      'drain.worse-off: pods that were ready before worker-0 was disturbed are not ready after 5m: DaemonSet default/csi: csi-worker-0 on worker-0 is not ready (Running)',
+      'drain.worse-off: pods that were ready before keelson began work on worker-0 are not ready after 5m: DaemonSet default/csi: csi-worker-0 on worker-0 is not ready (Running)',
     );
     return cluster;
   }

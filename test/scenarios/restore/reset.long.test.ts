@@ -352,7 +352,8 @@ describe('containers of somebody else', () => {
       {
         code: 'reset.foreign-containers',
         severity: 'warning',
-        message: 'etcd-0 will not be reset: keelson’s containerd on etcd-0 also has default/theirs',
+        message:
+          'etcd-0 will not be reset: keelson’s containerd on etcd-0 holds data that is not the cluster’s: default/theirs',
       },
     ]);
     const ended = await clear(sim, subjectOf(shape));

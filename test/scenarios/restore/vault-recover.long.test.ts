@@ -302,6 +302,6 @@ it('the vault of an earlier cluster of the same name is named as such', async ()
   const remains = { identity: { ...identity, clusterUid }, inventory: { ...inventory, clusterUid } };
   await expect(recover(sim, stacked, { remains })).rejects.toMatchObject({
     code: 'recover.no-cluster',
-    message: `the vault is that of cluster ${clusterUid}, and the machines belong to ${identity.clusterUid}`,
+    message: `the vault belongs to cluster ${clusterUid}, but the machines belong to ${identity.clusterUid}`,
   });
 });

@@ -131,7 +131,7 @@ describe('a changed host name', () => {
     rename(sim);
     await rebootAll(sim);
     expect(await findingsOf(sim, shape)).toContain(
-      'the host name of worker-0 has changed to worker-0.example.net, and its kubelet takes that for the node’s name',
+      'the host name of worker-0 has changed to worker-0.example.net, and its kubelet uses the new name as the node’s name',
     );
     expect(await risks(sim)).toEqual(['cp-0 disruptive', 'cp-1 disruptive', 'cp-2 disruptive', 'worker-0 safe']);
     expect(await applied(sim, shape)).toBe('done');

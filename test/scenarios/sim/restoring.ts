@@ -226,7 +226,7 @@ export class Restores {
         const made = { clusterUid: sim.vault.identity?.clusterUid ?? '', createdAt: sim.clock.now().toISOString() };
         const backup =
           best && (await readFrom(ports, view, survivorEndpoint(best.host), { ...made, member: best.host }));
-        if (!backup) throw new KeelsonError('backup.member', 'no machine has data of etcd that can be read');
+        if (!backup) throw new KeelsonError('backup.member', 'no machine has readable etcd data');
         this.#saved = { backup, keys: [...new Set(keys)].filter((key) => !/^(?: |keelson)/.test(key)) };
         const { bytes, member = '', ...note } = backup;
         return { ...note, member, etcdClusterId: null, kubernetesVersion: '', sizeBytes: bytes, databaseBytes: bytes };

@@ -124,7 +124,7 @@ function ofKubeadmsOwn(view: View): Finding[] {
     const message = `cluster.yaml no longer sets spec.kubelet.${name}, but the kubelets would keep ${worded(before[name] ?? value)}`;
     const action =
       computed === undefined
-        ? 'Keep the field, with the file that the kubelets should read.'
+        ? 'Put the field back, and set it to the file that the kubelets should read.'
         : `Set it to [${computed.join()}], the address of the Service kube-dns, and run keelson apply. Then you can delete the line.`;
     return [finding('change.setting', 'error', message, { action })];
   });

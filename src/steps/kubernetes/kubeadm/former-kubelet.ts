@@ -32,12 +32,8 @@ export async function awaitFormerKubelet(world: World, view: View, on: HostId): 
       : null,
   );
   if (late !== null)
-    throw new KeelsonError(
-      'node.not-ready',
-      `the Node ${name} stays Ready, and ${on} has no kubelet that could report it`,
-      {
-        host: on,
-        action: `Check whether another machine has registered as ${name}: kubectl describe node ${name}. Then run the same command again.`,
-      },
-    );
+    throw new KeelsonError('node.not-ready', `the Node ${name} is still Ready, although no kubelet runs on ${on}`, {
+      host: on,
+      action: `Check whether another machine has registered as ${name}: kubectl describe node ${name}. Then run the same command again.`,
+    });
 }

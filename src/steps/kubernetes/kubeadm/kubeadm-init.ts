@@ -84,7 +84,11 @@ export const kubeadmInit = defineStep({
     const mayBeWhole = state?.kubeletConfigured === true && state.manifests.has('kube-scheduler');
     const silent = mayBeWhole && lackingOf(view) === null && !(await needsInit(world));
     if (silent && (await apiServerBack(world, view, { withinMs: RESTART_MS })))
-      throw new KeelsonError('kube.unreachable', 'the API server was not ready, and is now', { host: on });
+      throw new KeelsonError(
+        'kube.unreachable',
+        'the API server has only just become ready, so keelson must check the cluster again',
+        { host: on, action: 'Run the same command again.' },
+      );
     const { config } = view.desired;
     const node = nodeOf(view, on);
     const registration = registrationOf(view.desired, node);

@@ -40,8 +40,11 @@ export async function podsReplaced(world: World, view: View, on: HostId): Promis
   if (!(await apiServerBack(world, view, undefined, [{ host: on }])))
     throw new KeelsonError(
       'kube.unreachable',
-      `the kubelet on ${on} has replaced the containers of its pods, and the API server there is not ready again`,
-      { host: on },
+      `the kubelet on ${on} has replaced the containers of its pods, and the API server there has not become ready since`,
+      {
+        host: on,
+        action: `Read the logs of kube-apiserver and the kubelet on ${on}. Then run the same command again.`,
+      },
     );
 }
 

@@ -66,7 +66,10 @@ export const nodeNetwork = defineStep({
     const annotations = networkSeenOn(node, machineFacts(view, on));
     const patched = await world.kube.mergePatch(call, ref, { metadata: { annotations } });
     if (patched.is === 'ok') return;
-    throw new KeelsonError('kube.refused', `the API server refused to change the node ${on}`, { host: on });
+    throw new KeelsonError('kube.refused', `the API server refused to annotate the node ${on}`, {
+      host: on,
+      action: 'Check that the Node exists, and read the log of the API server. Then run the same command again.',
+    });
   },
 });
 
