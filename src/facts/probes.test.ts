@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { configOf } from '../../test/scenarios/sim/world.ts';
 import { desire } from '../desired/desire.ts';
+import { podNetworkOf } from '../desired/pod-network.ts';
 import { hostId } from '../model/ids.ts';
 import { NO_RUNTIME } from '../ports/commands/machine.ts';
 import type { CommandResult } from '../ports/host.ts';
@@ -92,7 +93,7 @@ it('lets pods of a user’s own network replace CNI plug-ins', () => {
     'stamp|/opt/cni/bin/a|aaa|5|7|1.5|2.5\nstamp|/opt/cni/bin/b|bbb|5|8|1.5|2.5\nnow|/opt/cni/bin/a|6|9|3|3\n';
   const { config } = desired;
   const network = { ...config.spec.network, cni: { ...config.spec.network.cni, kind: 'manifest' as const } };
-  const theirs = { ...desired, config: { ...config, spec: { ...config.spec, network } } };
+  const theirs = { ...desired, podNetwork: podNetworkOf({ ...config, spec: { ...config.spec, network } }) };
   const at = { sentAt: 0, receivedAt: 0 };
   expect([...artefactsProbe.parse([said(output)], theirs, hostId('cp-0'), at)]).toEqual([['/opt/cni/bin/a', 'aaa']]);
   expect([...read(artefactsProbe, said(output))]).toEqual([]);

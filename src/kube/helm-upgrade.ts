@@ -23,9 +23,17 @@ export async function helmUpgrade(
     throw new KeelsonError('plan.stale', `the chart ${path} has changed since the plan was made`);
   const version = await helmVersion();
   const args = [
-    ...['upgrade', name, path, '--install', `--namespace=${namespace}`, '--create-namespace', '--output=json'],
+    'upgrade',
+    name,
+    path,
+    '--install',
+    `--namespace=${namespace}`,
+    '--create-namespace',
+    '--output=json',
     // Without --reset-values, helm would keep the old values when there are none any more.
-    ...['--reset-values', '--skip-crds', `--timeout=${Math.ceil(timeoutMs / 1000)}s`],
+    '--reset-values',
+    '--skip-crds',
+    `--timeout=${Math.ceil(timeoutMs / 1000)}s`,
     ...Object.entries(labels).map(([label, value]) => `--labels=${label}=${value}`),
     // With server-side apply, Helm 4 refuses an upgrade once a person or a controller has changed one of the chart's fields.
     ...(version >= 400 ? ['--server-side=false'] : []),

@@ -113,6 +113,6 @@ describe.runIf(linux)('the scripts of a reset', () => {
   );
 
   it('tells the network of the pods by words', () => {
-    expect(network.argv.slice(4)).toEqual(['yes', 'no', 'yes', '10.77.0.100']);
+    expect(network.argv.slice(4)).toEqual(['yes', 'no', 'yes', '10.77.0.100', 'no']);
   });
 });

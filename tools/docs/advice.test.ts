@@ -29,7 +29,7 @@ const FILES: Readonly<Record<string, string>> = {
   'etcd-cluster/plan/refusals.ts': NEVER_USED,
   'etcd-cluster/plan/restore.ts': 'the user has named a backup',
   'etcd-cluster/plan/rotate.ts': 'the advice begins with a backup',
-  'etcd-cluster/steps/begun-anew.ts': NEVER_USED,
+  'etcd-cluster/steps/rebuilt.ts': NEVER_USED,
   'plan/refusals/changes/changes.ts': NEVER_USED,
   'plan/refusals/etcd/expired-remains.ts': 'the machine has no data, or the first apply has not ended',
   'plan/refusals/ownership/foreign-nodes.ts': 'the machine has only copies, or keys that a rotation has dropped',

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
+import { CILIUM } from '../../config/cilium.ts';
 import { DEFAULT_VERSION } from '../../model/kubernetes/minors.ts';
 import { readConfig } from '../../operations/open/context.ts';
 import { run } from '../testing/run.ts';
@@ -119,7 +120,7 @@ ndots: 2
       etcd: { topology: 'stacked' },
       controlPlane: { apiServer: { extraArgs: [{ name: 'request-timeout', value: '2m' }] } },
       kubeProxy: { mode: 'ipvs' },
-      network: { cni: { kind: 'chart', name: 'cilium' }, podSubnet: '10.233.64.0/18', dnsDomain: 'prod.local' },
+      network: { cni: CILIUM, podSubnet: '10.233.64.0/18', dnsDomain: 'prod.local' },
       encryption: { resources: ['secrets'] },
       hosts: [
         {

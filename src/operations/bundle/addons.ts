@@ -27,7 +27,7 @@ export async function addonNeeds(options: Pick<OpenOptions, 'file' | 'text'>): P
   // A test hook runs only with `helm test`.
   const hooks = releases
     .flatMap(({ chart }) => chart?.hooks ?? [])
-    .filter(({ object }) => !/^test/.test(object.metadata.annotations?.['helm.sh/hook'] ?? ''));
+    .filter(({ object }) => object.metadata.annotations?.['helm.sh/hook']?.startsWith('test') !== true);
   return {
     kubernetesVersion: config.spec.kubernetesVersion,
     images: imagesIn([

@@ -12,7 +12,7 @@ export interface FormerFault {
 export const formerFaults: Readonly<Record<string, FormerFault>> = {
   'a restore makes the cluster anew while its old machines serve': {
     lives: 'life',
-    file: 'plan/refusals/etcd/begin-anew.ts',
+    file: 'plan/refusals/etcd/rebuild.ts',
     edits: [
       [
         '  heldElsewhere,\n  oldVault,\n  ...backupRefusals,\n  olderVersion,\n  newerVersion,\n  oldCluster,\n',
@@ -82,7 +82,7 @@ export const formerFaults: Readonly<Record<string, FormerFault>> = {
   },
   'pods of a failed founding are never made anew': {
     lives: 'etcd-cluster',
-    file: 'etcd-cluster/state/founding.ts',
+    file: 'etcd-cluster/state/bootstrap.ts',
     edits: [['if (view.desired.founded || hasBegun(view)) return null;', 'return null;']],
   },
   'a restore ends the members before it has tried its own pod': {
