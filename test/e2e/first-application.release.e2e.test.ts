@@ -144,8 +144,8 @@ describe('the example of a first application, on bare machines', () => {
     const releases = async () =>
       JSON.parse(await helm('list', '-A', '-o', 'json', '--kubeconfig', inFolder('admin.conf')));
     addValues(inFolder('metallb.yaml'), { controller: { logLevel: 'debug' } });
-    const { stdout } = await keelson('apply', '--yes');
-    expect(stdout).toContain('new values for controller.logLevel');
+    const { stderr } = await keelson('apply', '--yes');
+    expect(stderr).toContain('new values for controller.logLevel');
     expect(await releases()).toMatchObject([
       { name: 'cilium', revision: '1', status: 'deployed' },
       { name: 'local-path-provisioner', revision: '1', status: 'deployed' },
