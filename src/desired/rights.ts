@@ -39,8 +39,8 @@ function merged(entry: KubeObject, ofFiles: readonly KubeObject[]): KubeObject {
 }
 
 /**
- * Returns `rights` without keelson's default requests for resources that another LimitRange already has a default for. `given` lists those resources by
- * namespace. LimitRanges apply in any order, so keelson's request could end up above the other default limit.
+ * Removes a default CPU or memory request from keelson's LimitRanges if another LimitRange has a default for that resource. `given` lists those resources by
+ * namespace. LimitRanges apply in any order, so a pod could otherwise get keelson's request with a lower limit from the other one.
  */
 export function besideDefaults(
   rights: readonly KubeManifest[],

@@ -4,7 +4,7 @@ import type { KubeObject } from '../model/kube-object.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listFacts } from '../ports/kube-list.ts';
 
-/** Matches the images of programs that enforce NetworkPolicies, also beside flannel. */
+/** Matches the images of programs that enforce NetworkPolicies, including those that run alongside flannel. */
 const ENFORCES = /network-?polic|kube-router|calico|cilium|antrea/;
 /** The maximum number of NetworkPolicies to list. A sample is enough for a warning, and a large cluster has thousands. */
 const MOST = 20;

@@ -43,7 +43,7 @@ export interface RotationRecord extends RotationState {
   /** An existing client certificate of the old CA. Set only when that CA's key is lost. `former.key` is empty in that case, and also when `outright` is set. */
   lent?: CertificatePair;
   /**
-   * Set when the rotation has begun with its last pass, because the old CA's key is lost and its certificates cannot be used. Members that have not restarted
+   * Set when the rotation has switched straight to the new CA, because the old CA's key is lost and its certificates cannot be used. Members that have not restarted
    * yet cannot connect to those that have.
    */
   outright?: true;

@@ -18,7 +18,7 @@ import { factOf } from './fact.ts';
 export interface RotationMark extends RotationState {
   begunAt: string;
   stolen?: true;
-  /** For each key, the SHA-256 of each trusted public key, the signing one first. */
+  /** For each CA or signing key, by its name: the SHA-256 of the public keys that are trusted now. The first belongs to the key that signs. */
   keys: Partial<Record<ClusterKeyName, readonly string[]>>;
 }
 

@@ -141,7 +141,7 @@ export function endpoint(port: Setting | undefined): Rule {
   };
 }
 
-/** Writes a machine's address in the cluster, and the one for SSH if that is another. Either may be missing. */
+/** Sets `address` to the inner address, or else to the outer one. Sets `ssh.address` if the outer address differs. Either may be missing. */
 export function addresses(draft: Draft, host: Path, inner: Setting | undefined, outer: Setting | undefined): void {
   const own = inner ?? outer;
   if (own !== undefined) to('address')(own, draft, host);
