@@ -237,7 +237,7 @@ function isDangerous(path: Path, value: string): boolean {
 
 /** The fields with a path on the operator's computer, which may have blanks inside. */
 const operatorPath =
-  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
+  /\.(?:identityFile|bundle|containerd|containerdFrom|cloudProvider\.addon|signingKey|patches|audit\.policy|cni\.(?:chart|values)|manifests\.\d+|ca\.(?:certificate|key)|registries\.\d+\.ca|login\.ca)$/;
 
 // No accepted value of a grammar field may match this, whichever field it is.
 const dangerous = /[\s;&|<>$`"'\\(){}!?%^#\p{C}]|^-|\/-|[^/.]\/\.\.(\/|$)|^\/\.\.(\/|$)|^\.{1,2}$/u;

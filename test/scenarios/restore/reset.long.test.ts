@@ -544,7 +544,7 @@ it.each([
   sim.vault = vault;
   become(sim, old);
   expect((await shown(sim, subjectOf(old))).warnings).toMatchObject([
-    { code: 'reset.unknown-machine', message: expect.stringContaining(`keys on ${added},`) },
+    { code: 'reset.unknown-machine', message: expect.stringContaining(`keys on ${added}:`) },
   ]);
 });
 
