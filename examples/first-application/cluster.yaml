@@ -5,6 +5,9 @@ metadata:
   name: shop
 spec:
   kubernetesVersion: v1.37.3
+  ssh: { user: root }
+  software: { source: packages }
+  hardening: cis
   etcd:
     topology: stacked
   network:

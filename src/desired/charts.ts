@@ -1,4 +1,7 @@
+import { parseEndpoint } from '../config/fields/address.ts';
 import type { ChartEntry } from '../config/fields/chart.ts';
+import { wrongApiAddress } from '../config/fields/cni-api-address.ts';
+import { subnetProblems } from '../config/fields/cni-subnets.ts';
 import { type KubeManifest, readKubeManifests } from '../config/fields/kube-manifests.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { Path } from '../config/yaml/path.ts';
@@ -6,6 +9,7 @@ import { digestOf } from '../model/canonical-json.ts';
 import { isMap } from '../model/fields.ts';
 import type { Secret } from '../model/secret.ts';
 import { inNamespace } from './default-namespace.ts';
+import { controlPlaneEndpoint } from './kubeadm-cluster.ts';
 
 /** A chart with its values, as `helm template` renders it without a cluster. */
 export interface Chart {
@@ -57,6 +61,14 @@ export function releasesOf({ spec }: ClusterConfig, charts: Readonly<Record<stri
       typeof entry === 'object' && 'chart' in entry ? [releaseOf(entry, ['spec', 'addons', n])] : [],
     ),
   ];
+}
+
+/** Returns the mistakes in a pod network's objects with which a new network would not start. */
+export function networkMistakes(config: ClusterConfig, manifests: readonly KubeManifest[]): readonly string[] {
+  const { network, hosts } = config.spec;
+  const servers = hosts.filter(({ roles }) => roles.includes('control-plane')).map(({ address }) => address);
+  const endpoint = parseEndpoint(controlPlaneEndpoint(config))?.host ?? '';
+  return [...subnetProblems(manifests, network.podSubnet), ...wrongApiAddress(manifests, [endpoint, ...servers])];
 }
 
 /** Returns the objects that helm installs for these releases. */

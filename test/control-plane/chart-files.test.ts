@@ -122,6 +122,25 @@ it('warns about a pod network whose chart has another subnet, in the shape of Ca
   );
 });
 
+it.each([
+  ['10.0.0.99', ['k8sServiceHost is 10.0.0.99, but the API is at 10.0.0.11']],
+  ['10.0.0.11', []],
+  ['api.example.com', []],
+])('judges %s as Cilium’s address of the API', async (value, messages) => {
+  const containers = [{ name: 'agent', env: [{ name: 'KUBERNETES_SERVICE_HOST', value }] }];
+  const agent = {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name: 'cilium' },
+    spec: { template: { spec: { containers } } },
+  };
+  write('web/templates/agent.yaml', JSON.stringify(agent, null, 1));
+  const { warnings = [] } = await validateCluster(
+    clusterYaml('network: { cni: { kind: chart, chart: ./web, name: cilium, namespace: kube-system } }'),
+  );
+  expect(warnings.map(({ message }) => message.split('cilium: ').at(-1))).toEqual(messages);
+});
+
 it('gives saved plans a digest that changes with the values, and not with generated keys or comments', async () => {
   const digest = async (values: string) => {
     write('values.yaml', values);

@@ -105,9 +105,9 @@ describe('the example of a first application, on bare machines', () => {
     addValues(inFolder('local-path.yaml'), { helperImage: BUSYBOX });
     writeFileSync(inFolder('nvidia.toml'), runtime('nvidia'));
     await cluster.machine('gpu-0').writeFile('/usr/local/sbin/modprobe', MODPROBE, 0o755);
-    const { network, addons } = parse(adapted('cluster.yaml')).spec;
+    const { network, addons, hardening } = parse(adapted('cluster.yaml')).spec;
     cluster.editConfig(({ spec }) => {
-      Object.assign(spec, { network, addons, kubeProxy: undefined, timeouts: { nodeReady: '10m' } });
+      Object.assign(spec, { network, addons, hardening, kubeProxy: undefined, timeouts: { nodeReady: '10m' } });
       spec.software.bundle = bundle;
       spec.groups = { gpu: GPU_GROUP };
       Object.assign(spec.hosts[2], { name: GPU, group: 'gpu' });

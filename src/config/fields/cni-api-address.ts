@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { type Fields, isMap } from '../../model/fields.ts';
 import { parseEndpoint } from './address.ts';
 import type { KubeManifest } from './kube-manifests.ts';
@@ -19,6 +20,15 @@ export function apiAddressProblems(manifests: readonly KubeManifest[], endpoint:
   return [
     `${agent.where}: DaemonSet cilium: has no KUBERNETES_SERVICE_HOST, so it cannot reach the API server without kube-proxy; render Cilium’s chart with k8sServiceHost=${host} and k8sServicePort=${port}`,
   ];
+}
+
+/** Finds a Cilium whose address of the API server is none of `known`, the first of which is the endpoint's host. With a DNS name there, any address may be right. */
+export function wrongApiAddress(manifests: readonly KubeManifest[], known: readonly string[]): string[] {
+  const agent = named(manifests, 'DaemonSet', 'cilium');
+  const [, host = ''] =
+    /"KUBERNETES_SERVICE_HOST","value":"([^"]*)"/.exec(JSON.stringify(agent?.object.spec ?? {})) ?? [];
+  if (isIP(host) !== 4 || isIP(known[0] ?? '') === 0 || host.startsWith('127.') || known.includes(host)) return [];
+  return [`${agent?.where}: DaemonSet cilium: k8sServiceHost is ${host}, but the API is at ${known[0]}`];
 }
 
 function replaces(config: Fields): boolean {

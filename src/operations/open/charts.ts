@@ -57,7 +57,7 @@ async function readChart(release: Release, config: ClusterConfig, folder: string
     return problem(
       'chart',
       cannotRead(entry.chart, sha256.error),
-      'correct the path, or fetch the chart with helm pull; a name such as repository/chart is not possible',
+      'correct the path, or fetch the chart with helm pull',
     );
   const [shown, rendered] = await Promise.all([
     runHelm(['show', 'chart', path]),

@@ -1,11 +1,10 @@
 import { addonEntries } from '../../config/fields/addons.ts';
 import { apiAddressProblems } from '../../config/fields/cni-api-address.ts';
-import { subnetProblems } from '../../config/fields/cni-subnets.ts';
 import { identityOf, type KubeManifest } from '../../config/fields/kube-manifests.ts';
 import { apiProblems } from '../../config/fields/served-apis.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { addonManifests } from '../../desired/addons.ts';
-import { releasesOf } from '../../desired/charts.ts';
+import { networkMistakes, releasesOf } from '../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -44,7 +43,7 @@ export function withoutProxyProblems(manifests: readonly KubeManifest[], config:
 export function chartWarnings(config: ClusterConfig, { charts }: OperatorFiles): readonly Finding[] {
   return releasesOf(config, charts).flatMap(({ id, isPodNetwork, chart: { manifests = [] } = {} }) =>
     [
-      ...(isPodNetwork ? subnetProblems(manifests, config.spec.network.podSubnet) : []),
+      ...(isPodNetwork ? networkMistakes(config, manifests) : []),
       ...apiProblems(manifests, config.spec.kubernetesVersion),
     ].map((problem) =>
       finding('kube.manifest', 'warning', `${id}: ${problem}`, {

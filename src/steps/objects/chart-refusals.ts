@@ -1,5 +1,4 @@
-import { subnetProblems } from '../../config/fields/cni-subnets.ts';
-import type { Chart, Release } from '../../desired/charts.ts';
+import { type Chart, networkMistakes, type Release } from '../../desired/charts.ts';
 import { isSettled } from '../../facts/kube-releases.ts';
 import type { ReleasePreview } from '../../facts/release-preview.ts';
 import type { View } from '../../facts/types.ts';
@@ -35,17 +34,20 @@ function ofPodNetwork(
         action: 'Name the installed chart in cluster.yaml: keelson does not replace one pod network with another.',
       },
     );
-  const { podSubnet } = desired.config.spec.network;
   // The subnet is not checked if the pod network already runs with another one, because its pods have those addresses. Nor is it checked without an API
   // server, because the release is then unknown.
   const isUnseen = desired.cluster.phase === 'handed-over' && deployed === undefined;
-  if (isUnseen || desired.cluster.seed !== null || subnetProblems(deployed?.manifests ?? [], podSubnet).length > 0)
+  if (
+    isUnseen ||
+    desired.cluster.seed !== null ||
+    networkMistakes(desired.config, deployed?.manifests ?? []).length > 0
+  )
     return null;
-  const [problem] = subnetProblems(chart.manifests, podSubnet);
-  const action = `Set the subnet in ${entry.values ?? 'a file of values'}. For Cilium, write ipam: { mode: kubernetes }.`;
+  const [problem] = networkMistakes(desired.config, chart.manifests);
+  const action = `Correct ${entry.values ?? 'the chart’s values'}. With ipam: { mode: kubernetes }, Cilium takes the cluster’s pod subnet.`;
   return problem === undefined
     ? null
-    : finding('kube.manifest', 'error', `the release ${id} has the wrong pod subnet: ${problem}`, { action });
+    : finding('kube.manifest', 'error', `the release ${id} would not work: ${problem}`, { action });
 }
 
 function ofDryRun({ id, entry: { name, namespace } }: Release, failure: string): Finding | null {
