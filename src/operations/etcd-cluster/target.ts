@@ -56,9 +56,13 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action: 'Leave out --only and --except.',
     });
   if (wanted.kind === 'rotate' && wanted.keys !== undefined)
-    throw new KeelsonError('usage', 'this file describes only an etcd, so it has no Kubernetes CA or service account key to rotate', {
-      action: 'Run keelson rotate etcd-ca, or give a file of kind Cluster with -f.',
-    });
+    throw new KeelsonError(
+      'usage',
+      'this file describes only an etcd, so it has no Kubernetes CA or service account key to rotate',
+      {
+        action: 'Run keelson rotate etcd-ca, or give a file of kind Cluster with -f.',
+      },
+    );
   if (wanted.kind === 'rotate') mustHaveOwnCa(context.config);
   const intent = wanted.kind === 'rotate' ? wanted : wanted.kind;
   const { result, view } = await planEtcdCluster(context, signal, intent);
