@@ -30,12 +30,12 @@ export async function helmUpgrade(
     `--namespace=${namespace}`,
     '--create-namespace',
     '--output=json',
-    // Without --reset-values, helm would keep the old values when there are none any more.
+    // helm needs --reset-values, or it would keep the old values when there are none any more.
     '--reset-values',
     '--skip-crds',
     `--timeout=${Math.ceil(timeoutMs / 1000)}s`,
     ...Object.entries(labels).map(([label, value]) => `--labels=${label}=${value}`),
-    // With server-side apply, Helm 4 refuses an upgrade once a person or a controller has changed one of the chart's fields.
+    // Helm 4's server-side apply refuses an upgrade once a person or a controller has changed one of the chart's fields.
     ...(version >= 400 ? ['--server-side=false'] : []),
   ];
   const cache = await makePrivateFolder();

@@ -7,7 +7,7 @@ import { at, type FieldPath, leavesOf } from './fields.ts';
 // section with the imported one (https://github.com/containerd/containerd/issues/5837). Some 2.x versions refuse an
 // import with a newer format than config.toml has (https://github.com/containerd/containerd/pull/12891).
 
-/** One value in containerd's configuration. A setting without a value removes it. */
+/** A setting is one value in containerd's configuration. A setting without a value removes that value. */
 export interface TomlSetting {
   path: FieldPath;
   value?: unknown;

@@ -29,7 +29,7 @@ const NO_FIELD = 'has no counterpart that init knows; keelson explain spec lists
 export class Draft {
   readonly proposals: Proposal[] = [];
   readonly left: Left[] = [];
-  /** What the user has to know besides the settings that are left. */
+  /** The notes tell the user what else to know, besides the settings that were not carried over. */
   readonly notes = new Set<string>();
   readonly hosts: { role: Role; from: Setting | string }[] = [];
   /** The SSH user of the command line, which all machines get. */

@@ -284,7 +284,7 @@ function addMachine(
   const host = draft.host(role, from);
   hostName(from, draft, host);
   const [inner, outer] = [at(variables, 'ip'), sshAddress(variables)];
-  // Without ansible_host, Ansible connects to the name of the host.
+  // Ansible connects to the name of the host if ansible_host is missing.
   addresses(draft, host, inner, outer ?? from);
   const access = at(variables, 'access_ip');
   if (access?.value === inner?.value) draft.use(access);

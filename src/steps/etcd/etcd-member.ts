@@ -180,7 +180,7 @@ export async function memberBack(world: World, view: View, on: HostId): Promise<
   // No member answers without a quorum, so there is nothing to wait for.
   if (waitsForPeers(view)) return;
   await etcdStarts(world, view, on);
-  // With a stacked etcd, the machine's API server has stopped too, and a busy machine needs minutes to start it. If the API server is still down after the
+  // The machine's API server has stopped too if etcd is stacked, and a busy machine needs minutes to start it. If the API server is still down after the
   // wait, the safety rules refuse to restart the next member.
   const served = apiServerOf(view, on) !== undefined && componentProblem(view, on, 'kube-apiserver') === null;
   if (served && (await apiServerBack(world, view, undefined, [{ host: on }]))) await balancerNotices(world, view, on);

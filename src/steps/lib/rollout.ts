@@ -30,7 +30,7 @@ export async function rollsOut(world: World, call: KubeCall, ref: KubeRef): Prom
 /** Returns the number of pods that have not restarted, or do not run yet. */
 function pendingIn(object: KubeObject): number {
   const { kind, metadata, spec, status = {} } = object as KubeObject & Workload;
-  // With `OnDelete` no rollout happens, so there is nothing to wait for. The user has to delete these pods.
+  // The strategy `OnDelete` starts no rollout, so there is nothing to wait for. The user has to delete these pods.
   if (spec?.updateStrategy?.type === 'OnDelete') return 0;
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return Number.POSITIVE_INFINITY;
   if (kind === 'StatefulSet') return pendingInSet(object as KubeObject & StatefulSet);

@@ -56,7 +56,7 @@ export const kubeletServing = defineStep({
 function specOf(view: View, on: HostId): LeafSpec {
   const { name, address } = nodeOf(view, on);
   const { algorithm, autoRenew, leafValidity, caValidity } = view.desired.config.spec.pki;
-  // With `autoRenew`, no certificate may expire between two runs of keelson. A worker cannot renew this certificate itself, so the certificate is valid as
+  // `autoRenew` promises that no certificate expires between two runs of keelson. A worker cannot renew this certificate itself, so the certificate is valid as
   // long as the CA.
   const validitySeconds = goDurationSeconds(autoRenew === true ? caValidity : leafValidity);
   return { commonName: name, ekus: ['serverAuth'], dns: [name], ips: [address], algorithm, validitySeconds };

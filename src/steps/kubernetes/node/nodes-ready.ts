@@ -82,7 +82,7 @@ export function waitingNow(view: View): Waiting[] {
 /** Returns the nodes that cannot run pods yet, with the reasons. */
 export function waitingIn(view: View): Waiting[] {
   const joined = isOthersNetwork(view) && !podsMove(view);
-  // Without `spec.cloudProvider`, the taint comes from the user's own kubelet flag, and the controller may be installed later.
+  // The taint comes from the user's own kubelet flag if `spec.cloudProvider` is absent, and the controller may then be installed later.
   const hasCloud = view.desired.config.spec.cloudProvider !== undefined;
   return view.desired.nodes.flatMap(({ name, host }) => {
     const node = nodeFactOf(view, name);
