@@ -5,6 +5,7 @@ import { SURVIVOR_COPY } from '../desired/survivor.ts';
 import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';
 import { remembered } from '../model/remembered.ts';
+import type { Answer } from '../ports/answer.ts';
 import { BEFORE_RESTORE, INSTEAD_OF, RESTORED } from '../ports/commands/etcd/restore.ts';
 import {
   inspectArtefacts,
@@ -57,15 +58,17 @@ function listed(all: readonly DirectoryEntry[]): Pick<FilesFact, 'entries' | 'fi
 
 export const recordProbe = defineProbe<RecordFact>({
   commands: () => [readFiles([paths.record])],
-  parse: (results) => {
-    const text = parseTexts(only(results).stdout).get(paths.record);
-    if (text === undefined) return { is: 'absent' };
-    const record = parseHostRecord(text);
-    return record === null
-      ? { is: 'unreadable', why: 'it is not a host record that this version of keelson can read' }
-      : { is: 'record', record };
-  },
+  parse: (results) => recordIn(only(results)),
 });
+
+export function recordIn(answer: Answer): RecordFact {
+  const text = parseTexts(answer.stdout).get(paths.record);
+  if (text === undefined) return { is: 'absent' };
+  const record = parseHostRecord(text);
+  return record === null
+    ? { is: 'unreadable', why: 'it is not a host record that this version of keelson can read' }
+    : { is: 'record', record };
+}
 
 export const artefactsProbe = defineProbe<ReadonlyMap<string, string>>({
   commands: (desired) => [

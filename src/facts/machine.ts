@@ -1,5 +1,6 @@
+import type { Answer } from '../ports/answer.ts';
 import { machine } from '../ports/commands/machine.ts';
-import { defineProbe, keyValues, only, UnreadableFact } from './probe.ts';
+import { defineProbe, keyValues, only, type RoundTrip, UnreadableFact } from './probe.ts';
 import type { MachineFacts } from './types.ts';
 
 // capabilities(7): CAP_SYS_RESOURCE is bit 24.
@@ -7,32 +8,34 @@ const CAP_SYS_RESOURCE = 1n << 24n;
 
 export const machineProbe = defineProbe<MachineFacts>({
   commands: () => [machine()],
-  parse: (results, _desired, _on, trip) => {
-    const values = keyValues(only(results).stdout);
-    const first = (key: string): string => values.get(key)?.[0]?.trim() ?? '';
-    if (first('machineId') === '' || first('clock') === '')
-      throw new UnreadableFact('the machine did not report its machine ID or its time');
-    const half = (trip.receivedAt - trip.sentAt) / 2;
-    const capabilities = first('capabilities');
-    return {
-      machineId: first('machineId'),
-      bootId: first('bootId'),
-      hostname: first('hostname'),
-      architecture: first('architecture'),
-      kernel: first('kernel'),
-      os: { id: unquote(first('osId')), version: unquote(first('osVersion')), name: unquote(first('osName')) },
-      systemd: first('systemd'),
-      cgroup: first('cgroup') === 'cgroup2fs' ? 2 : 1,
-      swapKiB: Number(first('swapKiB')) || 0,
-      ...(Number(first('cpus')) > 0 ? { load: Number(first('load')), cpus: Number(first('cpus')) } : {}),
-      ...nextBoot(values),
-      ...rebootOf(values),
-      missingTools: values.get('missing') ?? [],
-      clockSkewMs: Math.round(Number(first('clock')) * 1000 - (trip.sentAt + half)),
-      mayLowerOomScore: capabilities === '' || (BigInt(`0x${capabilities}`) & CAP_SYS_RESOURCE) !== 0n,
-    };
-  },
+  parse: (results, _desired, _on, trip) => machineIn(only(results), trip),
 });
+
+export function machineIn(answer: Answer, trip: RoundTrip): MachineFacts {
+  const values = keyValues(answer.stdout);
+  const first = (key: string): string => values.get(key)?.[0]?.trim() ?? '';
+  if (first('machineId') === '' || first('clock') === '')
+    throw new UnreadableFact('the machine did not report its machine ID or its time');
+  const half = (trip.receivedAt - trip.sentAt) / 2;
+  const capabilities = first('capabilities');
+  return {
+    machineId: first('machineId'),
+    bootId: first('bootId'),
+    hostname: first('hostname'),
+    architecture: first('architecture'),
+    kernel: first('kernel'),
+    os: { id: unquote(first('osId')), version: unquote(first('osVersion')), name: unquote(first('osName')) },
+    systemd: first('systemd'),
+    cgroup: first('cgroup') === 'cgroup2fs' ? 2 : 1,
+    swapKiB: Number(first('swapKiB')) || 0,
+    ...(Number(first('cpus')) > 0 ? { load: Number(first('load')), cpus: Number(first('cpus')) } : {}),
+    ...nextBoot(values),
+    ...rebootOf(values),
+    missingTools: values.get('missing') ?? [],
+    clockSkewMs: Math.round(Number(first('clock')) * 1000 - (trip.sentAt + half)),
+    mayLowerOomScore: capabilities === '' || (BigInt(`0x${capabilities}`) & CAP_SYS_RESOURCE) !== 0n,
+  };
+}
 
 function unquote(text: string): string {
   return text.replace(/^(["'])(.*)\1$/, '$2');

@@ -3,6 +3,7 @@ import { metricsOn } from '../desired/metrics.ts';
 import { ownTimer } from '../desired/own-timers.ts';
 import { BACKUP_TIMER } from '../desired/units.ts';
 import { dutiesOf } from '../desired/upkeep.ts';
+import type { Answer } from '../ports/answer.ts';
 import { units } from '../ports/commands/services.ts';
 import { defineProbe, keyValues, only } from './probe.ts';
 import type { UnitFacts } from './types.ts';
@@ -24,54 +25,56 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
       ...metricsOn(desired, on).map(({ socket }) => socket),
     ]),
   ],
-  parse: (results) => {
-    const found = new Map<string, UnitFacts>();
-    const dropIns: [unit: string, rest: string][] = [];
-    const argvOf = new Map<string, string[]>();
-    const formerOf = new Map<string, string>();
-    const workers: [pid: string, ticks: string][] = [];
-    let [bootedAt, uptime] = [0, 0];
-    for (const block of only(results).stdout.split(/\n\s*\n/)) {
-      const values = keyValues(block);
-      const first = (key: string): string => values.get(key)?.[0] ?? '';
-      if (first('clock') !== '') {
-        uptime = Number(first('uptime'));
-        bootedAt = Number(first('clock')) - uptime;
-      }
-      dropIns.push(...(values.get('dropIn') ?? []).map(divided));
-      for (const line of values.get('argv') ?? []) {
-        const [pid, base64] = divided(line);
-        argvOf.set(pid, decoded(base64));
-      }
-      for (const line of values.get('former') ?? []) formerOf.set(...divided(line));
-      workers.push(...(values.get('worker') ?? []).map(divided));
-      if (first('Id') === '') continue;
-      const started = Number(first('ExecMainStartTimestampMonotonic')) / 1e6;
-      const generation = generationOf(first, workers);
-      const runs = Number(first('MainPID')) > 0;
-      const former = formerOf.get(first('MainPID')) ?? '';
-      const crashLoops = Number(first('NRestarts')) >= CRASH_LOOP.restarts && uptime - started < CRASH_LOOP.seconds;
-      found.set(first('Id'), {
-        loaded: first('LoadState') === 'loaded',
-        active: first('ActiveState'),
-        sub: first('SubState'),
-        enabled: first('UnitFileState') === 'enabled',
-        needsReload: first('NeedDaemonReload') === 'yes',
-        mainPid: Number(first('MainPID')) || 0,
-        execStart: first('ExecStart'),
-        execStartFrom: settersOf(dropIns.filter(([unit]) => unit === first('Id')).map(([, rest]) => divided(rest))),
-        argv: argvOf.get(first('MainPID')) ?? [],
-        ...(former === '' ? {} : { former }),
-        ...(crashLoops ? { crashLoops } : {}),
-        ...(first('Job') === '' ? {} : { hasJob: true }),
-        generation,
-        startedAt: runs ? bootedAt + started : 0,
-        settledAt: runs && first('ActiveState') === 'active' && generation > 0 ? bootedAt + generation : 0,
-      });
-    }
-    return found;
-  },
+  parse: (results) => unitsIn(only(results)),
 });
+
+export function unitsIn(answer: Answer): ReadonlyMap<string, UnitFacts> {
+  const found = new Map<string, UnitFacts>();
+  const dropIns: [unit: string, rest: string][] = [];
+  const argvOf = new Map<string, string[]>();
+  const formerOf = new Map<string, string>();
+  const workers: [pid: string, ticks: string][] = [];
+  let [bootedAt, uptime] = [0, 0];
+  for (const block of answer.stdout.split(/\n\s*\n/)) {
+    const values = keyValues(block);
+    const first = (key: string): string => values.get(key)?.[0] ?? '';
+    if (first('clock') !== '') {
+      uptime = Number(first('uptime'));
+      bootedAt = Number(first('clock')) - uptime;
+    }
+    dropIns.push(...(values.get('dropIn') ?? []).map(divided));
+    for (const line of values.get('argv') ?? []) {
+      const [pid, base64] = divided(line);
+      argvOf.set(pid, decoded(base64));
+    }
+    for (const line of values.get('former') ?? []) formerOf.set(...divided(line));
+    workers.push(...(values.get('worker') ?? []).map(divided));
+    if (first('Id') === '') continue;
+    const started = Number(first('ExecMainStartTimestampMonotonic')) / 1e6;
+    const generation = generationOf(first, workers);
+    const runs = Number(first('MainPID')) > 0;
+    const former = formerOf.get(first('MainPID')) ?? '';
+    const crashLoops = Number(first('NRestarts')) >= CRASH_LOOP.restarts && uptime - started < CRASH_LOOP.seconds;
+    found.set(first('Id'), {
+      loaded: first('LoadState') === 'loaded',
+      active: first('ActiveState'),
+      sub: first('SubState'),
+      enabled: first('UnitFileState') === 'enabled',
+      needsReload: first('NeedDaemonReload') === 'yes',
+      mainPid: Number(first('MainPID')) || 0,
+      execStart: first('ExecStart'),
+      execStartFrom: settersOf(dropIns.filter(([unit]) => unit === first('Id')).map(([, rest]) => divided(rest))),
+      argv: argvOf.get(first('MainPID')) ?? [],
+      ...(former === '' ? {} : { former }),
+      ...(crashLoops ? { crashLoops } : {}),
+      ...(first('Job') === '' ? {} : { hasJob: true }),
+      generation,
+      startedAt: runs ? bootedAt + started : 0,
+      settledAt: runs && first('ActiveState') === 'active' && generation > 0 ? bootedAt + generation : 0,
+    });
+  }
+  return found;
+}
 
 /**
  * Returns when a unit last loaded its configuration, in seconds since boot; 0 after a failed reload. systemd treats a haproxy reload as successful once the

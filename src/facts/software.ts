@@ -1,4 +1,5 @@
 import { socketPath } from '../desired/paths.ts';
+import type { Answer } from '../ports/answer.ts';
 import { images, NOT_INSTALLED, runtime, versions } from '../ports/commands/machine.ts';
 import { readContainerdConfig } from './containerd-config.ts';
 import { defineProbe, lines, only, UnreadableFact } from './probe.ts';
@@ -12,26 +13,28 @@ export const toolsProbe = defineProbe<ReadonlyMap<string, ToolFact>>({
       { holds: software.source === 'packages', age: config.spec.backup !== undefined },
     ),
   ],
-  parse: (results, _desired, _on, _trip, known = nothingRemembered) => {
-    const found = new Map<string, ToolFact>();
-    const said = lines(only(results).stdout);
-    const held = said.filter((line) => /^held\|[^|]*\|hold(?:\||$)/.test(line)).map((line) => line.split('|')[1]);
-    const packaged = packagedIn(said);
-    for (const line of said) {
-      const [tool = '', path = '', stamp = '', text = ''] = line.split('|');
-      const version = text === 'same' ? known.tools.get(tool)?.version : /\bv?(\d+\.\d+\.\d+[^\s]*)/.exec(text)?.[1];
-      if (version !== undefined)
-        found.set(tool, {
-          path,
-          version,
-          stamp,
-          ...(held.includes(tool) ? { held: true } : {}),
-          ...packaged.get(tool),
-        });
-    }
-    return found;
-  },
+  parse: (results, _desired, _on, _trip, known) => toolsIn(only(results), known),
 });
+
+export function toolsIn(answer: Answer, known = nothingRemembered): ReadonlyMap<string, ToolFact> {
+  const found = new Map<string, ToolFact>();
+  const said = lines(answer.stdout);
+  const held = said.filter((line) => /^held\|[^|]*\|hold(?:\||$)/.test(line)).map((line) => line.split('|')[1]);
+  const packaged = packagedIn(said);
+  for (const line of said) {
+    const [tool = '', path = '', stamp = '', text = ''] = line.split('|');
+    const version = text === 'same' ? known.tools.get(tool)?.version : /\bv?(\d+\.\d+\.\d+[^\s]*)/.exec(text)?.[1];
+    if (version !== undefined)
+      found.set(tool, {
+        path,
+        version,
+        stamp,
+        ...(held.includes(tool) ? { held: true } : {}),
+        ...packaged.get(tool),
+      });
+  }
+  return found;
+}
 
 /**
  * Returns the installed version of each package, or an empty version if its installation was interrupted. After an interruption, rpm lists two versions of the
@@ -50,15 +53,16 @@ function packagedIn(said: readonly string[]): ReadonlyMap<string, { packaged: st
 
 export const runtimeProbe = defineProbe<RuntimeFact>({
   commands: () => [runtime()],
-  parse: (results) => {
-    const result = only(results);
-    if (result.exitCode === NOT_INSTALLED) return { is: 'absent' };
-    const config = readContainerdConfig(result.stdout);
-    if (config === null) throw new UnreadableFact('the configuration that containerd prints is not valid TOML');
-    const { settings: _settings, isDump: _isDump, version: _version, readsDropIns: _drops, ...shown } = config;
-    return { is: 'containerd', ...shown };
-  },
+  parse: (results) => runtimeIn(only(results)),
 });
+
+export function runtimeIn(result: Answer): RuntimeFact {
+  if (result.exitCode === NOT_INSTALLED) return { is: 'absent' };
+  const config = readContainerdConfig(result.stdout);
+  if (config === null) throw new UnreadableFact('the configuration that containerd prints is not valid TOML');
+  const { settings: _settings, isDump: _isDump, version: _version, readsDropIns: _drops, ...shown } = config;
+  return { is: 'containerd', ...shown };
+}
 
 export const imagesProbe = defineProbe<readonly string[] | null>({
   commands: (desired) => [images(socketPath(desired.criSocket))],

@@ -1,5 +1,7 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
 import { makePrivateFolder, writePrivately } from '../files/private-folder.ts';
 import type { KeelsonError } from '../model/errors.ts';
 import { type HostId, hostId } from '../model/ids.ts';
@@ -72,6 +74,19 @@ export async function scanHostKeys(options: ScanOptions, signal: AbortSignal): P
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** Returns the keys that the user's and the system's known_hosts files have for the name of these scanned keys. `ssh-keygen` also finds hashed names. */
+export async function keysKnownToUser([scanned]: readonly HostKey[]): Promise<readonly HostKey[]> {
+  const [name = ''] = scanned?.knownHostsLine.split(' ') ?? [];
+  // ssh takes the home directory from the user database, and not from HOME.
+  const files = [`${userInfo().homedir}/.ssh/known_hosts`, '/etc/ssh/ssh_known_hosts'].filter(existsSync);
+  const found = files.map(
+    (file) =>
+      new Promise<string>((resolve) => execFile('ssh-keygen', ['-F', name, '-f', file], (_error, out) => resolve(out))),
+  );
+  const lines = (await Promise.all(found)).join('\n').replace(/^[^#@\s]\S*/gm, name);
+  return parseKnownHosts(lines).get(name) ?? [];
 }
 
 interface Scan {

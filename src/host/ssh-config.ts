@@ -1,3 +1,4 @@
+import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { remembered } from '../model/remembered.ts';
 import { type HostKey, parseKnownHosts } from './known-hosts.ts';
@@ -88,6 +89,17 @@ export function targetOptions(target: SshTarget, settings: SshSettings, recorded
     options.push('-o', `UserKnownHostsFile=${value(settings.knownHostsFile)}`, '-o', 'GlobalKnownHostsFile=/dev/null');
   }
   return options;
+}
+
+/** Fills in the user and the port that ssh would take from the user's configuration. */
+export async function withUsualLogin<T extends Omit<SshTarget, 'id'>>(
+  target: T,
+): Promise<T & { user: string; port: number }> {
+  const settings = await new Promise<string>((resolve) =>
+    execFile('ssh', ['-G', '--', target.address], (_error, output) => resolve(output)),
+  );
+  const usual = (name: string): string | undefined => new RegExp(`^${name} (.+)$`, 'm').exec(settings)?.[1];
+  return { ...target, user: target.user ?? usual('user') ?? 'root', port: target.port ?? Number(usual('port') ?? 22) };
 }
 
 /** Parses a known_hosts file and caches the result, because each login needs the keys of the same file. */

@@ -1984,6 +1984,31 @@ export const errorCodes = {
       'Make SSH to these machines work again, so that keelson can stop them. Or switch them off permanently, and name each with --destroyed NAME.',
   },
 
+  // --- adoption
+  'adopt.no-cluster': {
+    exit: 1,
+    when: 'None of the machines that the command names is a control plane of a kubeadm cluster.',
+    action: 'Name a control plane of the cluster.',
+  },
+  'adopt.refused': {
+    exit: 5,
+    when: 'keelson cannot adopt the cluster as it is. The message names the reason and the repair. Nothing was written.',
+    action:
+      'Repair what the message names, and run keelson adopt again. keelson inspect and keelson backup create --host work meanwhile.',
+  },
+  'adopt.unfinished': {
+    exit: 5,
+    when: 'The cluster is being adopted. keelson changes nothing on its machines before keelson adopt --finish.',
+    action:
+      'Read cluster.yaml and the output of keelson plan. Then run keelson adopt --finish, or keelson adopt --undo.',
+  },
+  'adopt.changed': {
+    exit: 5,
+    when: 'A machine’s manifests, kubelet settings or CAs have changed since keelson adopt wrote cluster.yaml.',
+    action:
+      'Run keelson adopt --undo, and adopt the cluster again. Stop the program that changes the machines first, if there is one.',
+  },
+
   // --- recovering the vault
   'recover.no-cluster': {
     exit: 5,

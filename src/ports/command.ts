@@ -48,6 +48,7 @@ export type BuilderName =
   | 'founding-words'
   | 'audit-events'
   | 'package-lock'
+  | 'survey'
   // writing
   | 'make-directory'
   | 'own-by-root'

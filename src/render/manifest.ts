@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { parse } from 'yaml';
 import { remembered } from '../model/remembered.ts';
 
@@ -49,6 +50,14 @@ export function manifestMounts(text: string): readonly ManifestMount[] {
       ? [{ hostPath, mountPath, readOnly: readOnly === true }]
       : [];
   });
+}
+
+/** Returns where a path inside the component's container is on the machine; null if no hostPath volume has it. */
+export function hostPathIn(text: string, path: string): string | null {
+  const mounts = ownContainer(text) === undefined ? [] : manifestMounts(text);
+  const holds = ({ mountPath }: ManifestMount): boolean => `${path}/`.startsWith(posix.join(mountPath, '/'));
+  const [mount] = mounts.filter(holds).toSorted((a, b) => b.mountPath.length - a.mountPath.length);
+  return mount === undefined ? null : posix.join(mount.hostPath, posix.relative(mount.mountPath, path));
 }
 
 /** Returns the container that has the pod's own name. It need not be the first one, because a patch may add containers before it. */

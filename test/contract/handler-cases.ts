@@ -63,6 +63,7 @@ import { otherContainers, removePod, removeState } from '../../src/ports/command
 import { endPods, removeKubeletTraces } from '../../src/ports/commands/reset/reset-node.ts';
 import { systemctl } from '../../src/ports/commands/services.ts';
 import { apt, importImage, packageLock } from '../../src/ports/commands/software/software.ts';
+import { survey } from '../../src/ports/commands/survey.ts';
 import { usersCommand } from '../../src/ports/commands/users-command.ts';
 import type { LockHolder } from '../../src/ports/host.ts';
 import { manifestCommand, manifestImage } from '../../src/render/manifest.ts';
@@ -434,6 +435,7 @@ export const contractCases = {
   // Nobody answers at these addresses.
   'service-reach': { play: async (s) => (await s.run(serviceReach('127.0.0.9', '127.0.0.9', 'a.b'))).stdout },
   'pod-reach': { play: async (s) => (await s.run(podReach(`${D}/absent`, 'a.b', ['127.0.0.9']))).stdout },
+  survey: { play: async (s) => (await s.run(survey())).stdout.split('\n').filter((line) => line.startsWith('job=')) },
   'other-holders': { play: async (s) => (await s.run(otherHolders(s.address))).stdout },
   'load-balancer-state': {
     play: async (s) => {

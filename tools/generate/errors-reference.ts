@@ -39,6 +39,7 @@ const areas: Readonly<Record<string, string>> = {
   reboot: 'Reboots of machines',
   rotate: 'Rotation of a CA',
   encryption: 'Encryption',
+  adopt: 'Adoption',
   recover: 'Recovery of a vault',
 };
 

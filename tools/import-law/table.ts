@@ -106,8 +106,16 @@ export const law: Law = {
     ),
     // Judges from facts what is wrong with machines and members, for people. No module that plans or runs may import it, and it asks no
     // step: what both judge is in src/state.
-    'src/checks': pureArea([...core.slice(0, core.indexOf('src/steps')), 'src/plan/types.ts', 'src/plan/drift.ts'], []),
-    'src/operations': edge([...core, ...pods, 'src/checks', 'src/files', ...adapters], ['p-limit', 'yaml', 'zod']),
+    'src/checks': pureArea(
+      [...core.slice(0, core.indexOf('src/steps')), 'src/adoption', 'src/plan/types.ts', 'src/plan/drift.ts'],
+      [],
+    ),
+    // Describes a cluster that others have made as a cluster.yaml, and says what stands in the way.
+    'src/adoption': pureArea(core.slice(0, core.indexOf('src/steps')), ['yaml']),
+    'src/operations': edge(
+      [...core, ...pods, 'src/checks', 'src/adoption', 'src/files', ...adapters],
+      ['p-limit', 'yaml', 'zod'],
+    ),
     // The command line may import the types of plans, but not the code that makes them.
     'src/cli': edge(
       ['src/model', 'src/operations', 'src/plan/types.ts', 'package.json'],

@@ -8,6 +8,7 @@ import { kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
 import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { ofFiles } from './read-handlers.ts';
+import { surveyOf } from './survey.ts';
 import { REFUSED, unitOf } from './systemd.ts';
 
 /** The length and the header of a DNS response with one address. */
@@ -125,6 +126,7 @@ export const nodeHandlers = {
     if (world.away(m, address)) return ok('timed-out\n');
     return ok(world.kube.reach(m, endpoint) === null ? 'refused\n' : 'answers\n');
   },
+  survey: (m, _c, world) => ok(surveyOf(m, world)),
   'other-holders': () => ok(),
   'heard-routers': () => ok(),
   'listen-for-routers': () => ok(),

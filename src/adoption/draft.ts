@@ -1,0 +1,195 @@
+import { networkDefaults } from '../config/fields/network.ts';
+import { API_VERSION, defaults } from '../config/schema.ts';
+import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
+import { paths } from '../desired/paths.ts';
+import { flagsOn, manifestPaths, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
+import type { Survey } from '../facts/survey/types.ts';
+import { type Fields, isMap } from '../model/fields.ts';
+import { compareVersions } from '../model/version.ts';
+import { tryParseCertificate } from '../model/x509.ts';
+import { at, parsedFields } from '../render/fields.ts';
+import { flagsOf, flagValue } from '../render/flags.ts';
+import { manifestImage, manifestVersion } from '../render/manifest.ts';
+import { kubeletSettingsOf } from './kubelets.ts';
+import { extraNames } from './names.ts';
+
+/** The content of a cluster.yaml before its validation. Undefined values and empty sections are left out of the file. */
+export interface Draft {
+  apiVersion: string;
+  kind: 'Cluster';
+  metadata: { name: string };
+  spec: Fields & { hosts: readonly (Fields & { name: string })[] };
+}
+
+export interface DraftOptions {
+  name: string;
+  /** The fields of `spec.ssh`, and those of single hosts by their names. */
+  ssh?: Fields;
+  sshOf?: (host: Seen) => Fields | undefined;
+}
+
+const ETCD_CA_KEY = `${paths.etcdPkiDirectory}/ca.key`;
+const KUBEADM_REPOSITORY = 'registry.k8s.io';
+
+/**
+ * Returns the machines that cluster.yaml will list. A worker that has not answered is left out, and so is one that a controller creates and deletes. The
+ * holder of an external etcd's CA key is its first member, because `caKeyPlacement: first-host` leaves the key only there.
+ */
+export function listedIn(survey: Survey): readonly Seen[] {
+  const members = seenIn(survey, 'etcd').toSorted((a, b) => Number(hasEtcdCaKey(b)) - Number(hasEtcdCaKey(a)));
+  return [
+    ...seenIn(survey, 'control-plane'),
+    ...members,
+    ...seenIn(survey, 'worker').filter((one) => controllerOf(one) === null),
+  ];
+}
+
+function hasEtcdCaKey({ seen }: Seen): boolean {
+  return seen.files.has(ETCD_CA_KEY);
+}
+
+/** The annotations and labels with which controllers mark their machines' Nodes. */
+const CONTROLLERS = {
+  'cluster.x-k8s.io/machine': 'Cluster API',
+  'machine-controller/owned-by': 'machine-controller',
+  'cluster.k8s.io/machine': 'machine-controller',
+  'karpenter.sh/nodepool': 'Karpenter',
+};
+
+/** Returns the controller that replaces this machine; null if there is none. */
+export function controllerOf({ node }: Pick<Seen, 'node'>): string | null {
+  const marks = { ...node?.metadata.labels, ...node?.metadata.annotations };
+  return Object.entries(CONTROLLERS).find(([mark]) => mark in marks)?.[1] ?? null;
+}
+
+/** Returns the version of a control plane's API server, with a leading v; null if its image has none. */
+export function serverVersion({ seen }: Seen): string | null {
+  const version = manifestVersion(seen.manifests.get(paths.apiServerManifest) ?? '');
+  return version === null ? null : `v${version}`;
+}
+
+export function kubeadmConfigIn({ api }: Survey): Fields {
+  return (api.is === 'known' && parsedFields(api.value.kubeadmConfig ?? '')) || {};
+}
+
+/**
+ * Describes the running cluster as a cluster.yaml, without the flags, volumes and patches of its static pods. The manifests and certificates decide, and
+ * kubeadm's ConfigMap only adds what they do not show.
+ */
+export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Draft {
+  const listed = listedIn(survey);
+  const [first] = listed;
+  if (first === undefined) throw new Error('the survey has no control plane');
+  const kubeadm = kubeadmConfigIn(survey);
+  const flag = (pod: StaticPod, flagName: string) => flagValue(flagsOn(first.seen, pod), flagName);
+  const kubelets = kubeletSettingsOf(listed);
+  const algorithm = tryParseCertificate(
+    first.seen.certificates.get(`${paths.pkiDirectory}/apiserver.crt`) ?? '',
+  )?.algorithm;
+  const [member] = listed.filter(({ role }) => role === 'etcd');
+  const endpoint = endpointOf(survey, first);
+  const versions = listed.flatMap((one) => serverVersion(one) ?? []).toSorted(compareVersions);
+  const spec = {
+    // The first apply finishes an upgrade that has stopped halfway.
+    kubernetesVersion: versions.at(-1),
+    ssh,
+    software: { source: 'preinstalled' },
+    kubelet: kubelets.common,
+    etcd: etcdOf(listed, member ?? first),
+    controlPlane: {
+      endpoint,
+      apiServerPort: unless(
+        Number(flag('kube-apiserver', 'secure-port') ?? defaults.ports.apiServer),
+        defaults.ports.apiServer,
+      ),
+      imageRepository: unless(imageOf(first, 'kube-apiserver').repository, KUBEADM_REPOSITORY),
+      featureGates: kubeadm.featureGates,
+      apiServer: { certSANs: extraNames(listed, 'apiserver.crt', [endpoint]) },
+    },
+    network: {
+      podSubnet: flag('kube-controller-manager', 'cluster-cidr') ?? at(kubeadm, ['networking', 'podSubnet']) ?? 'none',
+      serviceSubnet: unless(flag('kube-apiserver', 'service-cluster-ip-range'), networkDefaults.serviceSubnet),
+      dnsDomain: unless(at(parsedFields(first.seen.kubeletConfig?.text ?? ''), ['clusterDomain']), 'cluster.local'),
+      cni: { kind: 'none' },
+      withoutKubeProxy: survey.api.is === 'known' && !hasKubeProxy(survey.api.value.system) ? true : undefined,
+    },
+    runtime: { criSocket: unless(criSocketOf(first), DEFAULT_CRI_SOCKET) },
+    pki: {
+      algorithm: algorithm === 'ecdsa-p256' ? undefined : 'rsa-2048',
+      leafValidity: unless(kubeadm.certificateValidityPeriod, '8760h0m0s'),
+      caValidity: unless(kubeadm.caCertificateValidityPeriod, '87600h0m0s'),
+      caKeyPlacement: member !== undefined && hasEtcdCaKey(member) ? 'first-host' : undefined,
+    },
+    hosts: listed.map((one) => ({
+      name: one.id,
+      address: one.address,
+      secondaryAddress: flagValue(flagsOf(one.seen.kubelet?.argv ?? []), 'node-ip')?.split(',')[1],
+      roles: [one.role],
+      taints: one.role === 'control-plane' && isUntainted(one) ? [] : undefined,
+      kubelet: kubelets.own.get(one.id),
+      ssh: sshOf?.(one),
+    })),
+  };
+  return { apiVersion: API_VERSION, kind: 'Cluster', metadata: { name }, spec };
+}
+
+function unless<T>(value: T, usual: T): T | undefined {
+  return value === usual ? undefined : value;
+}
+
+function hasKubeProxy(system: readonly Fields[]): boolean {
+  return system.some((object) => object.kind === 'DaemonSet' && at(object, ['metadata', 'name']) === 'kube-proxy');
+}
+
+function isUntainted({ node }: Seen): boolean {
+  const taints = at(node, ['spec', 'taints']);
+  const has =
+    Array.isArray(taints) &&
+    taints.some((taint) => isMap(taint) && taint.key === 'node-role.kubernetes.io/control-plane');
+  return node !== undefined && !has;
+}
+
+/** Returns kubeadm's `controlPlaneEndpoint`. Without the API it is the server of admin.conf, unless that is the machine's own API server. */
+function endpointOf(survey: Survey, { address, seen }: Seen): string | undefined {
+  const config = kubeadmConfigIn(survey);
+  if (config.kind !== undefined)
+    return typeof config.controlPlaneEndpoint === 'string' ? config.controlPlaneEndpoint || undefined : undefined;
+  const server = seen.servers.get('admin');
+  const isAlone = seenIn(survey, 'control-plane').length === 1;
+  return isAlone && placesIn(server)[0]?.address === address ? undefined : server?.replace(/^https:\/\/|\/$/g, '');
+}
+
+export function criSocketOf({ seen, node }: Seen): string {
+  const socket =
+    flagValue(flagsOf(seen.kubelet?.argv ?? []), 'container-runtime-endpoint') ||
+    parsedFields(seen.kubeletConfig?.text ?? '')?.containerRuntimeEndpoint ||
+    node?.metadata.annotations?.['kubeadm.alpha.kubernetes.io/cri-socket'];
+  // /var/run is a link to /run.
+  return typeof socket === 'string'
+    ? socket.replace(/^(?:unix:\/\/)?(?:\/var(?=\/run\/))?/, 'unix://')
+    : DEFAULT_CRI_SOCKET;
+}
+
+export function imageOf({ seen }: Seen, pod: StaticPod): { repository: string | undefined; tag: string | undefined } {
+  const [, repository, tag] =
+    /^(.+)\/[^/:]+:([^/:]+)$/.exec(manifestImage(seen.manifests.get(manifestPaths[pod]) ?? '') ?? '') ?? [];
+  return { repository, tag };
+}
+
+function etcdOf(listed: readonly Seen[], member: Seen): Fields {
+  const flags = flagsOn(member.seen, 'etcd');
+  const port = (name: string, usual: number) => unless(placesIn(flagValue(flags, name))[0]?.port ?? usual, usual);
+  const members = listed.filter(({ role }) => role === member.role);
+  return {
+    topology: member.role === 'etcd' ? 'external' : 'stacked',
+    ports: {
+      client: port('advertise-client-urls', defaults.ports.client),
+      peer: port('initial-advertise-peer-urls', defaults.ports.peer),
+      metrics: port('listen-metrics-urls', defaults.ports.metrics),
+    },
+    dataDir: unless(flagValue(flags, 'data-dir'), '/var/lib/etcd'),
+    serverCertSANs: extraNames(members, 'etcd/server.crt'),
+    peerCertSANs: extraNames(members, 'etcd/peer.crt'),
+    allowEvenMembers: members.length % 2 === 0 ? 'the adopted cluster has as many' : undefined,
+  };
+}

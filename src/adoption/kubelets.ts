@@ -1,0 +1,50 @@
+import { clusterWideKubeletFields, reservedKubeletFields } from '../config/fields/reserved-fields.ts';
+import type { Seen } from '../facts/survey/cluster.ts';
+import { type Fields, isMap } from '../model/fields.ts';
+import type { HostId } from '../model/ids.ts';
+import { parsedFields, sameValue } from '../render/fields.ts';
+
+/** The values that kubeadm writes by itself, besides empty ones. */
+const KUBEADM_GIVES: Fields = { healthzBindAddress: '127.0.0.1', healthzPort: 10248, rotateCertificates: true };
+const OF_THE_MACHINE = ['resolvConf'];
+
+/**
+ * Returns the kubelets' settings that somebody has chosen: those that all nodes share, and the rest for each node. Fields that cluster.yaml cannot set stay in
+ * the nodes' files, which keelson changes only field by field.
+ */
+export function kubeletSettingsOf(machines: readonly Seen[]): { common: Fields; own: ReadonlyMap<HostId, Fields> } {
+  const chosen = machines.flatMap(({ id, role, seen }): [HostId, [string, unknown][]][] =>
+    role === 'etcd' ? [] : [[id, Object.entries(chosenIn(seen.kubeletConfig?.text ?? ''))]],
+  );
+  const has = (fields: readonly [string, unknown][], [name, value]: [string, unknown]): boolean =>
+    fields.some((field) => field[0] === name && sameValue(field[1], value));
+  const common = (chosen[0]?.[1] ?? []).filter((field) => chosen.every(([, fields]) => has(fields, field)));
+  const isOwn = (field: [string, unknown]): boolean =>
+    !has(common, field) && !clusterWideKubeletFields.includes(field[0]);
+  return {
+    common: Object.fromEntries(common),
+    own: new Map(chosen.map(([id, fields]) => [id, Object.fromEntries(fields.filter(isOwn))])),
+  };
+}
+
+function chosenIn(text: string): Fields {
+  const fields = Object.entries(withoutEmpty(parsedFields(text) ?? {})).filter(
+    ([name, value]) =>
+      !reservedKubeletFields.has(name) && !OF_THE_MACHINE.includes(name) && KUBEADM_GIVES[name] !== value,
+  );
+  // kubeadm derives the tenth address of the Services' network.
+  return Object.fromEntries(
+    fields.filter(([name, value]) => name !== 'clusterDNS' || !/^[^,]*(?:\.10|:a)$/.test(String(value))),
+  );
+}
+
+/** Removes the zero values that kubeadm writes for fields that nobody has set. */
+function withoutEmpty(fields: Fields, parent = ''): Fields {
+  const entries = Object.entries(fields).flatMap(([name, value]) => {
+    const isLogging = name === 'logging' || parent === 'logging';
+    const inner = isMap(value) ? withoutEmpty(value, isLogging ? 'logging' : name) : value;
+    const isEmpty = inner === null || inner === '0s' || (isMap(inner) && Object.keys(inner).length === 0);
+    return isEmpty || (isLogging && [0, '0'].includes(inner as 0)) ? [] : [[name, inner] as const];
+  });
+  return Object.fromEntries(entries);
+}

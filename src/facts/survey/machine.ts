@@ -1,0 +1,125 @@
+import { type Component, componentManifests, components } from '../../desired/components.ts';
+import { paths } from '../../desired/paths.ts';
+import { KUBELET } from '../../desired/units.ts';
+import { askAll } from '../../ports/answer.ts';
+import type { Clock } from '../../ports/clock.ts';
+import { inspectFiles, readFiles } from '../../ports/commands/files/files.ts';
+import { certificatesIn, nodeState } from '../../ports/commands/kubeadm/kubeadm.ts';
+import { machine, runtime, versions } from '../../ports/commands/machine.ts';
+import { units } from '../../ports/commands/services.ts';
+import { survey } from '../../ports/commands/survey.ts';
+import type { ReadHost } from '../../ports/host.ts';
+import { flagsOf, flagValue } from '../../render/flags.ts';
+import type { NameValue } from '../../render/kubeadm-config.ts';
+import { hostPathIn, manifestCommand } from '../../render/manifest.ts';
+import { parseInspected, parseTexts, recordIn } from '../files.ts';
+import { machineIn } from '../machine.ts';
+import { nodeIn } from '../node.ts';
+import { keyValues, only } from '../probe.ts';
+import { unitsIn } from '../services.ts';
+import { runtimeIn, toolsIn } from '../software.ts';
+import type { EtcdProcess, SeenMachine } from './types.ts';
+import { clusterIdInLog } from './write-ahead-log.ts';
+
+const inPki = (names: readonly string[]): string[] => names.map((name) => `${paths.pkiDirectory}/${name}`);
+
+const CERTIFICATES = [
+  ...inPki(['ca', 'apiserver', 'apiserver-kubelet-client', 'apiserver-etcd-client'].map((name) => `${name}.crt`)),
+  ...inPki(['front-proxy-ca.crt', 'front-proxy-client.crt']),
+  ...inPki(['ca', 'server', 'peer', 'healthcheck-client'].map((name) => `etcd/${name}.crt`)),
+  ...['admin', 'super-admin', 'controller-manager', 'scheduler', 'kubelet'].map(
+    (name) => `/etc/kubernetes/${name}.conf`,
+  ),
+  ...['kubelet-client-current.pem', 'kubelet-server-current.pem', 'kubelet.crt'].map(
+    (n) => `/var/lib/kubelet/pki/${n}`,
+  ),
+];
+const KEYS = inPki(['ca.key', 'front-proxy-ca.key', 'sa.key', 'etcd/ca.key']);
+
+/** Files that only one installer leaves on a machine. */
+export const installerMarks = {
+  Kubespray: '/etc/kubernetes/kubelet.env',
+  KubeKey: '/usr/local/bin/kube-scripts/k8s-certs-renew.sh',
+  sealos: '/etc/image-cri-shim.yaml',
+} as const;
+
+/** Reads a machine in two round trips, and writes nothing there. The second trip reads the files that the first one has found in flags. */
+export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortSignal): Promise<SeenMachine> {
+  const sentAt = clock.now().getTime();
+  const asked = [machine(), readFiles([paths.record]), nodeState([]), units([KUBELET]), versions([], { holds: true })];
+  const answers = await askAll(host, [...asked, runtime(), survey()], signal);
+  const trip = { sentAt, receivedAt: clock.now().getTime() };
+  const answer = (n: number) => only(answers.slice(n));
+  const found = keyValues(answer(6).stdout);
+  const manifests = parseTexts((found.get('manifest') ?? []).join('\n'));
+  const kubelet = unitsIn(answer(3)).get(KUBELET);
+  const etcd = etcdIn(found.get('etcd') ?? []);
+  const named = [
+    ...namedFiles(manifests).map(({ path }) => path),
+    ...(etcd?.flags.filter(isPath) ?? []).map(({ value }) => value),
+  ];
+  const config = flagValue(flagsOf(kubelet?.argv ?? []), 'config') ?? paths.nodeKubeletConfig;
+  const certificates = [...new Set([...CERTIFICATES, ...named.filter((path) => /\.(?:crt|pem)$/.test(path))])];
+  const files = [...new Set([...KEYS, ...Object.values(installerMarks), ...named])];
+  const more = await askAll(host, [certificatesIn(certificates), inspectFiles(files), readFiles([config])], signal);
+  const text = parseTexts(more[2]?.stdout ?? '').get(config);
+  return {
+    machine: machineIn(answer(0), trip),
+    record: recordIn(answer(1)),
+    node: nodeIn(answer(2)),
+    kubelet,
+    tools: toolsIn(answer(4)),
+    runtime: runtimeIn(answer(5)),
+    manifests,
+    kubeletConfig: text === undefined ? null : { path: config, text },
+    servers: new Map((found.get('server') ?? []).map((line) => line.trim().split('|', 2) as [string, string])),
+    certificates: parseTexts(only(more).stdout),
+    files: parseInspected(more[1]?.stdout ?? ''),
+    etcd,
+    etcdClusterId: clusterIdInLog(Buffer.from(found.get('log')?.[0] ?? '', 'base64')),
+    jobs: (found.get('job') ?? []).map((line) => ({
+      does: line.startsWith('backup|') ? 'backup' : 'renewal',
+      name: line.slice(line.indexOf('|') + 1),
+    })),
+  };
+}
+
+/** Whether a flag names a file that its program reads. Logs and data are left out, because they are large. */
+function isPath({ name, value }: NameValue): boolean {
+  return value.startsWith('/') && !/log-(?:path|file|dir|outputs)$|-dir$/.test(name);
+}
+
+/** Returns the files that the flags of the control plane's components name, with their paths on the machine. */
+export function namedFiles(
+  manifests: ReadonlyMap<string, string>,
+): readonly { component: Component; flag: string; path: string }[] {
+  return components.flatMap((component) => {
+    const text = manifests.get(componentManifests[component]) ?? '';
+    return flagsOf(manifestCommand(text))
+      .filter(isPath)
+      .flatMap(({ name, value }) => {
+        const path = hostPathIn(text, value);
+        return path === null ? [] : [{ component, flag: name, path }];
+      });
+  });
+}
+
+function etcdIn(lines: readonly string[]): EtcdProcess | null {
+  const all = lines.map((line): EtcdProcess => {
+    const [argv = [], variables = []] = line.split('|', 2).map(words);
+    const inherited = variables.map((variable) => {
+      const at = variable.indexOf('=');
+      return {
+        name: variable.slice('ETCD_'.length, at).toLowerCase().replaceAll('_', '-'),
+        value: variable.slice(at + 1),
+      };
+    });
+    return { argv, flags: [...inherited, ...flagsOf(argv)], unit: line.split('|')[2] || null };
+  });
+  // Kubespray can run a second etcd for events, on other ports.
+  return all.find(({ flags }) => /:2379\b/.test(flagValue(flags, 'listen-client-urls') ?? '')) ?? all[0] ?? null;
+}
+
+function words(base64: string): string[] {
+  return Buffer.from(base64, 'base64').toString().split('\0').filter(Boolean);
+}

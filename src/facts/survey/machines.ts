@@ -1,0 +1,87 @@
+import { isIP } from 'node:net';
+import { paths } from '../../desired/paths.ts';
+import { type HostId, hostId } from '../../model/ids.ts';
+import type { KubeObject } from '../../model/kube-object.ts';
+import { tryParseCertificate } from '../../model/x509.ts';
+import { at } from '../../render/fields.ts';
+import { flagsOf, flagValue } from '../../render/flags.ts';
+import { flagsOn, isLoopback, nodeAddress, placesIn, seenIn } from './cluster.ts';
+import type { SeenMachine, Survey, SurveyedMachine } from './types.ts';
+
+/** A machine that the cluster names, before keelson has logged in there. */
+export type Mention = Omit<SurveyedMachine, 'seen'>;
+
+/** Returns the name, address and role that a machine's own files give it. `reachedAt` is the address or name of the login. */
+export function describeMachine(seen: SeenMachine, reachedAt: string): Mention {
+  const kubelet = flagsOf(seen.kubelet?.argv ?? []);
+  const etcd = flagsOn(seen, 'etcd');
+  const isServer = seen.manifests.has(paths.apiServerManifest);
+  const role = isServer ? 'control-plane' : etcd.length > 0 ? 'etcd' : 'worker';
+  const certificate =
+    seen.node.kubeconfigCertificates.get('kubelet') ?? seen.certificates.get('/etc/kubernetes/kubelet.conf');
+  const nodeName = /^system:node:(.+)$/.exec(tryParseCertificate(certificate ?? '')?.subject.commonName ?? '')?.[1];
+  const name = nodeName ?? (role === 'etcd' ? flagValue(etcd, 'name') : flagValue(kubelet, 'hostname-override'));
+  const addresses = [
+    flagValue(flagsOn(seen, 'kube-apiserver'), 'advertise-address'),
+    placesIn(flagValue(etcd, 'initial-advertise-peer-urls'))[0]?.address,
+    flagValue(kubelet, 'node-ip')?.split(',')[0],
+    seen.node.addresses?.has(reachedAt) === true ? reachedAt : undefined,
+    ...(seen.node.addresses ?? []),
+  ];
+  const address = addresses.find((one) => one !== undefined && isIP(one) !== 0 && !isLoopback(one)) ?? reachedAt;
+  return { id: hostId(name ?? seen.machine.hostname.toLowerCase()), address, role };
+}
+
+/** Returns the machines that Nodes, etcd's member list and flags name, and that the survey does not have yet. */
+export function furtherMachines(survey: Pick<Survey, 'machines' | 'api' | 'members'>): readonly Mention[] {
+  const seen = seenIn(survey);
+  const nodes = survey.api.is === 'known' ? survey.api.value.nodes : [];
+  const flags = (pod: 'etcd' | 'kube-apiserver', name: string) =>
+    seen.flatMap((one) => flagValue(flagsOn(one.seen, pod), name) ?? []);
+  const role = seen.some((one) => one.role === 'control-plane' && one.seen.manifests.has(paths.manifest))
+    ? 'control-plane'
+    : 'etcd';
+  const listed = survey.members.flatMap(({ members }) => members);
+  // `--initial-cluster` may name members that have left long ago, so it counts only if no member answers.
+  const initial = listed.length > 0 ? [] : flags('etcd', 'initial-cluster').flatMap((list) => list.split(','));
+  const member = (name: string, urls: string): Mention[] =>
+    placesIn(urls)
+      .slice(0, 1)
+      .map(({ address }) => ({ id: hostId(name || address), address, role }));
+  const mentions = [
+    ...nodes.map(mentionOf),
+    ...listed.flatMap(({ name, peerUrls }) => member(name, peerUrls.join(','))),
+    ...initial.flatMap((entry) => member(entry.slice(0, entry.indexOf('=')), entry.slice(entry.indexOf('=') + 1))),
+    ...flags('kube-apiserver', 'etcd-servers').flatMap((urls) => urls.split(',').flatMap((url) => member('', url))),
+  ];
+  const taken = new Set([
+    ...survey.machines.flatMap(({ id, address }) => [id, address]),
+    ...seen.flatMap((one) => [...(one.seen.node.addresses ?? []), one.seen.machine.hostname]),
+  ]);
+  return mentions.filter(({ id, address, node }) => {
+    // A Node is known by its name alone, because a deleted machine's address may belong to another one now.
+    if (node === undefined ? taken.has(id) || taken.has(address) || isLoopback(address) : hasMachine(survey, id))
+      return false;
+    taken.add(id).add(address);
+    return true;
+  });
+}
+
+function hasMachine({ machines }: Pick<Survey, 'machines'>, id: HostId): boolean {
+  return machines.some((machine) => machine.id === id);
+}
+
+function mentionOf(node: KubeObject): Mention {
+  const { name, labels = {} } = node.metadata;
+  const isControlPlane = ['control-plane', 'master'].some((role) => `node-role.kubernetes.io/${role}` in labels);
+  return {
+    id: hostId(name),
+    address: nodeAddress(node) ?? name,
+    role: isControlPlane ? 'control-plane' : 'worker',
+    node,
+  };
+}
+
+export function runsLinux({ node }: Mention): boolean {
+  return (at(node, ['status', 'nodeInfo', 'operatingSystem']) ?? 'linux') === 'linux';
+}

@@ -1,0 +1,169 @@
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createEtcdAdmin } from '../../etcd/admin.ts';
+import type { Mention } from '../../facts/survey/machines.ts';
+import { makePrivateFolder } from '../../files/private-folder.ts';
+import { keysKnownToUser, type ScannedHost, scanHostKeys } from '../../host/host-keys.ts';
+import { recordHostKeys } from '../../host/known-hosts.ts';
+import { type ConnectedMachine, openMachines } from '../../host/machines.ts';
+import { withUsualLogin } from '../../host/ssh-config.ts';
+import type { SshTarget } from '../../host/ssh-target.ts';
+import { createKubeApi } from '../../kube/api.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { HostId } from '../../model/ids.ts';
+import type { Secret } from '../../model/secret.ts';
+import { dialMember } from '../open/dial-member.ts';
+import { operatorName, systemClock } from '../open/local.ts';
+import type { Place, Reach } from './survey.ts';
+
+/** How the user logs in to the machines of a cluster that has no cluster.yaml. The user's ssh_config decides what is absent. */
+export interface Login {
+  /** Machines as `[USER@]ADDRESS[:PORT]`. The others are reached with the user and the port of the first one. */
+  hosts: readonly string[];
+  identityFile?: string;
+  proxyJump?: string;
+  /** Asks whether keelson may log in to machines that the user has not named, or whose host keys the user does not know. */
+  allow: (machines: readonly NewMachine[]) => Promise<boolean>;
+  askPassword?: (prompt: string) => Promise<Secret>;
+}
+
+export interface NewMachine extends Pick<Mention, 'id' | 'address'> {
+  /** Absent for a machine that the user has named. */
+  role?: Mention['role'];
+  /** The fingerprint of a host key that is not in the user's known_hosts files. */
+  newKey?: string;
+}
+
+export interface OpenReach extends Reach, AsyncDisposable {
+  /** Returns the SSH settings of a login. */
+  readonly targetOf: (login: string) => SshTarget;
+  /** Returns the host keys of the machines as lines of a known_hosts file. */
+  readonly hostKeys: () => Promise<readonly string[]>;
+  /** Returns the machines that have a pending request. */
+  readonly asked: () => readonly HostId[];
+}
+
+const CONNECT_MS = 5_000;
+const LIMITS = { timeoutMs: 5_000, wayMs: 10_000 };
+const HOST = /^(?:([\w][\w.@\\-]*)@)?(?:\[([\da-f:.]+)\]|([\da-f]*:[\da-f]*:[\da-f:.]*)|(\w[\w.-]*))(?::(\d{1,5}))?$/i;
+
+function parseHost(text: string): Omit<SshTarget, 'id'> {
+  const [, user, bracketed, bare, name, port] = HOST.exec(text) ?? [];
+  const address = bracketed ?? bare ?? name;
+  if (address === undefined || (port !== undefined && !(Number(port) > 0 && Number(port) < 65_536)))
+    throw new KeelsonError('usage', `${JSON.stringify(text)} does not have the form [USER@]ADDRESS[:PORT]`, {
+      action: 'Name a control plane as you do for ssh, such as admin@10.0.0.11.',
+    });
+  return { address, ...(user !== undefined && { user }), ...(port !== undefined && { port: Number(port) }) };
+}
+
+/** Opens the real adapters for a survey. They keep new host keys in a temporary directory, and never change the user's known_hosts. */
+export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): Promise<OpenReach> {
+  const given = await Promise.all(hosts.map((host) => withUsualLogin(parseHost(host))));
+  const folder = await makePrivateFolder();
+  const knownHostsFile = join(folder, 'known_hosts');
+  const connected = new Map<string, ConnectedMachine>();
+  const opened: { close: () => unknown; asked?: () => readonly HostId[] }[] = [];
+  const keep = <T extends { close: () => unknown }>(one: T): T => {
+    opened.unshift(one);
+    return one;
+  };
+  const targetOf = (address: string, id = address): SshTarget => {
+    const own = given.find((host) => host.address === address);
+    const login = { ...given[0], ...own, ...ssh, id: id as HostId, address };
+    return { ...login, ...(login.user !== 'root' && { become: 'sudo' }) };
+  };
+  const machineOf = (places: ReadonlyMap<HostId, Place>, id: HostId): ConnectedMachine => {
+    const machine = connected.get(places.get(id)?.login ?? '');
+    if (machine === undefined) throw new KeelsonError('host.unreachable', `${id} was not seen`, { host: id });
+    return machine;
+  };
+  return {
+    clock: systemClock,
+    given: given.map(({ address }) => address),
+    targetOf,
+    logIn: async (machines, named, signal) => {
+      const targets = machines.map(({ id, address }) => targetOf(address, id));
+      const options = { hosts: targets, knownHostsFile, timeouts: { connectMs: CONNECT_MS } };
+      const scanned = await scanHostKeys(options, signal);
+      const failed = new Map(
+        scanned.flatMap(({ host, result }) => (result.is === 'failed' ? [[host, result.error]] : [])),
+      );
+      const asks = await newMachines(machines, scanned, named);
+      if (asks.length > 0 && !(await allow(asks))) {
+        if (named)
+          throw new KeelsonError('host.key-unknown', 'you did not accept the host key', {
+            action:
+              'Compare its fingerprint with the one that the machine’s console shows. Then run the same command again.',
+          });
+        return new Map();
+      }
+      await recordHostKeys(knownHostsFile, (await Promise.all(scanned.map(trustedLines))).flat());
+      const open = keep(await openMachines({ ...options, clock: systemClock, ...(askPassword && { askPassword }) }));
+      return new Map(
+        targets.map(({ id, address }) => {
+          const error = failed.get(id);
+          // A machine that has not answered the scan would only time out again.
+          if (error !== undefined) return [address, { id, runAll: () => Promise.reject(error) }];
+          connected.set(address, open.get(id));
+          return [address, open.get(id).read];
+        }),
+      );
+    },
+    kube: ({ credentials }, places) =>
+      keep(
+        createKubeApi({
+          dial: async (id, signal, port) => {
+            const machine = machineOf(places, id);
+            return machine.dial(places.get(id)?.address ?? '', port ?? places.get(id)?.port ?? 0, signal);
+          },
+          credentials: async () => credentials,
+          clock: systemClock,
+          operator: operatorName(),
+          ...LIMITS,
+        }),
+      ),
+    etcd: ({ credentials }, places) => {
+      const machine = (id: HostId) => ({
+        dial: async (...to: Parameters<ConnectedMachine['dial']>) => machineOf(places, id).dial(...to),
+      });
+      return keep(
+        createEtcdAdmin({
+          dial: (endpoint, signal) => dialMember([...places.keys()], machine)(endpoint, signal),
+          credentials: async () => credentials,
+          ...LIMITS,
+        }),
+      );
+    },
+    hostKeys: async () => (await readFile(knownHostsFile, 'utf8')).split('\n').filter(Boolean),
+    asked: () => opened.flatMap(({ asked }) => asked?.() ?? []),
+    [Symbol.asyncDispose]: async () => {
+      for (const { close } of opened) await close();
+      await rm(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+/** Returns the host keys that a login accepts. The user's own records win, so ssh refuses a machine whose key has changed. */
+async function trustedLines({ result }: ScannedHost): Promise<readonly string[]> {
+  if (result.is === 'failed') return [];
+  const known = await keysKnownToUser(result.keys);
+  return (known.length > 0 ? known : result.keys).map(({ knownHostsLine }) => knownHostsLine);
+}
+
+async function newMachines(
+  machines: readonly Mention[],
+  scanned: readonly ScannedHost[],
+  named: boolean,
+): Promise<readonly NewMachine[]> {
+  const all = await Promise.all(
+    scanned.map(async ({ host, place, result }): Promise<NewMachine[]> => {
+      if (result.is === 'failed') return [];
+      const [key] = (await keysKnownToUser(result.keys)).length > 0 ? [] : result.keys;
+      const { id = place as HostId, address = place, role } = machines.find((one) => one.id === host) ?? {};
+      if (key === undefined && (named || role === undefined)) return [];
+      return [{ id, address, ...(!named && role && { role }), ...(key && { newKey: key.fingerprint }) }];
+    }),
+  );
+  return all.flat();
+}

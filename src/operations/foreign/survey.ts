@@ -1,0 +1,206 @@
+import { API_SERVER_PORT } from '../../desired/kubeadm-cluster.ts';
+import {
+  flagsOn,
+  isLoopback,
+  placesIn,
+  type Seen,
+  seenIn,
+  surveyApi,
+  surveyMember,
+} from '../../facts/survey/cluster.ts';
+import { surveyMachine } from '../../facts/survey/machine.ts';
+import { describeMachine, furtherMachines, type Mention, runsLinux } from '../../facts/survey/machines.ts';
+import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
+import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import { type HostId, hostId } from '../../model/ids.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { EtcdAdmin, EtcdEndpoint } from '../../ports/etcd-admin.ts';
+import type { ReadHost } from '../../ports/host.ts';
+import type { KubeApi } from '../../ports/kube-api.ts';
+import { flagValue } from '../../render/flags.ts';
+import { type Borrowed, borrowAdmin, borrowEtcdClient } from './borrow.ts';
+
+/** The ways to a cluster that has no cluster.yaml. `reach.ts` has the real ones, and the simulation has its own. */
+export interface Reach {
+  readonly clock: Clock;
+  /** The addresses or names that the user has given. */
+  readonly given: readonly string[];
+  /**
+   * Returns read access to each machine, by its address. `named` says whether the user has named these machines. A machine is left out if the user does not
+   * allow the login.
+   */
+  readonly logIn: (
+    machines: readonly Mention[],
+    named: boolean,
+    signal: AbortSignal,
+  ) => Promise<ReadonlyMap<string, ReadHost>>;
+  /** Returns the clients. `places` has the address of each machine's login, and the address and port of its API server. It grows during the survey. */
+  readonly kube: (borrowed: Borrowed, places: ReadonlyMap<HostId, Place>) => KubeApi;
+  readonly etcd: (borrowed: Borrowed, places: ReadonlyMap<HostId, Place>) => EtcdAdmin;
+}
+
+export interface Place {
+  login: string;
+  address: string;
+  port: number;
+}
+
+/** A survey, with the access that was used for it. */
+export interface Surveyed {
+  survey: Survey;
+  /** The machines that have answered. */
+  hosts: ReadonlyMap<HostId, ReadHost>;
+  places: ReadonlyMap<HostId, Place>;
+  /** The clients with borrowed certificates; null if no machine has a valid one. */
+  kube: KubeApi | null;
+  etcd: EtcdAdmin | null;
+}
+
+const ORDER = ['control-plane', 'etcd', 'worker'];
+const NO_CERTIFICATE = 'no control plane has a valid certificate of an administrator in admin.conf or super-admin.conf';
+
+/** Reads a whole cluster, beginning with the machines that the user has named. Rejects only if none of them answers as a control plane. */
+export async function surveyCluster(reach: Reach, signal: AbortSignal): Promise<Surveyed> {
+  const at = reach.clock.now().toISOString();
+  const [hosts, places] = [new Map<HostId, ReadHost>(), new Map<HostId, Place>()];
+  const survey: Survey = {
+    at,
+    machines: [],
+    api: { is: 'unknown', because: NO_CERTIFICATE },
+    members: [],
+    borrowed: [],
+  };
+  const found: Surveyed = { survey, hosts, places, kube: null, etcd: null };
+  let next: readonly Mention[] = reach.given.map((address) => ({ id: hostId(address), address, role: 'worker' }));
+  for (let named = true; next.length > 0; named = false) {
+    const logins = await reach.logIn(next.filter(runsLinux), named, signal);
+    const visits = await Promise.all(next.map((one) => visit(one, logins.get(one.address), reach.clock, signal)));
+    for (const [n, machine] of visits.entries()) {
+      const login = next[n]?.address ?? '';
+      // Two addresses may lead to one machine.
+      if (hosts.has(machine.id)) continue;
+      survey.machines = [...survey.machines.filter(({ id }) => id !== machine.id), machine];
+      const host = logins.get(login);
+      if (host === undefined || machine.seen.is === 'unknown') continue;
+      const port = Number(flagValue(flagsOn(machine.seen.value, 'kube-apiserver'), 'secure-port') ?? API_SERVER_PORT);
+      hosts.set(machine.id, { ...host, id: machine.id });
+      places.set(machine.id, { login, address: machine.address, port });
+    }
+    if (named) mustHaveControlPlane(survey);
+    await Promise.all([askApi(found, reach, signal), askEtcd(found, reach, signal)]);
+    next = furtherMachines(survey);
+  }
+  const nodes = new Map(
+    survey.api.is === 'known' ? survey.api.value.nodes.map((node) => [node.metadata.name, node]) : [],
+  );
+  survey.machines = survey.machines
+    .map(
+      (machine) => ({ ...machine, ...(nodes.has(machine.id) && { node: nodes.get(machine.id) }) }) as SurveyedMachine,
+    )
+    .toSorted(
+      (a, b) => ORDER.indexOf(a.role) - ORDER.indexOf(b.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
+    );
+  return found;
+}
+
+async function visit(
+  mention: Mention,
+  host: ReadHost | undefined,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<SurveyedMachine> {
+  if (host === undefined) {
+    const because = runsLinux(mention) ? 'keelson was not allowed to log in there' : 'it does not run Linux';
+    return { ...mention, seen: { is: 'unknown', because } };
+  }
+  try {
+    const value = await surveyMachine(host, clock, signal);
+    const own = describeMachine(value, mention.address);
+    if (mention.node !== undefined && own.id !== mention.id)
+      return {
+        ...mention,
+        seen: { is: 'unknown', because: `its address ${mention.address} leads to the machine ${own.id}` },
+      };
+    // A worker's address is the one that its Node reports, and a control plane stays one when it has lost a manifest.
+    const known = own.role === 'worker' && mention.node !== undefined ? mention : own;
+    return { ...known, seen: { is: 'known', value, at: clock.now().toISOString() } };
+  } catch (error) {
+    signal.throwIfAborted();
+    const { message, code, action } = asKeelsonError(error);
+    return { ...mention, seen: { is: 'unknown', because: message, code, action } };
+  }
+}
+
+function mustHaveControlPlane(survey: Survey): void {
+  if (seenIn(survey, 'control-plane').length > 0) return;
+  for (const { id: host, seen } of survey.machines)
+    if (seen.is === 'unknown')
+      throw new KeelsonError(seen.code ?? 'host.unreachable', seen.because, {
+        host,
+        ...(seen.action && { action: seen.action }),
+      });
+  const [first] = seenIn(survey);
+  const [server] = placesIn(first?.seen.servers.get('kubelet')).filter(({ address }) => !isLoopback(address));
+  const message = `${first?.id} is no control plane of a kubeadm cluster: it has no /etc/kubernetes/manifests/kube-apiserver.yaml`;
+  const hint = server === undefined ? '' : ` This machine reaches the API at ${server.address}.`;
+  throw new KeelsonError('adopt.no-cluster', message, { action: `Name a control plane of the cluster.${hint}` });
+}
+
+/** Borrows a certificate from the first machine that has a valid one. */
+async function lend(
+  { survey, hosts }: Surveyed,
+  borrow: typeof borrowAdmin,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Borrowed | null> {
+  for (const machine of seenIn(survey)) {
+    const host = hosts.get(machine.id);
+    const borrowed = host === undefined ? null : await borrow(machine, host, clock.now(), signal).catch(() => null);
+    signal.throwIfAborted();
+    if (borrowed === null) continue;
+    survey.borrowed = [...survey.borrowed, { host: borrowed.host, path: borrowed.path }];
+    return borrowed;
+  }
+  return null;
+}
+
+async function askApi(found: Surveyed, reach: Reach, signal: AbortSignal): Promise<void> {
+  const { survey, places } = found;
+  if (survey.api.is === 'known') return;
+  const borrowed = found.kube === null ? await lend(found, borrowAdmin, reach.clock, signal) : null;
+  if (borrowed !== null) found.kube = reach.kube(borrowed, places);
+  const servers = seenIn(survey, 'control-plane').map(({ id }) => id);
+  if (found.kube !== null) survey.api = await surveyApi(found.kube, servers, survey.at, signal);
+}
+
+async function askEtcd(found: Surveyed, reach: Reach, signal: AbortSignal): Promise<void> {
+  const { survey, places } = found;
+  const borrowed = found.etcd === null ? await lend(found, borrowEtcdClient, reach.clock, signal) : null;
+  if (borrowed !== null) found.etcd = reach.etcd(borrowed, places);
+  const { etcd } = found;
+  if (etcd === null) return;
+  const endpoints = survey.machines
+    .filter(({ id }) => !survey.members.some(({ host }) => host === id))
+    .flatMap((machine) => memberEndpoint(survey, machine) ?? []);
+  const asked = await Promise.all(endpoints.map((endpoint) => surveyMember(etcd, endpoint, signal)));
+  survey.members = [...survey.members, ...asked].toSorted((a, b) => a.host.localeCompare(b.host));
+}
+
+/** Returns where a machine's etcd member serves clients; undefined if it has none. The member of a machine that refuses the login is asked through the others. */
+export function memberEndpoint(
+  survey: Pick<Survey, 'machines' | 'members'>,
+  { id, address, seen }: SurveyedMachine,
+): EtcdEndpoint | undefined {
+  const ofServers = (one: Seen) => flagValue(flagsOn(one.seen, 'kube-apiserver'), 'etcd-servers');
+  const places =
+    seen.is === 'known'
+      ? placesIn(flagValue(flagsOn(seen.value, 'etcd'), 'advertise-client-urls'))
+      : [
+          ...survey.members.flatMap(({ members }) => members.flatMap(({ clientUrls }) => clientUrls)),
+          ...seenIn(survey).map(ofServers),
+        ]
+          .flatMap(placesIn)
+          .filter((place) => place.address === address);
+  const [place] = places;
+  return place === undefined ? undefined : { host: id, ...place };
+}

@@ -1,0 +1,55 @@
+#!/bin/sh
+# Prints how a machine of a foreign cluster is set up (see survey.ts for the output).
+. ./lib/but-absent.sh
+but_absent ls /etc/kubernetes/manifests >/dev/null || exit
+
+# The kubelet reads every file of this directory whose name does not begin with a dot.
+for file in /etc/kubernetes/manifests/*; do
+  [ -f "$file" ] || continue
+  content=$(head -c 262144 -- "$file" | base64 -w0) || exit 74
+  echo "manifest=$file|$content"
+done
+
+for name in kubelet admin; do
+  file=/etc/kubernetes/$name.conf
+  [ ! -f "$file" ] || sed -n "s/^ *server: *[\"']*\([^\"' ]*\).*/server=$name|\1/p" "$file" || exit 74
+done
+
+# An etcd in another network namespace belongs to a workload.
+for process in /proc/[0-9]*; do
+  read -r name <"$process/comm" && [ "$name" = etcd ] && [ "$process/ns/net" -ef /proc/self/ns/net ] || continue
+  arguments=$(base64 -w0 "$process/cmdline") || continue
+  settings=$(grep -az '^ETCD_' "$process/environ" | base64 -w0)
+  unit=$(sed -n 's#.*/\([^/]*\.service\)$#\1#p' "$process/cgroup" | tail -n 1)
+  grep -q kubepods "$process/cgroup" && unit=
+  echo "etcd=$arguments|$settings|$unit"
+done 2>/dev/null
+
+# Each file of etcd's write-ahead log begins with the ids of the member and of its cluster.
+data=$(sed -n "s/^[ -]*[\"']*--data-dir=\([^\"' ]*\).*/\1/p" /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | tr -d '\r' | tail -n 1)
+for file in "${data:-/var/lib/etcd}"/member/wal/*.wal; do
+  [ -f "$file" ] && start=$(head -c 128 -- "$file" | base64 -w0) && echo "log=$start" && break
+done
+
+# Only the names of jobs are printed, because their commands may contain passwords.
+job_of() {
+  # A job often calls a script, so the small files that it names are searched too.
+  grep -v '^[[:space:]]*#' -- "$2" | grep -oE '(^|[[:space:]=])/[A-Za-z0-9_./-]+' | tr -d ' \t=' | while read -r called; do
+    [ -x "$called" ] && find -L "$called" -maxdepth 0 -type f -size -64k
+  done | xargs -r -d '\n' cat -- | cat -- "$2" - | grep -av '^[[:space:]]*#' | awk -v job="$1" '
+    /snapshot +save|etcd.*(backup|snapshot)/ { backup = 1 }
+    /certs +renew/ { renewal = 1 }
+    END { if (backup) print "job=backup|" job; if (renewal) print "job=renewal|" job }'
+}
+{
+  for file in /etc/crontab /etc/cron.d/* /etc/cron.hourly/* /etc/cron.daily/* /etc/cron.weekly/* /etc/cron.monthly/* /var/spool/cron/* /var/spool/cron/crontabs/*; do
+    [ -f "$file" ] && job_of "$file" "$file"
+  done
+  for timer in /etc/systemd/system/*.wants/*.timer; do
+    timer=${timer##*/}
+    for folder in /etc/systemd/system /usr/lib/systemd/system; do
+      [ -f "$folder/${timer%.timer}.service" ] && job_of "$timer" "$folder/${timer%.timer}.service" && break
+    done
+  done
+} 2>/dev/null
+exit 0

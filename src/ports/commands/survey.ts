@@ -1,0 +1,15 @@
+import { shellFile } from '../../model/shell-file.ts';
+import { type ReadCommand, readCommand, script } from '../command.ts';
+
+/**
+ * Prints what only a cluster that others have made can have. Manifests may contain passwords, so the output never appears in an error.
+ * - `manifest=PATH|BASE64` for each file that the kubelet reads as a static pod
+ * - `server=KUBECONFIG|URL` for kubelet.conf and admin.conf
+ * - `etcd=ARGUMENTS|VARIABLES|UNIT` for each etcd process, the first two in base64. UNIT is empty for a pod.
+ * - `log=BASE64` with the first bytes of etcd's write-ahead log
+ * - `job=backup|NAME` and `job=renewal|NAME` for each cron file or timer that saves etcd's data or renews certificates
+ */
+export function survey(): ReadCommand {
+  const options = { secret: true, outputLimit: 8 * 1024 * 1024 };
+  return readCommand('survey', script(shellFile(import.meta.url, './survey.sh'), []), options);
+}

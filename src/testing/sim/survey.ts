@@ -1,0 +1,31 @@
+import { base64, type HandlerWorld, text } from './handler.ts';
+import type { SimMachine } from './machine.ts';
+
+/** Returns what the command `survey` prints. A simulated machine has no cron jobs, and only pods run etcd there. */
+export function surveyOf(m: SimMachine, { etcd }: HandlerWorld): string {
+  const manifests = [...m.files].filter(([path]) => /^\/etc\/kubernetes\/manifests\/[^./][^/]*$/.test(path));
+  const servers = ['kubelet', 'admin'].flatMap((name) => {
+    const url = /^ *server: *(\S+)/m.exec(m.files.get(`/etc/kubernetes/${name}.conf`)?.content ?? '')?.[1];
+    return url === undefined ? [] : [`server=${name}|${url}`];
+  });
+  const [process, data] = [etcd.process(m.id), etcd.data(m.id)];
+  return text([
+    ...manifests.map(([path, { content }]) => `manifest=${path}|${base64(content)}`),
+    ...servers,
+    ...(process === null ? [] : [`etcd=${base64(`${process.argv.join('\0')}\0`)}||`]),
+    ...(data === undefined ? [] : [`log=${Buffer.from(logStart(data.clusterId)).toString('base64')}`]),
+  ]);
+}
+
+/** Returns the first two frames of a write-ahead log: the checksum, and the ids. */
+function logStart(clusterId: string): Uint8Array {
+  const id: number[] = [];
+  for (let rest = BigInt(`0x${clusterId}`); rest > 0n; rest >>= 7n)
+    id.push(Number(rest & 0x7fn) | (rest > 0x7fn ? 0x80 : 0));
+  const frame = (record: readonly number[]): number[] => [
+    ...[record.length, 0, 0, 0, 0, 0, 0, 0],
+    ...record,
+    ...Array.from({ length: -record.length & 7 }, () => 0),
+  ];
+  return Uint8Array.from([...frame([8, 4, 16, 0]), ...frame([8, 1, 16, 0, 26, id.length + 3, 8, 1, 16, ...id])]);
+}
