@@ -4,6 +4,7 @@ import type { ReadCommand } from '../ports/command.ts';
 import { etcdDamage, etcdManifest, etcdProcess, SAME_KUBEADM } from '../ports/commands/etcd/etcd.ts';
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
 import { isBootstrapped } from '../ports/vault.ts';
+import { joinedFlags } from '../render/manifest.ts';
 import { withPatches } from '../render/patches.ts';
 import { defineProbe, lines, UnreadableFact } from './probe.ts';
 import type { EtcdProcessFact, ManifestFact, ManifestsFact } from './types.ts';
@@ -67,9 +68,7 @@ export const etcdProcessProbe = defineProbe<EtcdProcessFact>({
     const directories = [desired.config.spec.etcd.dataDir, desired.formerDataDir].map((path) => `--data-dir=${path}`);
     for (const line of lines(process.stdout)) {
       const [pid = '', base64 = '', cgroups = '', ofSystem = '', moved = ''] = line.split('|');
-      const argv = atob(base64)
-        .split('\0')
-        .filter((arg) => arg !== '');
+      const argv = joinedFlags(atob(base64).split('\0')).filter((arg) => arg !== '');
       if (!directories.some((directory) => argv.includes(directory))) continue;
       const podsIn = podsCgroupOf(atob(cgroups), atob(ofSystem));
       return {

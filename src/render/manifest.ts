@@ -21,8 +21,39 @@ interface PodManifest {
   spec?: { containers?: Container[]; volumes?: readonly { name?: unknown; hostPath?: { path?: unknown } }[] };
 }
 
-/** Returns the program and the arguments of the component in a static pod's manifest. Empty when there are none. */
+/** Returns the binary and the arguments of the component in a static pod's manifest, with each flag as `--name=value`. Empty when there are none. */
 export function manifestCommand(text: string): readonly string[] {
+  return joinedFlags(manifestWords(text));
+}
+
+/**
+ * Rewrites `--name value` and other spellings of a flag as `--name=value`. etcd and Kubernetes' components take no positional arguments, so a word after a flag
+ * is its value. Only a boolean flag cannot have a separate value.
+ */
+export function joinedFlags(argv: readonly string[]): readonly string[] {
+  const isEtcd = /(?:^|\/)etcd$/.test(argv[0] ?? '');
+  const words: string[] = [];
+  for (const word of argv) {
+    const last = words.at(-1) ?? '';
+    if (/^--[^=]+$/.test(last) && !/^(?:-\D|true$|false$)/.test(word)) words[words.length - 1] = `${last}=${word}`;
+    else if (isEtcd || /^-v(?:=|$)/.test(word)) words.push(word.replace(/^-(?=[a-z])/, '--'));
+    else words.push(word.replace(/^--[^=]+/, (name) => name.replaceAll('_', '-')));
+  }
+  return words;
+}
+
+/** Returns the values of each flag of a command, in their order. A flag without a value is `true`. The binary and other words have the empty name. */
+export function flagsIn(argv: readonly string[]): Map<string, readonly string[]> {
+  const flags = new Map<string, readonly string[]>();
+  for (const word of joinedFlags(argv)) {
+    const [, name = '', value = name === '' ? word : 'true'] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
+    flags.set(name, [...(flags.get(name) ?? []), value]);
+  }
+  return flags;
+}
+
+/** Returns the component's command exactly as its process gets it. */
+export function manifestWords(text: string): readonly string[] {
   const { command, args } = ownContainer(text) ?? {};
   return [command, args].flatMap((words) => (Array.isArray(words) ? words.map(String) : []));
 }

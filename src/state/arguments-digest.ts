@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { remembered } from '../model/remembered.ts';
-import { manifestCommand } from '../render/manifest.ts';
+import { manifestWords } from '../render/manifest.ts';
 
 /** Returns the SHA-256 digest of a manifest's command. Each argument ends with a NUL byte, as in /proc/PID/cmdline. */
 export const argumentsDigest = remembered((manifest: string): string =>
   createHash('sha256')
     .update(
-      manifestCommand(manifest)
+      manifestWords(manifest)
         .map((argument) => `${argument}\0`)
         .join(''),
     )

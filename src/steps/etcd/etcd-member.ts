@@ -16,6 +16,7 @@ import { systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
+import { keptManifest, sameCommand } from '../../render/manifest-difference.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
@@ -75,7 +76,7 @@ export const etcdMemberFound = defineStep({
     const wanted = factOf(view, on, 'manifests').founding;
     const process = factOf(view, on, 'etcdProcess');
     if (process.is === 'absent') changes.push({ summary: 'start etcd, with initial-cluster-state new' });
-    else if (wanted.is !== 'made' || !sameArguments(process.argv, manifestCommand(wanted.text)))
+    else if (wanted.is !== 'made' || !sameCommand(process.argv, manifestCommand(wanted.text)))
       changes.push({ summary: 'start etcd again, with the arguments of this bootstrap' });
     else if (knowsFormerCa(view, on)) changes.push({ summary: 'restart etcd: it still trusts the old CA' });
     return needed(changes);
@@ -134,10 +135,7 @@ export const etcdMemberRun = defineStep({
     if (isThere(factOf(view, on, 'files'), paths.heldApiServer))
       changes.push({ summary: `put ${paths.apiServerManifest} back, which an interrupted run has taken away` });
     const process = factOf(view, on, 'etcdProcess');
-    if (
-      wanted.is === 'made' &&
-      (process.is === 'absent' || !sameArguments(process.argv, manifestCommand(wanted.text)))
-    ) {
+    if (wanted.is === 'made' && (process.is === 'absent' || !sameCommand(process.argv, manifestCommand(wanted.text)))) {
       changes.push({
         summary: process.is === 'absent' ? 'start etcd' : 'restart etcd with the arguments of its manifest',
       });
@@ -240,7 +238,9 @@ function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
 }
 
 function manifestDifference(view: View, on: HostId, manifest: ManifestFact): Change[] {
-  if (manifest.is === 'made') return fileChanges(factOf(view, on, 'files'), manifestFile(manifest.text));
+  const files = factOf(view, on, 'files');
+  if (manifest.is === 'made')
+    return fileChanges(files, manifestFile(keptManifest(files.text.get(paths.manifest), manifest.text)));
   const { kubernetesVersion } = view.desired.config.spec;
   return [
     { summary: `${paths.manifest}: kubeadm ${kubernetesVersion} makes it on the machine from ${paths.kubeadmConfig}` },
@@ -311,10 +311,10 @@ export async function makeManifest(world: World, view: View, on: HostId, phase: 
 
 export async function placeMember(world: World, view: View, on: HostId): Promise<void> {
   const made = await makeManifest(world, view, on, 'running');
-  const { config, text } = made;
   await bringApiServerBack(world, view, on);
   await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
   const old = factOf(view, on, 'files').text.get(paths.manifest);
+  const [config, text] = [made.config, keptManifest(old, made.text)];
   const process = factOf(view, on, 'etcdProcess');
   const inPlace = !founds(process) && formerKubelet(view, on) === null && !memberLags(view, on);
   if (inPlace && (old === undefined || old === text || process.is === 'absent')) {
@@ -324,7 +324,7 @@ export async function placeMember(world: World, view: View, on: HostId): Promise
   }
   if (!founds(process)) await tryMember(world, view, on, text);
   await letAnotherLead(world, view, on);
-  await exchangeMember(world, view, on, made);
+  await exchangeMember(world, view, on, { config, text });
 }
 
 /** Writes the etcd part of kubeadm's configuration, from which the stacked member's manifest was generated. */
@@ -373,11 +373,4 @@ export async function swapMember(
   const kubelet = formerKubelet(view, on) === null ? '' : KUBELET;
   const beside = apiServerOf(view, on);
   await must(world, swapManifest(paths.preparedManifest, paths.manifest, socket, beside, undefined, kubelet));
-}
-
-/** Whether two argument lists are equal, ignoring their order. The order differs between patch versions of kubeadm. */
-function sameArguments(a: readonly string[], b: readonly string[]): boolean {
-  if (a.length !== b.length) return false;
-  const sorted = [...b].sort();
-  return [...a].sort().every((argument, n) => argument === sorted[n]);
 }

@@ -4,6 +4,7 @@ import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
 import { minorOf } from '../../model/version.ts';
 import { manifestImage } from '../../render/manifest.ts';
+import { sameManifest } from '../../render/manifest-difference.ts';
 import { factOf } from '../../state/fact.ts';
 import { memberConfigChanges } from '../etcd/etcd-member.ts';
 import { diffLines } from '../lib/diff.ts';
@@ -58,5 +59,5 @@ function replaced(view: View, on: HostId, path: string, next: string | undefined
   const [old, image] = [manifestImage(present), manifestImage(next)];
   const tag = /:[^:/]+$/;
   const text = image === null ? next : next.replace(image, image.replace(tag, tag.exec(old ?? '')?.[0] ?? '$&'));
-  return text === present ? { summary } : { summary, diff: diffLines(present, text) };
+  return sameManifest(text, present) ? { summary } : { summary, diff: diffLines(present, text) };
 }

@@ -13,7 +13,7 @@ import { etcdManifest } from '../../ports/commands/etcd/etcd.ts';
 import { componentManifests } from '../../ports/commands/kubeadm/components.ts';
 import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
-import { manifestImage, manifestVersion } from '../../render/manifest.ts';
+import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 
@@ -67,7 +67,8 @@ const ETCD_SERVERS = /--etcd-servers=[^\s"']+/;
  */
 export function withPresentEtcd(view: View, on: HostId, manifest: string): string {
   if (view.desired.config.spec.etcd.topology !== 'external') return manifest;
-  const [present] = ETCD_SERVERS.exec(factOf(view, on, 'files').text.get(manifestPaths['kube-apiserver']) ?? '') ?? [];
+  const command = manifestCommand(factOf(view, on, 'files').text.get(manifestPaths['kube-apiserver']) ?? '');
+  const present = command.findLast((word) => ETCD_SERVERS.test(word));
   return present === undefined ? manifest : manifest.replace(ETCD_SERVERS, present);
 }
 

@@ -14,6 +14,7 @@ import { ask, ifAnswered } from '../../../ports/answer.ts';
 import { removePaths } from '../../../ports/commands/files/files.ts';
 import { exchangeComponent } from '../../../ports/commands/kubeadm/replace-static-pod.ts';
 import type { World } from '../../../ports/world.ts';
+import { keptManifest } from '../../../render/manifest-difference.ts';
 import { argumentsDigest } from '../../../state/arguments-digest.ts';
 import { isInUse } from '../../../state/cluster-complete.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
@@ -44,7 +45,7 @@ const ENDED_TIMES = 2;
 
 /**
  * Runs a static pod of the control plane with the manifest that the machine's own kubeadm generates from cluster.yaml (docs/adr/0001). The step restores a
- * missing manifest, replaces a different one, and waits until the kubelet has started the pod. The pod counts as started when its process has the manifest's
+ * missing manifest, replaces one with other settings, and waits until the kubelet has started the pod. The pod counts as started when its process has the manifest's
  * arguments.
  */
 export const controlPlaneComponent = defineStep<{ component: Component }, { component: Component }>({
@@ -63,8 +64,8 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const made = factOf(view, on, 'components');
     if (made === null || made.is === 'no-kubeadm' || !isControlPlane(view, on)) return { is: 'satisfied' };
     if (made.is === 'failed') return { is: 'blocked', finding: kubeadmRefuses(on, made.output) };
-    const text = made.texts[component];
     const files = factOf(view, on, 'files');
+    const text = keptManifest(files.text.get(componentManifests[component]), made.texts[component]);
     const changes: Change[] = fileChanges(files, manifestFile(component, text));
     const running = factOf(view, on, 'node')?.componentArguments.get(component) ?? [];
     const other = running.length > 0 && !running.includes(argumentsDigest(text));
@@ -78,9 +79,9 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
     const restarts = other || lags || (running.length > 0 && (edited || left));
     const reads = hasOtherKeys ? 'to read the changed keys' : 'to trust other CAs of etcd';
     const what = other ? 'with the arguments of its manifest' : lags ? reads : '';
-    // `text` is the manifest for the current pass of a key rotation. If this plan begins the next pass, the arguments that change in that pass are listed
+    // kubeadm has generated the manifest for the current pass of a key rotation. If this plan begins the next pass, the arguments that change in that pass are listed
     // here.
-    for (const argument of changedByPass(view.desired, text))
+    for (const argument of changedByPass(view.desired, made.texts[component]))
       changes.push({ summary: `set ${argument} in ${componentManifests[component]}` });
     if (running.length === 0 && changes.length > 0) changes.push({ summary: `start ${component}` });
     else if (restarts) changes.push({ summary: `restart ${component} ${what}`.trim() });
@@ -98,10 +99,10 @@ export const controlPlaneComponent = defineStep<{ component: Component }, { comp
   },
   apply: async ({ component }, world, view, on) => {
     const made = await makeComponents(world, view, on);
-    const manifest = manifestFile(component, made.texts[component]);
     const files = factOf(view, on, 'files');
+    const old = files.text.get(componentManifests[component]);
+    const manifest = manifestFile(component, keptManifest(old, made.texts[component]));
     const runs = (factOf(view, on, 'node')?.componentArguments.get(component) ?? []).length > 0;
-    const old = files.text.get(manifest.path);
     const next = nextManifest(component);
     const lags = component === 'kube-apiserver' && serverLags(view, on);
     if (!runs || old === undefined || (old === manifest.content && !isThere(files, next) && !lags)) {

@@ -1,0 +1,60 @@
+import { isMap } from '../model/fields.ts';
+import { remembered } from '../model/remembered.ts';
+import { parsedFields } from './fields.ts';
+import { flagsIn } from './manifest.ts';
+
+/** Whether two manifests describe the same static pod. Comments, quoting, empty values and the order of keys, volumes, mounts and flags do not count. */
+export function sameManifest(a: string, b: string): boolean {
+  return a === b || (meaningOf(a) !== null && meaningOf(a) === meaningOf(b));
+}
+
+/** Whether two commands run the same binary with the same flags. Only the values of a repeated flag must have the same order. */
+export function sameCommand(a: readonly string[], b: readonly string[]): boolean {
+  return JSON.stringify(commandMeaning(a)) === JSON.stringify(commandMeaning(b));
+}
+
+/** Returns the text that a manifest file must have. The present text is kept if it has the wanted settings, because the kubelet would restart the pod. */
+export function keptManifest(present: string | undefined, wanted: string): string {
+  return present !== undefined && sameManifest(present, wanted) ? present : wanted;
+}
+
+const meaningOf = remembered((text): string | null => {
+  const pod = parsedFields(text);
+  return pod === null ? null : JSON.stringify(normalForm(pod, []) ?? {});
+});
+
+function commandMeaning(argv: readonly string[]): unknown {
+  const flags = flagsIn(argv);
+  const servers = flags.get('etcd-servers')?.map((urls) => urls.split(',').sort().join(','));
+  if (servers !== undefined) flags.set('etcd-servers', servers);
+  return [...flags].sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
+/** The values that mean the same as a missing field. Other fields, such as `allowPrivilegeEscalation`, are true when they are missing. */
+const UNSET: ReadonlyMap<string, unknown> = new Map<string, unknown>([
+  ['readOnly', false],
+  ['type', ''],
+  ['value', ''],
+]);
+
+/** Returns a value with sorted keys and without empty fields; undefined when nothing is left. `path` has the keys that lead to the value. */
+function normalForm(value: unknown, path: readonly string[]): unknown {
+  const key = path.at(-1) ?? '';
+  if (Array.isArray(value)) {
+    const items = value.map((item) => JSON.stringify(normalForm(item, path) ?? null));
+    if (key === 'volumes' || key === 'volumeMounts') items.sort();
+    return items.length === 0 ? undefined : items;
+  }
+  if (value === null || value === UNSET.get(key)) return undefined;
+  // A quantity may be written with or without quotes.
+  if (!isMap(value)) return typeof value === 'number' && path.includes('resources') ? String(value) : value;
+  const { command, args, ...others } = value;
+  const words = [command, args].flatMap((list) => (Array.isArray(list) ? list.map(String) : []));
+  // Only the flags of Kubernetes' components and etcd are known to work in any order.
+  const isComponent = key === 'containers' && /^(?:kube-[a-z-]+|etcd)$/.test(words[0] ?? '');
+  const fields = Object.entries(isComponent ? { ...others, command: JSON.stringify(commandMeaning(words)) } : value)
+    .map(([name, inner]) => [name, normalForm(inner, [...path, name])] as const)
+    .filter(([, inner]) => inner !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+  return fields.length === 0 ? undefined : fields;
+}
