@@ -109,6 +109,12 @@ const html: OptionSpec = {
   values: 'files',
 };
 
+/** The flags for machines that no cluster.yaml lists. */
+const login: readonly OptionSpec[] = [
+  { flags: '--ssh-key <FILE>', description: 'private key for the login (default: as for ssh)', values: 'files' },
+  { flags: '--jump <HOSTS>', description: 'jump hosts, as ssh -J takes them (default: as for ssh)' },
+];
+
 export const commands: readonly CommandSpec[] = [
   {
     name: 'init',
@@ -204,6 +210,31 @@ export const commands: readonly CommandSpec[] = [
       { says: 'To standard output', line: 'keelson init -f - --name lab --host etcd-0=10.77.0.10' },
     ],
     load: async () => (await import('./commands/init.ts')).init,
+  },
+  {
+    name: 'adopt',
+    summary: 'Take over a running kubeadm cluster, without a restart',
+    details:
+      'Writes cluster.yaml, patches, a vault and a backup from what runs on the machines, and lets kubeadm prove that they give the running manifests. No machine changes before --finish, which writes keelson’s records there and restarts nothing. Until then --undo removes the files again. Exit code 5 when the cluster cannot be adopted.',
+    arguments: [
+      {
+        name: '[HOST...]',
+        description: 'a control plane, as [USER@]ADDRESS[:PORT]; also the workers if the API is down',
+      },
+    ],
+    options: [
+      { flags: '--name <NAME>', description: 'the cluster’s name (default: kubeadm’s clusterName)' },
+      ...login,
+      { flags: '--finish', description: 'record on the machines that keelson manages them' },
+      { flags: '--undo', description: 'remove what an unfinished adoption has written on this computer' },
+    ],
+    examples: [
+      { says: 'Write the files, and change no machine', line: 'keelson adopt admin@10.0.0.11 --name prod' },
+      { says: 'See what the first apply would improve', line: 'keelson plan --diff' },
+      { says: 'Take the cluster over', line: 'keelson adopt --finish' },
+      { says: 'Or leave it as it was', line: 'keelson adopt --undo' },
+    ],
+    load: async () => (await import('./commands/adopt.ts')).adopt,
   },
   {
     name: 'validate',

@@ -1,14 +1,9 @@
 import type { NameValue } from './kubeadm-config.ts';
+import { flagsIn } from './manifest.ts';
 
-/** Returns the flags of a command line in their order. It reads `--name=value`, `--name value`, and `--name` alone as `true`. */
+/** Returns the flags of a command line as a list. The values of a repeated flag keep their order. */
 export function flagsOf(argv: readonly string[]): readonly NameValue[] {
-  return argv.flatMap((word, n) => {
-    const [, name, value] = /^--?([A-Za-z][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-    const next = argv[n + 1];
-    return name === undefined
-      ? []
-      : [{ name, value: value ?? (next === undefined || /^-\D/.test(next) ? 'true' : next) }];
-  });
+  return [...flagsIn(argv)].flatMap(([name, values]) => (name === '' ? [] : values.map((value) => ({ name, value }))));
 }
 
 /** Returns the value with which the program runs: that of the last flag of this name. */

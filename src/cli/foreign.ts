@@ -1,0 +1,39 @@
+import type { Login, NewMachine } from '../operations/foreign/reach.ts';
+import type { Session } from './session.ts';
+import { count } from './views/human/text.ts';
+
+/** Returns the login for a cluster that has no cluster.yaml, from the command's arguments and the flags `--ssh-key` and `--jump`. */
+export function loginOf(session: Session, hosts: readonly string[], options: Readonly<Record<string, unknown>>): Login {
+  const { sshKey, jump } = options as { sshKey?: string; jump?: string };
+  return {
+    hosts,
+    ...(sshKey !== undefined && { identityFile: sshKey }),
+    ...(jump !== undefined && { proxyJump: jump }),
+    allow: (machines) => mayLogIn(session, machines),
+    ...(session.io.interactive && {
+      askPassword: (prompt: string) =>
+        session.askSecret(prompt, 'the SSH user the right to use sudo without a password'),
+    }),
+  };
+}
+
+function mayLogIn(session: Session, machines: readonly NewMachine[]): Promise<boolean> {
+  const widest = Math.max(...machines.map(({ id }) => id.length));
+  const lines = machines.map(({ id, address, role, newKey }) =>
+    [
+      '',
+      id.padEnd(widest),
+      ...(id === address ? [] : [address]),
+      ...(role ? [role] : []),
+      ...(newKey ? [`new host key ${newKey}`] : []),
+    ].join('  '),
+  );
+  const isNamed = machines.every(({ role }) => role === undefined);
+  const title = isNamed
+    ? 'Your known_hosts has no key of:'
+    : `The cluster has ${count(machines.length, 'more machine')}:`;
+  session.tell([title, ...lines, ''].join('\n'));
+  return session.confirm(
+    isNamed ? 'Have you compared the fingerprint? Log in, only to read?' : 'Log in there too, only to read?',
+  );
+}
