@@ -1,4 +1,5 @@
 import { parseEndpoint } from './fields/address.ts';
+import { podSubnetsOf } from './fields/network.ts';
 import type { ClusterConfig } from './schema.ts';
 
 /** The pod network that `keelson init` writes for Cilium. The lab tests this version. */
@@ -14,11 +15,12 @@ export const CILIUM = {
 /** Returns the text of Cilium's values for a new cluster. `endpoint` is the control plane's `HOST:PORT`. */
 export function ciliumValues({ spec: { network } }: ClusterConfig, endpoint: string): string {
   const { host, port = 6443 } = parseEndpoint(endpoint) ?? {};
-  const subnets = network.podSubnet.split(',');
+  const subnets = network.serviceSubnet.split(',');
   return [
     `# These are the values of Cilium's chart. helm show values ${CILIUM.chart} lists all.`,
-    '# Each node gets its pod addresses from spec.network.podSubnet.',
-    'ipam: { mode: kubernetes }',
+    ...(podSubnetsOf(network).length === 0
+      ? []
+      : ['# Each node gets its pod addresses from spec.network.podSubnet.', 'ipam: { mode: kubernetes }']),
     ...(subnets.some((subnet) => subnet.includes(':')) ? ['ipv6: { enabled: true }'] : []),
     ...(subnets.every((subnet) => subnet.includes(':')) ? ['ipv4: { enabled: false }'] : []),
     ...(network.withoutKubeProxy === true

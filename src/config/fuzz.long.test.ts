@@ -48,6 +48,9 @@ const ofNodes = new Set([
   'sysctls',
   'modules',
   'containerd',
+  'apiServer',
+  'controllerManager',
+  'scheduler',
 ]);
 
 type Path = readonly (string | number)[];
@@ -74,6 +77,7 @@ const dataFields = new Set([
     ['admins', 'editors', 'viewers'].map((list) => `spec.${place}.${list}.0`),
   ),
   ...['apiServer', 'controllerManager', 'scheduler'].map((name) => `spec.controlPlane.${name}.extraArgs.0.value`),
+  ...['apiServer', 'controllerManager', 'scheduler', 'etcd'].map((name) => `spec.hosts.0.extraArgs.${name}.0.value`),
 ]);
 /** Mappings in which the file's author chooses the names. */
 const mappings: readonly { path: Path; name: string; value: unknown }[] = [

@@ -6,6 +6,7 @@ import { Backup } from './fields/backup.ts';
 import { Audit } from './fields/component-files.ts';
 import { ControlPlane } from './fields/control-plane.ts';
 import { Encryption } from './fields/encryption.ts';
+import { extraArgsOf, HostExtraArgs } from './fields/extra-args.ts';
 import {
   ageRecipient,
   backupSchedule,
@@ -15,8 +16,6 @@ import {
   dataDirectory,
   dnsLabel,
   duration,
-  flagName,
-  flagValue,
   hostKeyFingerprint,
   imageRepository,
   imageTag,
@@ -147,11 +146,6 @@ const Kubelet = kubeletFields.meta({
   examples: [{ failSwapOn: false, maxPods: 20 }],
 });
 
-const ExtraArg = z.strictObject({
-  name: flagName.meta({ description: 'Name of an etcd flag, without dashes in front.', examples: ['snapshot-count'] }),
-  value: flagValue.meta({ description: 'Its value, always a string.', examples: ['10000'] }),
-});
-
 const Etcd = z
   .strictObject({
     topology: z
@@ -221,8 +215,7 @@ const Etcd = z
         description: 'Further names and addresses in each member’s peer certificate.',
         examples: [['etcd.example.com']],
       }),
-    extraArgs: z
-      .array(ExtraArg)
+    extraArgs: extraArgsOf('etcd')
       .default([])
       .meta({
         description:
@@ -473,6 +466,7 @@ const Host = z.strictObject({
       'Directory with patches of what kubeadm makes on this machine, besides those of `spec.kubeadm.patches`: a file here replaces the file of the same name there.',
     examples: ['./patches/cp-0'],
   }),
+  extraArgs: HostExtraArgs.optional(),
   ...ownSettings,
   ssh: HostSsh.prefault({}),
 });

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { placedEntries } from '../config/extra-args.ts';
 import { AUDIT_VOLUME, FILES_VOLUME } from '../config/fields/component-files.ts';
 import { type ControlPlaneComponentName, controlPlaneComponents } from '../config/fields/reserved-arguments.ts';
 import { filesNamedIn } from '../config/rules/component-files.ts';
@@ -26,7 +27,9 @@ export interface FileSet {
 
 /** The part of the configuration that decides which component gets which files. */
 export interface FilesConfig {
-  spec: Pick<ClusterConfig['spec'], 'controlPlane' | 'audit'> & LoginConfig['spec'];
+  spec: Pick<ClusterConfig['spec'], 'controlPlane' | 'audit'> &
+    Partial<Pick<ClusterConfig['spec'], 'hosts'>> &
+    LoginConfig['spec'];
 }
 
 /** Describes a file that a control plane component reads. `names` are the names of all files in `controlPlane.files`. */
@@ -58,7 +61,7 @@ export function fileSetsOf({ spec }: FilesConfig, given: OperatorFiles): readonl
   const all = [...(given.forComponents ?? []), ...own];
   if (all.length === 0) return [];
   const reached = (of: ControlPlaneComponentName): ReadonlySet<string> => {
-    const names = new Set((spec.controlPlane?.[of].extraArgs ?? []).flatMap(({ value }) => filesNamedIn(value)));
+    const names = new Set(placedEntries({ spec }, of).flatMap(({ value }) => filesNamedIn(value ?? '')));
     // The loop also visits the names that it adds to the set, so files that are mentioned indirectly are found too.
     for (const name of names)
       for (const other of all.find((file) => file.name === name)?.mentions ?? []) names.add(other);

@@ -4,6 +4,13 @@ import { paths } from './paths.ts';
 export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 export type Component = (typeof components)[number];
 
+/** The name that cluster.yaml has for each component. */
+export const componentFields = {
+  'kube-apiserver': 'apiServer',
+  'kube-controller-manager': 'controllerManager',
+  'kube-scheduler': 'scheduler',
+} as const;
+
 /** Returns the path at which a static pod's new manifest waits until the old manifest is removed. */
 export function nextManifest(pod: Component | 'kube-vip'): string {
   return `/etc/keelson/next-${pod}.yaml`;

@@ -1,3 +1,4 @@
+import { type ArgumentOwner, entriesOf, flagsSetBy, withEntries } from '../config/extra-args.ts';
 import { memberHosts } from '../config/members.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { HostId } from '../model/ids.ts';
@@ -5,11 +6,13 @@ import { hostId } from '../model/ids.ts';
 import type { VaultState } from '../ports/vault.ts';
 import { type KubeadmCluster, kubeadmPhaseConfig } from '../render/kubeadm-cluster.ts';
 import { etcdKubeadmConfig, type NameValue } from '../render/kubeadm-config.ts';
+import { withOmissions } from '../render/omitted-flags.ts';
 import { withPatches } from '../render/patches.ts';
 import { addonsOf } from './addons.ts';
 import { authorityOf } from './authority.ts';
 import { type CertificateSpec, certificatesFor } from './certificates.ts';
 import { releasesOf } from './charts.ts';
+import { componentFields, components } from './components.ts';
 import { API_SERVER_PORT, kubeadmClusterOf, kubeadmNodeOf, withExistingEtcd } from './kubeadm-cluster.ts';
 import { leavingOf } from './leaving.ts';
 import { endpointOf, loadBalancerOf } from './load-balancer.ts';
@@ -207,7 +210,7 @@ function kubeadmConfigOf(
   const mirror = etcd.topology === 'stacked' ? controlPlane?.imageRepository : undefined;
   const listed = phase === 'founding' ? members : [member];
   const metricsHost = member.address.includes(':') ? '[::1]' : '127.0.0.1';
-  const extraArgs: NameValue[] = [
+  const own: NameValue[] = [
     { name: 'initial-cluster', value: listed.map((m) => `${m.name}=${m.peerUrl}`).join(',') },
     { name: 'initial-cluster-state', value: phase === 'founding' ? 'new' : 'existing' },
     { name: 'initial-cluster-token', value: token },
@@ -220,10 +223,10 @@ function kubeadmConfigOf(
       ? []
       : [{ name: 'listen-metrics-urls', value: `http://${metricsHost}:${etcd.ports.metrics}` }]),
     ...optional('quota-backend-bytes', etcd.quotaBackendBytes),
-    ...timers(config, phase),
-    ...etcd.extraArgs,
+    ...timers(config, phase, member),
   ];
-  return etcdKubeadmConfig({
+  const extraArgs = flagsSetBy(withEntries(own, entriesOf(config, 'etcd', member.name)));
+  const text = etcdKubeadmConfig({
     nodeName: member.name,
     advertiseAddress: member.address,
     criSocket,
@@ -240,6 +243,13 @@ function kubeadmConfigOf(
     extraArgs,
     ...(patched ? { patchesDirectory: paths.patchDirectory } : {}),
   });
+  return withOmissions(text, 'etcd', omitted(config, 'etcd', member.name));
+}
+
+/** Returns the flags that a machine's component must lack. `set` are the flags that other fields of cluster.yaml, such as `spec.audit`, give it. They stay. */
+function omitted(config: ClusterConfig, of: ArgumentOwner, host: string, set: readonly NameValue[] = []): string[] {
+  const names = entriesOf(config, of, host).flatMap(({ name, value }) => (value === undefined ? name : []));
+  return names.filter((name) => !set.some((flag) => flag.name === name));
 }
 
 /**
@@ -258,7 +268,12 @@ function stackedConfigOf(
   // The settings of the other components are left out, so that changing them does not change etcd's configuration.
   const nothing = { extraArgs: [], extraVolumes: [] };
   const others = { apiServer: { ...nothing, certSANs: [] }, controllerManager: nothing, scheduler: nothing };
-  return phaseConfigOf(config, node, criSocket, { ...withExistingEtcd(kubeadmClusterOf(config)), ...others }, files);
+  const cluster = { ...withExistingEtcd(kubeadmClusterOf(config, {}, node.host)), ...others };
+  return withOmissions(
+    phaseConfigOf(config, node, criSocket, cluster, files),
+    'etcd',
+    omitted(config, 'etcd', node.host),
+  );
 }
 
 /** Returns the configuration for API server, controller manager and scheduler. It is the same for the first control plane and for later ones. */
@@ -269,8 +284,15 @@ function controlPlaneConfigOf(
   files: OperatorFiles,
   state: Pick<Desired, 'drains' | 'keyRotation' | 'encryption'>,
 ): string {
-  const cluster = withExistingEtcd(kubeadmClusterOf(config, { ...state, files }));
-  return withPatches(phaseConfigOf(config, node, criSocket, cluster, files), files.patches[node.host] ?? []);
+  const cluster = withExistingEtcd(kubeadmClusterOf(config, { ...state, files }, node.host));
+  const text = components.reduce(
+    (before, pod) => {
+      const of = componentFields[pod];
+      return withOmissions(before, pod, omitted(config, of, node.host, cluster[of].extraArgs));
+    },
+    phaseConfigOf(config, node, criSocket, cluster, files),
+  );
+  return withPatches(text, files.patches[node.host] ?? []);
 }
 
 function phaseConfigOf(
@@ -292,13 +314,19 @@ function phaseConfigOf(
  * Returns the flags for etcd's heartbeat interval and election timeout. During the bootstrap they are half of etcd's defaults, which speeds up the first
  * election while nobody uses the cluster. Values in the configuration take precedence, because the user knows the network.
  */
-function timers({ spec: { etcd } }: ClusterConfig, phase: 'founding' | 'running'): NameValue[] {
+function timers(config: ClusterConfig, phase: 'founding' | 'running', member: Member): NameValue[] {
+  const { etcd } = config.spec;
   const chosen = [
     ...optional('heartbeat-interval', etcd.heartbeatIntervalMs),
     ...optional('election-timeout', etcd.electionTimeoutMs),
   ];
   const names = new Set(['heartbeat-interval', 'election-timeout']);
-  if (phase === 'running' || chosen.length > 0 || etcd.extraArgs.some((arg) => names.has(arg.name))) return chosen;
+  if (
+    phase === 'running' ||
+    chosen.length > 0 ||
+    entriesOf(config, 'etcd', member.name).some((arg) => names.has(arg.name))
+  )
+    return chosen;
   return [...optional('heartbeat-interval', 50), ...optional('election-timeout', 500)];
 }
 

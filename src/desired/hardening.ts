@@ -1,3 +1,4 @@
+import { entriesOf } from '../config/extra-args.ts';
 import type { ControlPlaneComponentName } from '../config/fields/reserved-arguments.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
@@ -27,8 +28,12 @@ export function verifiesKubelets(config: ServingConfig): boolean {
 }
 
 /** Returns the arguments that `spec.hardening` adds to a component. An argument in cluster.yaml takes precedence. */
-export function hardeningArguments(config: ClusterConfig, of: ControlPlaneComponentName): readonly NameValue[] {
-  const { hardening, audit, controlPlane } = config.spec;
+export function hardeningArguments(
+  config: ClusterConfig,
+  of: ControlPlaneComponentName,
+  host?: string,
+): readonly NameValue[] {
+  const { hardening, audit } = config.spec;
   if (hardening === undefined) return [];
   const ofComponent = {
     apiServer: {
@@ -39,7 +44,7 @@ export function hardeningArguments(config: ClusterConfig, of: ControlPlaneCompon
     controllerManager: { 'terminated-pod-gc-threshold': '12500' },
     scheduler: {},
   }[of];
-  const own = new Set(controlPlane?.[of].extraArgs.map(({ name }) => name));
+  const own = new Set(entriesOf(config, of, host).map(({ name }) => name));
   return Object.entries({ profiling: 'false', ...ofComponent }).flatMap(([name, value]) =>
     own.has(name) ? [] : [{ name, value }],
   );

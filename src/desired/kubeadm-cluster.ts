@@ -1,5 +1,7 @@
+import { entriesOf, flagsSetBy, withEntries } from '../config/extra-args.ts';
 import { parseEndpoint } from '../config/fields/address.ts';
 import { goDurationSeconds } from '../config/fields/duration.ts';
+import { NO_POD_SUBNET } from '../config/fields/grammar.ts';
 import type { ControlPlaneComponentName } from '../config/fields/reserved-arguments.ts';
 import { ownKubeletFields } from '../config/node-layers.ts';
 import { patienceOf } from '../config/patience.ts';
@@ -50,20 +52,22 @@ function joined(host: string, port: number): string {
 
 /**
  * Returns kubeadm's ClusterConfiguration for cluster.yaml. `drains` adds a shutdown delay: a stopping API server keeps serving for a moment but reports that it
- * is not ready, so that clients and load balancers move to other servers.
+ * is not ready, so that clients and load balancers move to other servers. With `host`, the result has that machine's own flags, and is not for kubeadm's ConfigMap.
  */
 export function kubeadmClusterOf(
   config: ClusterConfig,
   state: Partial<Pick<Desired, 'drains' | 'keyRotation' | 'files' | 'encryption'>> = {},
+  host?: string,
 ): KubeadmCluster {
   const { drains = false, files = noFiles } = state;
   const { spec } = config;
   const { controlPlane, pki, network } = spec;
   const component = (of: ControlPlaneComponentName) => ({
-    extraArgs: [...(controlPlane?.[of].extraArgs ?? []), ...hardeningArguments(config, of)],
+    extraArgs: [...withOwnKey(flagsSetBy(entriesOf(config, of, host))), ...hardeningArguments(config, of, host)],
     extraVolumes: controlPlane?.[of].extraVolumes ?? [],
   });
-  const server = withDelay(withEncryption(component('apiServer'), state.encryption), drains);
+  const delays = drains && !entriesOf(config, 'apiServer', host).some(({ name }) => name === DELAY);
+  const server = withDelay(withEncryption(component('apiServer'), state.encryption), delays);
   const manager = component('controllerManager');
   const cluster: KubeadmCluster = {
     kubernetesVersion: spec.kubernetesVersion,
@@ -74,7 +78,7 @@ export function kubeadmClusterOf(
     ...(controlPlane?.imageRepository === undefined ? {} : { imageRepository: controlPlane.imageRepository }),
     featureGates: controlPlane?.featureGates ?? {},
     networking: {
-      podSubnet: network.podSubnet,
+      ...(network.podSubnet === NO_POD_SUBNET ? {} : { podSubnet: network.podSubnet }),
       serviceSubnet: network.serviceSubnet,
       dnsDomain: network.dnsDomain,
     },
@@ -85,18 +89,25 @@ export function kubeadmClusterOf(
     },
     controllerManager: { ...manager, extraArgs: [...manager.extraArgs, ...rotationArguments(state)] },
     scheduler: component('scheduler'),
-    etcd: etcdOf(config),
+    etcd: etcdOf(config, host),
   };
   return withFiles(cluster, config, files);
 }
 
 const DELAY = 'shutdown-delay-duration';
 
-/** Adds the shutdown delay to the API server's arguments if `drains` is set. A delay that is set in cluster.yaml takes precedence. */
-function withDelay<T extends { extraArgs: readonly NameValue[] }>(server: T, drains: boolean): T {
-  const { extraArgs } = server;
-  if (!drains || extraArgs.some(({ name }) => name === DELAY)) return server;
-  return { ...server, extraArgs: [...extraArgs, { name: DELAY, value: `${SERVER_ENDS_MS / 1000}s` }] };
+/** Adds the shutdown delay to the API server's arguments if `delays` is set. */
+function withDelay<T extends { extraArgs: readonly NameValue[] }>(server: T, delays: boolean): T {
+  if (!delays) return server;
+  return { ...server, extraArgs: [...server.extraArgs, { name: DELAY, value: `${SERVER_ENDS_MS / 1000}s` }] };
+}
+
+const OWN_KEY = { name: 'service-account-key-file', value: '/etc/kubernetes/pki/sa.pub' };
+
+/** Adds the cluster's own service account key to further ones, because a flag in `extraArgs` replaces kubeadm's flag of that name. */
+function withOwnKey(args: readonly NameValue[]): readonly NameValue[] {
+  const files = args.filter(({ name }) => name === OWN_KEY.name);
+  return files.length === 0 || files.some(({ value }) => value === OWN_KEY.value) ? args : [OWN_KEY, ...args];
 }
 
 /** Returns the additional SANs of the API server. kubeadm adds the endpoint by itself, but not the virtual IP behind an endpoint that is a DNS name. */
@@ -105,8 +116,8 @@ function apiServerSans({ spec: { controlPlane } }: ClusterConfig): string[] {
   return [...new Set([...(virtual === undefined ? [] : [virtual]), ...(controlPlane?.apiServer.certSANs ?? [])])];
 }
 
-function etcdOf({ spec }: ClusterConfig): KubeadmEtcd {
-  const { etcd, hosts } = spec;
+function etcdOf(config: ClusterConfig, on?: string): KubeadmEtcd {
+  const { etcd, hosts } = config.spec;
   if (etcd.topology === 'external') {
     return {
       is: 'external',
@@ -127,7 +138,7 @@ function etcdOf({ spec }: ClusterConfig): KubeadmEtcd {
       ...(etcd.imageRepository === undefined ? {} : { repository: etcd.imageRepository }),
       ...(etcd.imageTag === undefined ? {} : { tag: etcd.imageTag }),
     },
-    extraArgs: [...tuning(etcd), ...etcd.extraArgs],
+    extraArgs: flagsSetBy(withEntries(tuning(etcd), entriesOf(config, 'etcd', on))),
     serverCertSANs: etcd.serverCertSANs,
     peerCertSANs: etcd.peerCertSANs,
   };

@@ -30,7 +30,8 @@ export function ownSysctls({ config }: Configured, on: HostId): readonly Sysctl[
  * "Container Runtimes", section on forwarding; flannel's notes on br_netfilter.
  */
 export function nodeSysctls(desired: Configured, on: HostId): readonly Sysctl[] {
-  const forPods = desired.config.spec.network.podSubnet
+  // Services have the same address families as pods, and a cluster may lack a pod subnet.
+  const forPods = desired.config.spec.network.serviceSubnet
     .split(',')
     .flatMap((subnet) =>
       subnet.includes(':')

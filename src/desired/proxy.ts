@@ -1,11 +1,12 @@
+import { podSubnetsOf } from '../config/fields/network.ts';
 import { contains, parsePrefix } from '../config/fields/prefix.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { parseIp } from '../model/ip.ts';
 
 /** Returns the destinations that machines contact without the proxy: themselves, the cluster's networks, and the exceptions in the configuration. */
 export function withoutProxy({ spec }: { spec: Pick<ClusterConfig['spec'], 'network' | 'proxy'> }): readonly string[] {
-  const { podSubnet, serviceSubnet } = spec.network;
-  const own = ['localhost', '127.0.0.0/8', '::1', '.svc', ...podSubnet.split(','), ...serviceSubnet.split(',')];
+  const { serviceSubnet } = spec.network;
+  const own = ['localhost', '127.0.0.0/8', '::1', '.svc', ...podSubnetsOf(spec.network), ...serviceSubnet.split(',')];
   return [...new Set([...own, ...(spec.proxy?.except ?? [])])];
 }
 

@@ -4,6 +4,7 @@ import type { ReadCommand } from '../ports/command.ts';
 import { SAME_KUBEADM } from '../ports/commands/etcd/etcd.ts';
 import { componentManifests } from '../ports/commands/kubeadm/components.ts';
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
+import { withoutOmitted } from '../render/omitted-flags.ts';
 import { defineProbe, lines, only, UnreadableFact } from './probe.ts';
 import type { ComponentsFact } from './types.ts';
 import { type MadeComponents, nothingRemembered } from './version-cache.ts';
@@ -31,13 +32,14 @@ export function askComponents(config: string, known: readonly MadeComponents[]):
 /** Parses the answer to {@link askComponents}. */
 export function componentsOf(result: Answer, config: string, known: readonly MadeComponents[]): ComponentsFact {
   const same = known.find((made) => made.config === config);
-  if (result.exitCode === 0) return { is: 'made', texts: textsOf(result.stdout), config, stamp: result.stderr.trim() };
+  if (result.exitCode === 0)
+    return { is: 'made', texts: textsOf(result.stdout, config), config, stamp: result.stderr.trim() };
   if (result.exitCode === SAME_KUBEADM && same !== undefined) return same;
   if (result.exitCode === NOT_INSTALLED) return { is: 'no-kubeadm' };
   return { is: 'failed', output: result.stderr };
 }
 
-function textsOf(output: string): Readonly<Record<Component, string>> {
+function textsOf(output: string, config: string): Readonly<Record<Component, string>> {
   const texts = new Map(
     lines(output).map((line) => {
       const at = line.indexOf('|');
@@ -47,7 +49,7 @@ function textsOf(output: string): Readonly<Record<Component, string>> {
   const textOf = (name: Component): string => {
     const text = texts.get(name);
     if (text === undefined) throw new UnreadableFact(`kubeadm has made no manifest of ${name}`);
-    return text;
+    return withoutOmitted(text, name, config);
   };
   return Object.fromEntries(components.map((name) => [name, textOf(name)])) as Record<Component, string>;
 }

@@ -5,6 +5,7 @@ import { etcdDamage, etcdManifest, etcdProcess, SAME_KUBEADM } from '../ports/co
 import { NOT_INSTALLED } from '../ports/commands/machine.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { joinedFlags } from '../render/manifest.ts';
+import { withoutOmitted } from '../render/omitted-flags.ts';
 import { withPatches } from '../render/patches.ts';
 import { defineProbe, lines, UnreadableFact } from './probe.ts';
 import type { EtcdProcessFact, ManifestFact, ManifestsFact } from './types.ts';
@@ -55,7 +56,13 @@ export function manifestOf(result: Answer, host: Source, phase: Phase, known: re
   const config = configOf(host, phase);
   const same = known.find((made) => made.config === config);
   if (result.exitCode === 0)
-    return { is: 'made', text: result.stdout, by: 'host', config, stamp: result.stderr.trim() };
+    return {
+      is: 'made',
+      text: withoutOmitted(result.stdout, 'etcd', config),
+      by: 'host',
+      config,
+      stamp: result.stderr.trim(),
+    };
   if (result.exitCode === SAME_KUBEADM && same !== undefined) return same;
   if (result.exitCode === NOT_INSTALLED) return NO_KUBEADM;
   return { is: 'failed', output: result.stderr };

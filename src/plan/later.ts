@@ -1,3 +1,4 @@
+import { argumentOwners, placedEntries } from '../config/extra-args.ts';
 import { hasTwoCas } from '../desired/key-rotation.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
@@ -24,6 +25,7 @@ import { encryptionInUse, encryptionMoved } from '../steps/encryption/encryption
 import { formerValuesCleared, objectsRewritten } from '../steps/encryption/objects-rewritten.ts';
 import { apiServersBack } from '../steps/kubernetes/control-plane/api-servers-back.ts';
 import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
+import { kubeadmInit } from '../steps/kubernetes/kubeadm/kubeadm-init.ts';
 import type { Later } from '../steps/lib/types.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
@@ -85,6 +87,10 @@ const reasons: readonly Reason[] = [
     after: [controlPlaneJoin],
     left: ({ desired }) => hasTwoCas(desired) && when('the new control planes have joined'),
   },
+  {
+    after: [kubeadmInit, controlPlaneJoin],
+    left: (view) => differsFromKubeadm(view) && when('the new control planes have joined'),
+  },
   { left: (view) => situationOf(view).etcd === 'stopped' && when('etcd runs again', hostsOf(view.desired.leaving)) },
   {
     after: [inventory],
@@ -104,6 +110,12 @@ export function laterOf(steps: readonly Kind[], view: View, intent: Intent): Lat
     if (later !== false) return later;
   }
   return undefined;
+}
+
+/** Whether a control plane has flags of its own, or omits one. `kubeadm init` and `kubeadm join` know only the common flags, so a further plan applies the rest. */
+function differsFromKubeadm({ desired }: View): boolean {
+  const entries = argumentOwners.flatMap((of) => placedEntries(desired.config, of));
+  return entries.some(({ value, host }) => value === null || host !== undefined);
 }
 
 /**

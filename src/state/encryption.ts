@@ -30,7 +30,11 @@ export function wantedResources({ config }: Desired): readonly Encryptable[] {
 
 /** Whether cluster.yaml gives API servers an EncryptionConfiguration of the user's own. */
 export function hasOwnKeys({ config }: Desired): boolean {
-  return config.spec.controlPlane?.apiServer.extraArgs.some(({ name }) => name === ENCRYPTION_FLAG) === true;
+  return (
+    config.spec.controlPlane?.apiServer.extraArgs.some(
+      ({ name, omit }) => name === ENCRYPTION_FLAG && omit !== true,
+    ) === true
+  );
 }
 
 /** Returns the encryption state that the vault has recorded. It differs from the desired state in a plan that begins another encryption pass. */

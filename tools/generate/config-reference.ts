@@ -100,14 +100,18 @@ function reservedSections(): string[] {
     '',
     ...table(
       ['flags', 'why', 'what to do'],
-      reservedFlags.map(({ flags, why, action }) => [flags.map(code).join(', '), why, action]),
+      reservedFlags.map(({ flags, except, why, action }) => [flagList(flags, except), why, action]),
     ),
     '',
     'Flags of the components of `spec.controlPlane`, in their `extraArgs`:',
     '',
     ...table(
       ['flags', 'of', 'what to do'],
-      reservedArguments.map(({ flags, of, action }) => [flags.map(code).join(', '), of.map(code).join(', '), action]),
+      reservedArguments.map(({ flags, except, of, action }) => [
+        flagList(flags, except),
+        of.map(code).join(', '),
+        action,
+      ]),
     ),
     '',
     'Names and mount paths in `extraVolumes` of the same components, which kubeadm’s own volumes have:',
@@ -125,4 +129,8 @@ function reservedSections(): string[] {
     ),
     '',
   ];
+}
+
+function flagList(flags: readonly string[], except?: readonly string[]): string {
+  return flags.map(code).join(', ') + (except === undefined ? '' : `, except ${except.map(code).join(', ')}`);
 }

@@ -1,3 +1,4 @@
+import { podSubnetsOf } from '../../config/fields/network.ts';
 import { overlap, parsePrefix } from '../../config/fields/prefix.ts';
 import { ofEachHost } from './types.ts';
 
@@ -5,7 +6,7 @@ import { ofEachHost } from './types.ts';
 export const firewalld = ofEachHost('check.firewalld', ({ id, view, node, preflight }, say) => {
   const trusted = preflight.fitness?.firewalldTrusts;
   if (node === null || trusted === undefined) return [];
-  const pods = view.desired.config.spec.network.podSubnet.split(',').map((one) => one.trim());
+  const pods = podSubnetsOf(view.desired.config.spec.network);
   const distrusted = pods.filter((subnet) => !trusted.some((source) => isWithin(subnet, source)));
   if (distrusted.length === 0) return [];
   const machines = view.desired.machines.map(({ address }) => address).filter((address) => !trusted.includes(address));

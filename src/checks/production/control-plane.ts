@@ -1,3 +1,4 @@
+import { flagsSetBy } from '../../config/extra-args.ts';
 import { memberHosts } from '../../config/members.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { supportedUntil } from '../../desired/kubernetes-versions.ts';
@@ -168,7 +169,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     judge: ({ config: { spec } }) => {
       if (spec.audit !== undefined)
         return { is: 'met', found: `each control plane keeps ${size(spec.audit.space)} of it; keelson audit reads it` };
-      const flags = (spec.controlPlane?.apiServer.extraArgs ?? []).map(({ name }) => name);
+      const flags = flagsSetBy(spec.controlPlane?.apiServer.extraArgs ?? []).map(({ name }) => name);
       if (flags.includes('audit-policy-file')) return { is: 'met', found: 'API servers write an audit log' };
       return { is: 'missing', found: 'API servers write no audit log', next: 'audit: { space: 5Gi }' };
     },

@@ -15,7 +15,7 @@ export const peopleDemands: readonly DemandCheck[] = [
     judge: ({ config }) => {
       const { access, controlPlane } = config.spec;
       if (access?.login !== undefined) return { is: 'met', found: `they log in at ${access.login.issuer}` };
-      const own = controlPlane?.apiServer.extraArgs.find(({ name }) => OWN_LOGIN.test(name));
+      const own = controlPlane?.apiServer.extraArgs.find(({ name, omit }) => omit !== true && OWN_LOGIN.test(name));
       if (own !== undefined) return { is: 'met', found: `by ${own.name} of the API servers` };
       return { is: 'missing', found: 'everybody needs a certificate from you', next: ADD_ACCESS };
     },

@@ -29,7 +29,8 @@ export function podSecurity({ view: { desired }, use, grants }: ProductionInput)
     ...networkManifests(desired).map(({ object }) => object.metadata.namespace),
   ]);
   const names = open.map(([name]) => name);
-  const hasDefault = controlPlane?.apiServer.extraArgs.some(({ name }) => name === ADMISSION) === true;
+  const hasDefault =
+    controlPlane?.apiServer.extraArgs.some(({ name, omit }) => name === ADMISSION && omit !== true) === true;
   if (hasDefault && names.every((name) => !use.podSecurity.has(name) && !needsPrivileges.has(name)))
     return {
       is: 'yours',

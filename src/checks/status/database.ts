@@ -37,7 +37,9 @@ const GROWN = 0.1;
 /** Finds an etcd without Kubernetes that nobody compacts. In a Kubernetes cluster, the API servers compact etcd. */
 export const uncompacted: StatusCheck = ({ view }) => {
   const { nodes, members, config } = view.desired;
-  const told = config.spec.etcd.extraArgs.some(({ name }) => name === 'auto-compaction-retention');
+  const told = config.spec.etcd.extraArgs.some(
+    ({ name, omit }) => name === 'auto-compaction-retention' && omit !== true,
+  );
   if (nodes.length > 0 || told || view.facts.etcd.is === 'unknown') return [];
   const { endpoints } = view.facts.etcd.value;
   const grown = members.some(({ host }) => {

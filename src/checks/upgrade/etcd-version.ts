@@ -1,3 +1,5 @@
+import { placedEntries } from '../../config/extra-args.ts';
+import { formatPath } from '../../config/yaml/path.ts';
 import { oldestEtcd } from '../../desired/kubernetes-versions.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
@@ -87,13 +89,13 @@ function changesTooEarly(view: View, stop: string, from: string): readonly Findi
 /** Finds flags that etcd 3.7 has removed. Source: upgrade_3_7.md of etcd's website. */
 function goneFlags(view: View, wanted: string): readonly Finding[] {
   if (!(minorOf(wanted) >= 7)) return [];
-  return view.desired.config.spec.etcd.extraArgs
-    .filter(({ name }) => /^(?:experimental-|discovery$|discovery-proxy$)/.test(name))
-    .map(({ name }) =>
+  return placedEntries(view.desired.config, 'etcd')
+    .filter(({ name, value }) => value !== null && /^(?:experimental-|discovery$|discovery-proxy$)/.test(name))
+    .map(({ name, path }) =>
       finding(
         'upgrade.setting',
         'error',
-        `spec.etcd.extraArgs has the flag ${said(name)}, which etcd 3.7 no longer knows`,
+        `${formatPath(path.slice(0, -1))} has the flag ${said(name)}, which etcd 3.7 no longer knows`,
         {
           action: 'Replace it with the flag or feature gate that etcd 3.6 has for it. Then run the same command again.',
         },

@@ -1,6 +1,7 @@
+import { placedEntries } from '../../config/extra-args.ts';
 import { layersOf } from '../../config/node-layers.ts';
 import { formatPath } from '../../config/yaml/path.ts';
-import { components } from '../../desired/components.ts';
+import { componentFields, components } from '../../desired/components.ts';
 import {
   FIRST_WITH_GATE_DEPENDENCIES,
   type Gone,
@@ -95,15 +96,12 @@ function isNamed({ kind, name }: Gone, text: string): boolean {
 function configPlaces(view: View): readonly Place[] {
   const { spec } = view.desired.config;
   const { controlPlane } = spec;
-  const fields = {
-    'kube-apiserver': 'apiServer',
-    'kube-controller-manager': 'controllerManager',
-    'kube-scheduler': 'scheduler',
-  } as const;
-  const arguments_ = components.map((component): Place => {
-    const field = fields[component];
-    const text = (controlPlane?.[field].extraArgs ?? []).map(({ name, value }) => `--${name}=${value}`).join('\n');
-    return { where: `spec.controlPlane.${field}.extraArgs`, text, kinds: ['gate', 'api', component] };
+  const arguments_ = components.flatMap((component) => {
+    const entries = placedEntries({ spec }, componentFields[component]).filter(({ value }) => value !== null);
+    return [...Map.groupBy(entries, ({ path }) => formatPath(path.slice(0, -1)))].map(([where, list]): Place => {
+      const text = list.map(({ name, value }) => `--${name}=${value}`).join('\n');
+      return { where, text, kinds: ['gate', 'api', component] };
+    });
   });
   return [
     ...arguments_,

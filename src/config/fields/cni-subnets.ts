@@ -1,6 +1,7 @@
 import { type Fields, isMap } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeManifest } from './kube-manifests.ts';
+import { podSubnetsOf } from './network.ts';
 import { contains, type Prefix, parsePrefix } from './prefix.ts';
 
 /** A subnet in a manifest of a pod network. */
@@ -21,7 +22,8 @@ interface Said {
  * if keelson does not know it, or if it reads the subnet from the cluster instead of its manifests.
  */
 export function subnetProblems(manifests: readonly KubeManifest[], podSubnet: string): string[] {
-  const wanted = podSubnet.split(',');
+  const wanted = podSubnetsOf({ podSubnet });
+  if (wanted.length === 0) return [];
   return manifests.flatMap(({ object, where }) =>
     saidBy(object).flatMap((said) => {
       const why = differs(said, wanted);

@@ -1,12 +1,11 @@
 import { z } from 'zod';
 import { said } from '../yaml/problem-text.ts';
 import { ComponentFiles } from './component-files.ts';
+import { extraArgsOf } from './extra-args.ts';
 import {
-  argumentName,
   certificateSan,
   endpointAddress,
   featureGates,
-  flagValue,
   hostPath,
   imageReference,
   imageRepository,
@@ -20,16 +19,7 @@ import { isReservedVolume } from './reserved-volumes.ts';
 // The part of cluster.yaml about the control plane. Rules about several fields are in rules/.
 
 const extraArgs = (of: ControlPlaneComponentName) =>
-  z
-    .array(
-      z.strictObject({
-        name: argumentName(of).meta({
-          description: 'Name of a flag, without dashes in front.',
-          examples: ['profiling'],
-        }),
-        value: flagValue.meta({ description: 'Its value, always a string.', examples: ['false'] }),
-      }),
-    )
+  extraArgsOf(of)
     .default([])
     .meta({
       description:
@@ -62,7 +52,7 @@ const extraVolumes = (of: ControlPlaneComponentName) =>
           .default(true)
           .meta({ description: 'Mounted read-only.', examples: [true] }),
         pathType: z
-          .enum(['Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate'])
+          .enum(['Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate', 'Socket'])
           .optional()
           .meta({
             description: 'Type that the hostPath must have; by default it is not checked.',

@@ -258,7 +258,7 @@ function etcdFlag(on: 'machines' | 'kubernetes') {
     .string()
     .superRefine((value, ctx) => {
       const reserved = reservedFlag(value);
-      if (reserved === undefined) return;
+      if (reserved === undefined || (on === 'machines' && reserved.except?.includes(value) === true)) return;
       const { code, why, action, onKubernetes = action } = reserved;
       refuse(ctx, code, why, on === 'kubernetes' ? onKubernetes : action);
     })
@@ -328,7 +328,15 @@ export const sshAddress = z.string().transform((value, ctx) => {
 });
 
 /** A network such as `10.244.0.0/16`, or for dual stack one of each address family with a comma between them. They are stored in Go's notation. */
-export const networkPrefix = z.string().transform((value, ctx) => {
+export const networkPrefix = z.string().transform(networks);
+
+/** The value of `spec.network.podSubnet` in a cluster whose pod network manages the pods' addresses itself. */
+export const NO_POD_SUBNET = 'none';
+export const podNetworkPrefix = z
+  .string()
+  .transform((value, ctx) => (value === NO_POD_SUBNET ? value : networks(value, ctx)));
+
+function networks(value: string, ctx: z.RefinementCtx): string {
   const given = value.split(/, ?/);
   if (given.length > 2 || (given.length === 2 && given.filter((one) => one.includes(':')).length !== 1)) {
     const action = 'name one network, or one IPv4 and one IPv6 network';
@@ -336,7 +344,7 @@ export const networkPrefix = z.string().transform((value, ctx) => {
     return z.NEVER;
   }
   return given.map((one) => oneNetwork(one, ctx)).join(',');
-});
+}
 
 function oneNetwork(value: string, ctx: z.RefinementCtx): string {
   const prefix = parsePrefix(value);

@@ -1,17 +1,22 @@
 import { z } from 'zod';
 import { ChartEntry } from './chart.ts';
-import { dnsDomain, imageReference, networkPrefix, operatorPath } from './grammar.ts';
+import { dnsDomain, imageReference, NO_POD_SUBNET, networkPrefix, operatorPath, podNetworkPrefix } from './grammar.ts';
 
 export const networkDefaults = { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' } as const;
 /** The networks that a new cluster.yaml gets when its machines have IPv6 addresses. The schema's own defaults are IPv4 networks. */
 export const ipv6Networks = { podSubnet: 'fd00:10:244::/56', serviceSubnet: 'fd00:10:96::/112' } as const;
 
+/** Returns the networks of pods: one for each address family, or none. */
+export function podSubnetsOf({ podSubnet }: { podSubnet: string }): readonly string[] {
+  return podSubnet === NO_POD_SUBNET ? [] : podSubnet.split(',');
+}
+
 /** The networks for pods and Services, and the software for the pod network. */
 export const Network = z
   .strictObject({
-    podSubnet: networkPrefix.default(networkDefaults.podSubnet).meta({
+    podSubnet: podNetworkPrefix.default(networkDefaults.podSubnet).meta({
       description:
-        'Addresses of pods. It may overlap neither the services’ nor the machines’ network. For dual stack, write an IPv4 and an IPv6 network with a comma between them.',
+        'Addresses of pods. It may overlap neither the services’ nor the machines’ network. For dual stack, write an IPv4 and an IPv6 network with a comma between them. `none` is for a pod network that manages addresses itself: nodes then get no `podCIDR`.',
       examples: ['10.244.0.0/16'],
     }),
     serviceSubnet: networkPrefix.default(networkDefaults.serviceSubnet).meta({

@@ -7,6 +7,8 @@ interface ReservedArguments {
   of: readonly ControlPlaneComponentName[];
   /** The names of flags. A name that ends in `*` means all flags that begin with it. */
   flags: readonly string[];
+  /** The flags among these that cluster.yaml may set. */
+  except?: readonly string[];
   action: string;
 }
 
@@ -19,13 +21,20 @@ const led = ['controllerManager', 'scheduler'] as const;
 export const reservedArguments: readonly ReservedArguments[] = [
   {
     of: ['apiServer'],
-    flags: ['advertise-address', 'bind-address', 'secure-port'],
+    flags: ['advertise-address', 'secure-port'],
     action: 'use spec.controlPlane.apiServerPort and the address of the host',
   },
   { of: led, flags: ['secure-port'], action: 'remove it; kubeadm’s probes ask the usual port' },
   {
     of: ['apiServer'],
     flags: ['etcd-*'],
+    except: [
+      'etcd-compaction-interval',
+      'etcd-count-metric-poll-period',
+      'etcd-db-metric-poll-interval',
+      'etcd-healthcheck-timeout',
+      'etcd-readycheck-timeout',
+    ],
     action: 'remove it; keelson knows from spec.etcd and the hosts where etcd runs',
   },
   {
@@ -37,8 +46,7 @@ export const reservedArguments: readonly ReservedArguments[] = [
       'tls-private-key-file',
       'kubelet-client-*',
       'proxy-client-*',
-      'requestheader-*',
-      'service-account-key-file',
+      'requestheader-client-ca-file',
       'service-account-signing-key-file',
       'service-account-private-key-file',
       'cluster-signing-cert-file',
@@ -50,14 +58,8 @@ export const reservedArguments: readonly ReservedArguments[] = [
     ],
     action: 'remove it; keys and certificates are where kubeadm puts them',
   },
-  {
-    of: ['apiServer', 'controllerManager'],
-    flags: ['service-cluster-ip-range'],
-    action: 'use spec.network.serviceSubnet',
-  },
-  { of: ['controllerManager'], flags: ['cluster-cidr', 'allocate-node-cidrs'], action: 'use spec.network.podSubnet' },
+  { of: ['apiServer'], flags: ['service-cluster-ip-range'], action: 'use spec.network.serviceSubnet' },
   { of: ['apiServer'], flags: ['insecure-*'], action: 'remove it; every port is served with TLS' },
-  { of: ['apiServer'], flags: ['allow-privileged'], action: 'remove it; kube-proxy and the pod network need it' },
   { of: ['apiServer'], flags: ['enable-bootstrap-token-auth'], action: 'remove it; machines join with tokens' },
   {
     of: led,
@@ -74,5 +76,7 @@ export const reservedArguments: readonly ReservedArguments[] = [
 
 /** Returns the advice for a reserved flag of a component; undefined when cluster.yaml may set the flag. The comparison ignores dashes, blanks and capitals. */
 export function reservedArgument(component: ControlPlaneComponentName, name: string): string | undefined {
-  return reservedArguments.find(({ of, flags }) => of.includes(component) && namesOneOf(name, flags))?.action;
+  return reservedArguments.find(
+    ({ of, flags, except = [] }) => of.includes(component) && namesOneOf(name, flags) && !except.includes(name),
+  )?.action;
 }

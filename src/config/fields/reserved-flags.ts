@@ -1,6 +1,8 @@
 interface ReservedFlags {
   /** The names of flags. A name that ends in `*` means all flags that begin with it. */
   flags: readonly string[];
+  /** The flags among these that an etcd on machines may have. */
+  except?: readonly string[];
   code: 'config.reserved-argument' | 'config.unsafe-argument';
   /** The problem with the flag. The message puts this text after the flag's name. */
   why: string;
@@ -27,6 +29,7 @@ export const reservedFlags: readonly ReservedFlags[] = [
   { flags: ['initial-*'], ...decided, action: 'remove it; keelson decides this at each start of a member' },
   {
     flags: ['listen-*', 'advertise-*'],
+    except: ['listen-metrics-urls'],
     ...decided,
     action: 'use spec.etcd.ports and the address of the host',
     onKubernetes: 'remove it; members listen on the usual ports, and are reached by their names',

@@ -1,4 +1,5 @@
 import { valueOr } from '../draft.ts';
+import { placedEntries } from '../extra-args.ts';
 import { formatPath, type Path, quote } from '../yaml/path.ts';
 import { repeated } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
@@ -22,9 +23,9 @@ export function usesLoginFile(spec: {
 
 /** Refuses `login:` and `group:` subjects when cluster.yaml configures no login, because nobody could authenticate as them. */
 export const loginNeeded: ConfigRule = (draft) => {
-  const { access, namespaces = [], controlPlane } = draft.spec ?? {};
+  const { access, namespaces = [] } = draft.spec ?? {};
   if (valueOr(access, 'login', null) !== null) return [];
-  if (controlPlane?.apiServer?.extraArgs?.some((arg) => OWN_LOGIN.test(arg?.name ?? '')) === true) return [];
+  if (placedEntries(draft, 'apiServer').some(({ name, value }) => value !== null && OWN_LOGIN.test(name))) return [];
   const places: {
     path: Path;
     of: { readonly [R in (typeof roles)[number]]?: readonly (string | undefined)[] | undefined };
@@ -52,11 +53,11 @@ export const loginNeeded: ConfigRule = (draft) => {
 /** Refuses API server arguments that configure authentication when `access.login` already does. */
 export const loginArguments: ConfigRule = (draft) => {
   if (draft.spec?.access?.login === undefined) return [];
-  return (draft.spec.controlPlane?.apiServer?.extraArgs ?? []).flatMap((arg, index) =>
-    arg?.name !== undefined && /^(?:oidc-.*|authentication-config)$/.test(arg.name)
+  return placedEntries(draft, 'apiServer').flatMap((arg) =>
+    arg.value !== null && /^(?:oidc-.*|authentication-config)$/.test(arg.name)
       ? {
           code: 'config.access' as const,
-          path: ['spec', 'controlPlane', 'apiServer', 'extraArgs', index, 'name'],
+          path: [...arg.path, 'name'],
           message: `${quote(arg.name)} decides how people log in, and so does spec.access.login`,
           action:
             'remove the flag: spec.access.login has ca and requiredClaims, and with either it accepts all signing algorithms. Or remove spec.access.login',

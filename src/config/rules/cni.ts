@@ -1,3 +1,5 @@
+import { valueOr } from '../draft.ts';
+import { NO_POD_SUBNET } from '../fields/grammar.ts';
 import type { ConfigRule } from './types.ts';
 
 export const cniManifests: ConfigRule = (draft) => {
@@ -51,4 +53,13 @@ export const withoutKubeProxy: ConfigRule = ({ spec }) => {
       action: 'remove one of the two',
     },
   ];
+};
+
+/** Refuses a cluster with flannel and without a pod subnet. */
+export const noPodSubnet: ConfigRule = ({ spec }) => {
+  if (spec?.network?.podSubnet !== NO_POD_SUBNET || valueOr(spec.network.cni, 'kind', 'flannel') !== 'flannel')
+    return [];
+  const message = 'is none, but flannel takes its addresses from this network';
+  const action = 'name a network, or set cni.kind to chart, manifest or none';
+  return [{ code: 'config.cni', path: ['spec', 'network', 'podSubnet'], message, action }];
 };

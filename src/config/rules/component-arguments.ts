@@ -1,11 +1,10 @@
-import type { ConfigDraft } from '../draft.ts';
-import type { ControlPlaneComponentName } from '../fields/reserved-arguments.ts';
+import { type ArgumentOwner, argumentOwners, placedEntries } from '../extra-args.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import { quote } from '../yaml/path.ts';
 import type { ConfigRule } from './types.ts';
 
 interface Required {
-  of: ControlPlaneComponentName;
+  of: ArgumentOwner;
   flag: string;
   /** Items that the flag's list must contain. */
   has?: readonly string[];
@@ -50,26 +49,74 @@ const required: readonly Required[] = [
     lacks: ['-bootstrapsigner', '-tokencleaner'],
     why: 'would keep machines from joining',
   },
+  { of: 'apiServer', flag: 'allow-privileged', has: ['true'], why: 'would stop kube-proxy and the pod network' },
+  ...Object.entries({
+    'allowed-names': 'front-proxy-client',
+    'username-headers': 'X-Remote-User',
+    'group-headers': 'X-Remote-Group',
+    'extra-headers-prefix': 'X-Remote-Extra-',
+  }).map(([name, item]) => ({
+    of: 'apiServer' as const,
+    flag: `requestheader-${name}`,
+    has: [item],
+    why: 'would break the authentication at extension API servers, such as metrics-server',
+  })),
+  {
+    of: 'etcd',
+    flag: 'feature-gates',
+    has: ['InitialCorruptCheck=true'],
+    why: 'would switch etcd’s check for corrupt data off',
+  },
 ];
 
+/** Further flags of kubeadm that may have another value, but without which the component does not work. */
+const essential: Partial<Record<ArgumentOwner, readonly string[]>> = {
+  apiServer: ['service-account-issuer', 'service-account-key-file'],
+  controllerManager: ['use-service-account-credentials'],
+  etcd: ['listen-metrics-urls'],
+};
+
+/** Returns why a flag must not have this value; undefined when it may. The value null stands for `omit: true`. */
+export function wrongValue(
+  of: ArgumentOwner,
+  name: string,
+  value: string | null,
+): { message: string; action: string } | undefined {
+  const { has = [], lacks = [], why = '' } = required.find((one) => one.of === of && one.flag === name) ?? {};
+  if (value === null) {
+    if (has.length > 0) return { message: why, action: 'remove the entry' };
+    const isEssential = essential[of]?.includes(name) === true;
+    return isEssential ? { message: 'would keep the component from working', action: 'remove the entry' } : undefined;
+  }
+  const words = value.split(',').map((word) => word.trim());
+  // An empty list of names allows every certificate of the front proxy's CA.
+  if (name === 'requestheader-allowed-names' && value === '') return undefined;
+  if (of === 'etcd' && name === 'feature-gates') {
+    const gates = words.filter((gate) => /^InitialCorruptCheck\s*=/.test(gate));
+    return gates.join() === has.join() ? undefined : { message: why, action: `add ${has.join()} to the list` };
+  }
+  const missing = has.filter((word) => !words.includes(word));
+  const surplus = lacks.filter((word) => words.includes(word));
+  if (missing.length + surplus.length === 0) return undefined;
+  const action = [
+    ...(missing.length === 0 ? [] : [`add ${missing.join(' and ')}`]),
+    ...(surplus.length === 0 ? [] : [`remove ${surplus.join(' and ')}`]),
+  ];
+  return { message: why, action: name === 'anonymous-auth' ? ANONYMOUS : action.join(', ') };
+}
+
 export const componentArguments: ConfigRule = (draft) =>
-  required.flatMap(({ of, flag, has = [], lacks = [], why }) =>
-    argumentsOf(draft, of).flatMap((arg, index): FieldProblem[] => {
-      if (arg?.name !== flag || arg.value === undefined) return [];
-      const words = arg.value.split(',').map((word) => word.trim());
-      const missing = has.filter((word) => !words.includes(word));
-      const surplus = lacks.filter((word) => words.includes(word));
-      if (missing.length + surplus.length === 0) return [];
-      const action = [
-        ...(missing.length === 0 ? [] : [`add ${missing.join(' and ')}`]),
-        ...(surplus.length === 0 ? [] : [`remove ${surplus.join(' and ')}`]),
-      ];
+  argumentOwners.flatMap((of) =>
+    placedEntries(draft, of).flatMap(({ name, value, path }): FieldProblem[] => {
+      const wrong = value === undefined ? undefined : wrongValue(of, name, value);
+      if (wrong === undefined) return [];
+      const [field, what] = value === null ? ['omit', `omitting ${quote(name)}`] : ['value', quote(value)];
       return [
         {
           code: 'config.unsafe-argument',
-          path: ['spec', 'controlPlane', of, 'extraArgs', index, 'value'],
-          message: `${quote(arg.value)} ${why}`,
-          action: flag === 'anonymous-auth' ? ANONYMOUS : action.join(', '),
+          path: [...path, field],
+          message: `${what} ${wrong.message}`,
+          action: wrong.action,
         },
       ];
     }),
@@ -77,7 +124,3 @@ export const componentArguments: ConfigRule = (draft) =>
 
 const ANONYMOUS =
   'set authentication-config to an AuthenticationConfiguration that keeps anonymous access to /healthz, /livez, /readyz and the ConfigMap kube-public/cluster-info';
-
-function argumentsOf(draft: ConfigDraft, of: ControlPlaneComponentName) {
-  return draft.spec?.controlPlane?.[of]?.extraArgs ?? [];
-}

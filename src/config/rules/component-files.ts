@@ -1,4 +1,5 @@
 import { valueOr } from '../draft.ts';
+import { placedEntries } from '../extra-args.ts';
 import { AUDIT_VOLUME, FILES_VOLUME } from '../fields/component-files.ts';
 import { controlPlaneComponents } from '../fields/reserved-arguments.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
@@ -10,7 +11,7 @@ const KEEP_LOG = 'remove it, or remove spec.audit and keep a log of your own';
 const BY_SPACE = 'remove it; spec.audit.space decides how much is kept';
 
 /** The flags that `spec.audit` sets, or that would make its log unreadable for `keelson audit`, each with advice. */
-const auditFlags: ReadonlyMap<string | undefined, string> = new Map([
+const auditFlags: ReadonlyMap<string, string> = new Map([
   ['audit-policy-file', 'remove it, and name your policy in spec.audit.policy'],
   ['audit-log-path', KEEP_LOG],
   ['audit-log-format', KEEP_LOG],
@@ -21,12 +22,12 @@ const auditFlags: ReadonlyMap<string | undefined, string> = new Map([
 
 export const auditArguments: ConfigRule = ({ spec }) => {
   if (spec?.audit === undefined) return [];
-  return (spec.controlPlane?.apiServer?.extraArgs ?? []).flatMap((arg, index): FieldProblem[] => {
-    const action = auditFlags.get(arg?.name);
-    if (action === undefined) return [];
-    const path = ['spec', 'controlPlane', 'apiServer', 'extraArgs', index, 'name'];
+  return placedEntries({ spec }, 'apiServer').flatMap((arg): FieldProblem[] => {
+    const action = auditFlags.get(arg.name);
+    if (action === undefined || arg.value === null) return [];
+    const path = [...arg.path, 'name'];
     return [
-      { code: 'config.duplicate-argument', path, message: `${quote(arg?.name)} is decided by spec.audit`, action },
+      { code: 'config.duplicate-argument', path, message: `${quote(arg.name)} is decided by spec.audit`, action },
     ];
   });
 };
@@ -62,10 +63,10 @@ export const listedFiles: ConfigRule = ({ spec }) => {
   const files = valueOr(spec?.controlPlane, 'files', null);
   if (files === null || files === undefined) return [];
   return controlPlaneComponents.flatMap((of) =>
-    (spec?.controlPlane?.[of]?.extraArgs ?? []).flatMap((arg, index): FieldProblem[] => {
-      const path = ['spec', 'controlPlane', of, 'extraArgs', index, 'value'];
-      const names = filesNamedIn(arg?.value ?? '');
-      if (arg?.name === 'encryption-provider-config' && names.length > 0) {
+    placedEntries({ spec }, of).flatMap((arg): FieldProblem[] => {
+      const path = [...arg.path, 'value'];
+      const names = filesNamedIn(arg.value ?? '');
+      if (arg.name === 'encryption-provider-config' && names.length > 0) {
         const message = 'names a file of spec.controlPlane.files, and backups would lack the keys to their own Secrets';
         const action = 'keep this file on a control plane, and mount it with extraVolumes';
         return [{ code: 'config.unsafe-argument', path, message, action }];

@@ -1,4 +1,5 @@
 import { valueOr } from '../draft.ts';
+import { placedEntries } from '../extra-args.ts';
 import { addressFamily } from '../fields/address.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
 import { type Path, quote } from '../yaml/path.ts';
@@ -12,7 +13,7 @@ function problem(path: Path, message: string, action: string): FieldProblem[] {
 
 /** Requires that pods, Services and nodes agree on whether the cluster has one address family or two. */
 export const dualStack: ConfigRule = (draft) => {
-  const { network, controlPlane, hosts = [] } = draft.spec ?? {};
+  const { network, hosts = [] } = draft.spec ?? {};
   const count = (field: string): number => clusterNetworks(draft).filter(({ name }) => name === field).length;
   const [pods, services] = [count('podSubnet'), count('serviceSubnet')];
   if (pods === 0 || services === 0) return [];
@@ -20,11 +21,12 @@ export const dualStack: ConfigRule = (draft) => {
     const [both, one] = pods > services ? ['podSubnet', 'serviceSubnet'] : ['serviceSubnet', 'podSubnet'];
     return problem(['network', both], `has two address families, but ${one} has one`, `add a second network to ${one}`);
   }
-  const mask =
-    controlPlane?.controllerManager?.extraArgs?.findIndex((arg) => arg?.name === 'node-cidr-mask-size') ?? -1;
-  if (pods === 2 && mask >= 0)
+  const mask = placedEntries(draft, 'controllerManager').find(
+    ({ name, value }) => name === 'node-cidr-mask-size' && value !== null,
+  );
+  if (pods === 2 && mask !== undefined)
     return problem(
-      ['controlPlane', 'controllerManager', 'extraArgs', mask, 'name'],
+      [...mask.path.slice(1), 'name'],
       'makes the controller manager of a dual-stack cluster exit',
       'use node-cidr-mask-size-ipv4 and node-cidr-mask-size-ipv6',
     );

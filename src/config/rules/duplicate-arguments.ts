@@ -1,3 +1,4 @@
+import { argumentOwners, placedEntries } from '../extra-args.ts';
 import { formatPath, type Path, quote } from '../yaml/path.ts';
 import { repeated } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
@@ -8,20 +9,27 @@ const fields = [
   { flag: 'election-timeout', field: 'electionTimeoutMs' },
 ] as const;
 
-/** Refuses an etcd flag that is set twice. Only one value would take effect, and a reader cannot know which. */
-export const duplicateArguments: ConfigRule = (draft) => {
-  const etcd = draft.spec?.etcd;
-  const base: Path = ['spec', 'etcd'];
-  const given: { path: Path; flag: string | undefined }[] = [
-    ...fields
-      .filter(({ field }) => etcd?.[field] !== undefined)
-      .map(({ field, flag }) => ({ path: [...base, field], flag })),
-    ...(etcd?.extraArgs ?? []).map((arg, index) => ({ path: [...base, 'extraArgs', index, 'name'], flag: arg?.name })),
-  ];
-  return repeated(given, ({ flag }) => flag).map(({ item, first }) => ({
-    code: 'config.duplicate-argument',
-    path: item.path,
-    message: `${quote(item.flag)} is already set by ${formatPath(first.path)}`,
-    action: 'keep one of them',
-  }));
-};
+/**
+ * Refuses an etcd flag that is set twice in one list, and any flag that one list both sets and omits. Only one entry would take effect, and a reader cannot know
+ * which.
+ */
+export const duplicateArguments: ConfigRule = (draft) =>
+  argumentOwners.flatMap((of) => {
+    const entries = placedEntries(draft, of);
+    const keyOf = ({ name, host }: { name: string; host?: number }): string => `${host} ${name}`;
+    const omitted = new Set(entries.filter(({ value }) => value === null).map(keyOf));
+    const given: { path: Path; name: string; host?: number }[] = [
+      ...fields
+        .filter(({ field }) => of === 'etcd' && draft.spec?.etcd?.[field] !== undefined)
+        .map(({ field, flag }) => ({ path: ['spec', 'etcd', field], name: flag })),
+      ...entries
+        .filter((entry) => of === 'etcd' || omitted.has(keyOf(entry)))
+        .map((entry) => ({ ...entry, path: [...entry.path, 'name'] })),
+    ];
+    return repeated(given, keyOf).map(({ item, first }) => ({
+      code: 'config.duplicate-argument',
+      path: item.path,
+      message: `${quote(item.name)} is already set by ${formatPath(first.path)}`,
+      action: 'keep one of them',
+    }));
+  });

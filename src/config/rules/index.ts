@@ -1,13 +1,13 @@
 import { loginArguments, loginNeeded, namespaceNames } from './access.ts';
 import { addons } from './addons.ts';
 import { oneAddressFamily } from './address-family.ts';
+import { bindAddress, hostArguments, metricsUrls, nodeSubnetArguments } from './argument-places.ts';
 import { backupPlaces, backupTargets } from './backup.ts';
 import { charts, cniChart } from './charts.ts';
-import { cniManifests, withoutKubeProxy } from './cni.ts';
+import { cniManifests, noPodSubnet, withoutKubeProxy } from './cni.ts';
 import { componentArguments } from './component-arguments.ts';
 import { auditArguments, listedFiles, ownVolumes } from './component-files.ts';
 import { controlPlaneEndpoint, endpointLeadsSomewhere } from './control-plane-endpoint.ts';
-import { corruptCheck } from './corrupt-check.ts';
 import { dualStack } from './dual-stack.ts';
 import { duplicateAddresses, duplicateLogins } from './duplicate-addresses.ts';
 import { duplicateArguments } from './duplicate-arguments.ts';
@@ -37,9 +37,12 @@ export const rules: readonly ConfigRule[] = [
   portConflict,
   controlPlanePortConflict,
   duplicateArguments,
-  corruptCheck,
   newerFields,
   componentArguments,
+  hostArguments,
+  bindAddress,
+  metricsUrls,
+  nodeSubnetArguments,
   duplicateVolumes,
   mountedFiles,
   listedFiles,
@@ -68,6 +71,7 @@ export const rules: readonly ConfigRule[] = [
   networkSize,
   cniManifests,
   cniChart,
+  noPodSubnet,
   charts,
   withoutKubeProxy,
   backupTargets,

@@ -1,4 +1,5 @@
 import { valueOr } from '../draft.ts';
+import { placedEntries } from '../extra-args.ts';
 import { quote } from '../yaml/path.ts';
 import { hostsWith } from './hosts.ts';
 import type { ConfigRule } from './types.ts';
@@ -11,18 +12,10 @@ export const metricsAddresses: ConfigRule = ({ spec }) => {
   if (spec?.monitoring === undefined) return [];
   const message = (name: string): string =>
     `${quote(name)} decides where metrics are served, and so does spec.monitoring`;
-  const flags = (['controllerManager', 'scheduler'] as const).flatMap((component) =>
-    (spec.controlPlane?.[component]?.extraArgs ?? []).flatMap((arg, index) =>
-      arg?.name === 'bind-address' || arg?.name === 'secure-port'
-        ? {
-            code,
-            path: ['spec', 'controlPlane', component, 'extraArgs', index, 'name'],
-            message: message(arg.name),
-            action,
-          }
-        : [],
-    ),
-  );
+  const flags = (['controllerManager', 'scheduler', 'etcd'] as const)
+    .flatMap((of) => placedEntries({ spec }, of))
+    .filter(({ name }) => name === 'bind-address' || name === 'listen-metrics-urls')
+    .map(({ name, path }) => ({ code, path: [...path, 'name'], message: message(name), action }));
   const field = 'metricsBindAddress';
   return spec.kubeProxy?.[field] === undefined
     ? flags

@@ -1,4 +1,5 @@
 import { valueOr } from '../draft.ts';
+import { placedEntries } from '../extra-args.ts';
 import { FILES_VOLUME } from '../fields/component-files.ts';
 import { controlPlaneComponents } from '../fields/reserved-arguments.ts';
 import { reservedVolumes } from '../fields/reserved-volumes.ts';
@@ -21,7 +22,7 @@ export const mountedFiles: ConfigRule = ({ spec }) => {
   const patched = spec?.kubeadm?.patches !== undefined || (spec?.hosts ?? []).some((one) => one?.patches !== undefined);
   if (patched) return [];
   return controlPlaneComponents.flatMap((of) => {
-    const { extraArgs = [], extraVolumes = [] } = spec?.controlPlane?.[of] ?? {};
+    const { extraVolumes = [] } = spec?.controlPlane?.[of] ?? {};
     const mounts = [
       ...reservedVolumes.filter((volume) => volume.of.includes(of)).map(({ mountPath }) => mountPath),
       ...extraVolumes.flatMap((volume) => volume?.mountPath ?? []),
@@ -29,9 +30,8 @@ export const mountedFiles: ConfigRule = ({ spec }) => {
     ];
     const isMounted = (path: string): boolean =>
       mounts.some((mount) => path === mount || path.startsWith(`${mount.replace(/\/$/, '')}/`));
-    return extraArgs.flatMap((arg, index): FieldProblem[] => {
-      const { name = '', value = '' } = arg ?? {};
-      if (!READS.test(name) || WRITES.test(name)) return [];
+    return placedEntries({ spec }, of).flatMap(({ name, value, path: place }): FieldProblem[] => {
+      if (typeof value !== 'string' || !READS.test(name) || WRITES.test(name)) return [];
       // The value of tls-sni-cert-key has the form `CERTIFICATE,KEY:NAMES`.
       const missing = value.split(/[,:]/).find((path) => path.startsWith('/') && !isMounted(path));
       if (missing === undefined) return [];
@@ -39,7 +39,7 @@ export const mountedFiles: ConfigRule = ({ spec }) => {
       return [
         {
           code: 'config.not-mounted',
-          path: ['spec', 'controlPlane', of, 'extraArgs', index, 'value'],
+          path: [...place, 'value'],
           message: `${quote(missing)} is a file of the machine, but no volume mounts it into the container, and the container would exit without it`,
           action:
             folder === FILES_VOLUME.mountPath

@@ -1,5 +1,6 @@
 import { firstWith, isUnknown, nearestMinor } from '../../model/kubernetes/minors.ts';
 import { minorOf } from '../../model/version.ts';
+import { placedEntries } from '../extra-args.ts';
 import { kubeProxyFieldProblem } from '../fields/kube-proxy-fields.ts';
 import { kubeletFieldProblem } from '../fields/kubelet-fields.ts';
 import type { FieldProblem } from '../yaml/issues.ts';
@@ -44,12 +45,12 @@ export const newerFields: ConfigRule = ({ spec = {} }) => {
         const message = `${program} has this field only since v1.${since}`;
         problems.push({ code: 'config.unknown-key', path: [...path, section, name], message, action: 'remove it' });
       }
-  const index = etcd?.extraArgs?.findIndex((arg) => arg?.name === 'feature-gates') ?? -1;
+  const gates = placedEntries({ spec }, 'etcd').find(({ name }) => name === 'feature-gates');
   const own = kubernetesVersion === '' ? '' : nearestMinor(kubernetesVersion).etcd;
-  if (index >= 0 && /^v?3\.[0-5]\./.test(etcd?.imageTag ?? own))
+  if (gates !== undefined && /^v?3\.[0-5]\./.test(etcd?.imageTag ?? own))
     problems.push({
       code: 'config.invalid-value',
-      path: ['spec', 'etcd', 'extraArgs', index, 'name'],
+      path: [...gates.path, 'name'],
       message: 'etcd has feature gates only since 3.6, and this one is older',
       action: 'remove it, or choose a newer etcd in imageTag',
     });

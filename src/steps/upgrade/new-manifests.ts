@@ -14,6 +14,7 @@ import { componentManifests } from '../../ports/commands/kubeadm/components.ts';
 import { withProgramsOf } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
+import { withoutOmitted } from '../../render/omitted-flags.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { factOf } from '../../state/fact.ts';
 
@@ -42,8 +43,8 @@ export async function newManifests(world: World, view: View, on: HostId, version
   if (configs.etcd !== null) {
     const answer = await ask(world.host, withProgramsOf(folder, etcdManifest(configs.etcd)), world.signal);
     if (answer.exitCode !== 0) throw refuses(on, version, answer.exitCode, answer.stderr);
-    made.etcd =
-      version === view.desired.config.spec.kubernetesVersion ? answer.stdout : withLaterPatch(view, on, answer.stdout);
+    const text = withoutOmitted(answer.stdout, 'etcd', configs.etcd);
+    made.etcd = version === view.desired.config.spec.kubernetesVersion ? text : withLaterPatch(view, on, text);
   }
   return made;
 }

@@ -1,3 +1,4 @@
+import { NO_POD_SUBNET } from '../../../config/fields/grammar.ts';
 import { kubeadmClusterOf } from '../../../desired/kubeadm-cluster.ts';
 import { refusal } from '../../../model/finding.ts';
 import { kubeadmNetworking } from '../../../render/cluster-configuration.ts';
@@ -24,10 +25,11 @@ const fields = [
 export const clusterChanges: PlanRefusal = ({ desired, facts }) => {
   if (facts.kube.is !== 'known') return [];
   const text = facts.kube.value.cluster?.kubeadmConfig ?? null;
-  const there = text === null ? null : kubeadmNetworking(text);
-  if (there === null) return [];
+  const found = text === null ? null : kubeadmNetworking(text);
+  if (found === null) return [];
+  const there = { ...found, podSubnet: found.podSubnet || NO_POD_SUBNET };
   const { networking, controlPlaneEndpoint } = kubeadmClusterOf(desired.config);
-  const wanted = { ...networking, controlPlaneEndpoint };
+  const wanted = { podSubnet: NO_POD_SUBNET, ...networking, controlPlaneEndpoint };
   return fields.flatMap(({ name, code, what, where }) => {
     const [old, now] = [there[name], wanted[name]];
     if (old === undefined || now === undefined || old === now) return [];

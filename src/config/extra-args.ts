@@ -1,0 +1,64 @@
+import type { ConfigDraft } from './draft.ts';
+import { controlPlaneComponents } from './fields/reserved-arguments.ts';
+import type { ClusterConfig } from './schema.ts';
+import type { Path } from './yaml/path.ts';
+
+/** The components that have `extraArgs` in cluster.yaml. */
+export const argumentOwners = [...controlPlaneComponents, 'etcd'] as const;
+export type ArgumentOwner = (typeof argumentOwners)[number];
+
+/** An entry of `extraArgs`. An entry without a value omits the flag. */
+interface Entry {
+  name: string;
+  value?: string | undefined;
+}
+
+/** Returns a component's entries on one machine, or only the common ones. A host's entry replaces all common entries of its name. */
+export function entriesOf({ spec }: ClusterConfig, of: ArgumentOwner, host?: string): readonly Entry[] {
+  const common = of === 'etcd' ? spec.etcd.extraArgs : (spec.controlPlane?.[of].extraArgs ?? []);
+  const own = spec.hosts.find(({ name }) => name === host)?.extraArgs?.[of] ?? [];
+  return withEntries(common, own);
+}
+
+/** Returns `base` without the flags that `entries` name, followed by `entries`. */
+export function withEntries(base: readonly Entry[], entries: readonly Entry[]): readonly Entry[] {
+  return [...base.filter(({ name }) => !entries.some((entry) => entry.name === name)), ...entries];
+}
+
+/** Returns the entries that set a flag, and so leaves out those that omit one. */
+export function flagsSetBy(entries: readonly Entry[]): { name: string; value: string }[] {
+  return entries.flatMap(({ name, value }) => (value === undefined ? [] : [{ name, value }]));
+}
+
+interface PlacedEntry {
+  name: string;
+  /** The flag's value; null when the entry omits the flag, and undefined when the value is invalid. */
+  value: string | null | undefined;
+  path: Path;
+  /** The index of the host whose list has the entry; absent for the common list. */
+  host?: number;
+}
+
+/** Returns a component's entries in the common list and in the lists of all hosts, each with its place in cluster.yaml. */
+export function placedEntries(
+  { spec }: { spec?: Pick<NonNullable<ConfigDraft['spec']>, 'etcd' | 'controlPlane' | 'hosts'> | undefined },
+  of: ArgumentOwner,
+): readonly PlacedEntry[] {
+  const lists = [
+    of === 'etcd'
+      ? { list: spec?.etcd?.extraArgs, path: ['spec', 'etcd', 'extraArgs'] }
+      : { list: spec?.controlPlane?.[of]?.extraArgs, path: ['spec', 'controlPlane', of, 'extraArgs'] },
+    ...(spec?.hosts ?? []).map((one, host) => ({
+      list: one?.extraArgs?.[of],
+      path: ['spec', 'hosts', host, 'extraArgs', of],
+      host,
+    })),
+  ];
+  return lists.flatMap(({ list = [], path, ...place }) =>
+    list.flatMap((entry, index) =>
+      entry?.name === undefined
+        ? []
+        : [{ name: entry.name, value: entry.omit === true ? null : entry.value, path: [...path, index], ...place }],
+    ),
+  );
+}
