@@ -3,7 +3,7 @@ import type { DesiredHost } from '../desired/types.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
-import { chainsTo, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
+import { chainsTo, kindOfKey, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { chainIn, formerSigns } from '../ports/rotation.ts';
 import { isCutOff } from './cut-off-member.ts';
 import { factOf, isThere } from './fact.ts';
@@ -86,7 +86,7 @@ function contents(view: View, spec: CertificateSpec, certificate: ParsedCertific
   if (!sameSet(dns, spec.dns) || !sameSet(ips, spec.ips))
     found.push(`its names are ${[...dns, ...ips].join(', ') || 'none'}`);
   if (!sameSet(ekus, spec.ekus)) found.push(`its extended key usage is ${ekus.join(', ') || 'none'}`);
-  if (algorithm !== view.desired.config.spec.pki.algorithm) found.push(`its key is ${algorithm}`);
+  if (kindOfKey(algorithm) !== view.desired.config.spec.pki.algorithm) found.push(`its key is ${algorithm}`);
   return found.map((why) => ({ is: 'other', why }));
 }
 
