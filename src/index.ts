@@ -85,6 +85,9 @@ export { restoreOfSet, saveSetBefore } from './operations/etcd-cluster/restore.t
 export { applyEtcdCluster, planEtcdCluster } from './operations/etcd-cluster/run.ts';
 export type { EtcdClusterStatus } from './operations/etcd-cluster/status.ts';
 export { explainField, type FieldReport } from './operations/explain-field.ts';
+export { type AdoptRequest, adopt } from './operations/foreign/adopt.ts';
+export type { AdoptionProposal, AdoptionReport } from './operations/foreign/adoption-report.ts';
+export { type FinishRequest, finishAdoption, undoAdoption } from './operations/foreign/end-adoption.ts';
 export {
   type ClusterAnswers,
   clusterFile,

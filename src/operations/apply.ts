@@ -117,7 +117,8 @@ export async function preview(
   { reading = (work) => work, signal = never, ...request }: PreviewRequest = {},
 ): Promise<PlanReport> {
   const planned = await reading(target.plan(applying(request), { signal }));
-  const unfit = await reading(planned.unfit(signal));
+  // The plan has a warning about an unfinished adoption, during which users are asked to read it.
+  const unfit = (await reading(planned.unfit(signal))).filter(({ code }) => code !== 'adopt.unfinished');
   return { ...planned.report, unfit, ...(planned.saveFirst === undefined ? {} : { savesFirst: true }) };
 }
 

@@ -2,6 +2,7 @@ import { nodesOf } from '../desired/nodes.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import { hostId } from '../model/ids.ts';
+import { beingAdopted } from '../plan/refusals/ownership/adoption.ts';
 import type { IntentOf } from '../plan/types.ts';
 import { NO_HISTORY } from '../ports/history.ts';
 import { theftWork } from '../state/history.ts';
@@ -81,7 +82,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
   };
 }
 
-type PlannedIntent = IntentOf<'apply' | 'back-up' | 'reboot' | 'revoke' | 'rotate'>;
+type PlannedIntent = IntentOf<'adopt' | 'apply' | 'back-up' | 'reboot' | 'revoke' | 'rotate'>;
 
 /** Converts a request into the planner's intent. `--only` and `--except` become a list of the machines that they exclude. */
 async function intentOf(
@@ -145,6 +146,7 @@ async function planIntent(
   const behind = movesOn ? await findLeftBehind(view, ports.kube, signal) : [];
   const saveFirst = (asked: AbortSignal) =>
     saveBeforeUpgrade(context, view, { configuration: context.text }, asked, context.folder);
+  const adopting = intent.kind === 'adopt' ? [] : beingAdopted(view);
   const hasSteps = intent.kind === 'apply' && result.ok && result.plan.steps.length > 0;
   const changes = hasSteps ? await changesSinceApply(view, ports.vault) : undefined;
   return {
@@ -155,7 +157,8 @@ async function planIntent(
     // Workers that are unreachable or refuse the SSH login do not take part in the lock.
     locked: withoutDead(ports, view, intent).machines,
     beforeNext: 'That plan is done. keelson reads the cluster again, and plans what is left.',
-    unfit: async (asked) => [...errorsIn(before), ...(await unfitFindings(context, made, asked))],
+    unfit: async (asked) =>
+      adopting.length > 0 ? adopting : [...errorsIn(before), ...(await unfitFindings(context, made, asked))],
     ...(result.ok && needsBackup(result.plan, view) ? { saveFirst } : {}),
     run: (approved, maxGap, lastControlPlane) => (operating, request) => {
       const leftOut = (more: readonly Finding[]): void => {

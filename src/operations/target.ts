@@ -72,6 +72,8 @@ export type Wanted =
   | { kind: 'back-up' }
   /** Reboots machines. `hosts` is used only if `which` is `named`. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
+  /** Finishes an adoption. */
+  | { kind: 'adopt' }
   /** Runs the next pass of a CA or key rotation. */
   | IntentOf<'rotate'>
   /** Resets the old members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */

@@ -1,5 +1,6 @@
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
+import { beingAdopted } from './refusals/ownership/adoption.ts';
 import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
@@ -8,6 +9,9 @@ import { workflowOf } from './workflows/index.ts';
 export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   const sealed = vault(view, intent);
   if (sealed.length > 0) return sealed;
+  // The plan of `apply` may be shown during an adoption. Its run is refused.
+  const adopting = intent.kind === 'adopt' || intent.kind === 'apply' ? [] : beingAdopted(view);
+  if (adopting.length > 0) return adopting;
   const found = workflowOf(intent).refusals.flatMap((ask) => ask(view, intent));
   // A machine that cannot be reached gets only one finding. All its other facts are unknown for the same reason.
   const machines = view.desired.machines.filter(({ id }) => view.facts.hosts.get(id)?.machine.is === 'unknown');

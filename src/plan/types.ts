@@ -34,6 +34,8 @@ export type Intent =
       stolen?: true;
       theft?: readonly KeyId[];
     }
+  /** Finishes the adoption of a cluster: writes keelson's records to its machines. */
+  | { kind: 'adopt' }
   /** Deletes the old etcd data that restores have moved aside. */
   | { kind: 'discard-old' }
   /** Puts back the etcd data that an unfinished restore has moved aside. */

@@ -112,6 +112,7 @@ import { upgradeRemoved } from './upgrade/upgrade-removed.ts';
 import { versionRecorded } from './upgrade/version-recorded.ts';
 import { workerUpgraded } from './upgrade/worker-upgraded.ts';
 import { upkeepSchedule } from './upkeep/upkeep-schedule.ts';
+import { adoptionFinished } from './vault/adoption-finished.ts';
 import { inventory } from './vault/inventory.ts';
 import { vaultCopied } from './vault/vault-copied.ts';
 import { vaultReseal } from './vault/vault-reseal.ts';
@@ -246,6 +247,7 @@ export const stepKinds: readonly Step[] = [
   tokensRenewed,
   theftRecorded,
   vaultCopied,
+  adoptionFinished,
   apiServerResumed,
   encryptionGivenUp,
   resetHost,

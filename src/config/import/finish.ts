@@ -52,7 +52,7 @@ export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): { 
   let proposals: readonly Proposal[] = draft.proposals;
   for (;;) {
     const { file, paths } = built(proposals);
-    const text = textOf(file);
+    const text = compactText(file);
     const parsed = parseConfig(text, 'cluster.yaml', addresses);
     const problems = parsed.ok
       ? placedProblems(
@@ -61,7 +61,7 @@ export function finish(draft: Draft, addresses: ReadonlyMap<string, string>): { 
           'cluster.yaml',
         )
       : parsed.problems;
-    if (parsed.ok && problems.length === 0) return { text: textOf(shortened(file)), config: parsed.config };
+    if (parsed.ok && problems.length === 0) return { text: compactText(shortened(file)), config: parsed.config };
     const refused = new Map(
       problems
         .flatMap((problem) => causesOf(problem, paths).map((one) => [one, problem] as const))
@@ -190,7 +190,7 @@ function shortened(file: Tree): Tree {
 }
 
 /** Writes each item of a list, and each list of plain values, on one line. */
-function textOf(file: Tree): string {
+export function compactText(file: object): string {
   const document = new Document(file, { ...yaml11.write, aliasDuplicateObjects: false });
   visit(document, {
     Collection: (_key, node, above) => {

@@ -14,6 +14,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { Secret } from '../../model/secret.ts';
 import { dialMember } from '../open/dial-member.ts';
 import { operatorName, systemClock } from '../open/local.ts';
+import { resolvePath } from '../open/paths.ts';
 import type { Place, Reach } from './survey.ts';
 
 /** How the user logs in to the machines of a cluster that has no cluster.yaml. The user's ssh_config decides what is absent. */
@@ -60,6 +61,7 @@ function parseHost(text: string): Omit<SshTarget, 'id'> {
 /** Opens the real adapters for a survey. They keep new host keys in a temporary directory, and never change the user's known_hosts. */
 export async function openReach({ hosts, allow, askPassword, ...ssh }: Login): Promise<OpenReach> {
   const given = await Promise.all(hosts.map((host) => withUsualLogin(parseHost(host))));
+  if (ssh.identityFile !== undefined) ssh.identityFile = resolvePath(ssh.identityFile, process.cwd());
   const folder = await makePrivateFolder();
   const knownHostsFile = join(folder, 'known_hosts');
   const connected = new Map<string, ConnectedMachine>();

@@ -200,11 +200,11 @@ function identityOf(
 }
 
 /** Returns the inventory of the last apply if it still exists. Otherwise builds a new inventory from the settings of the running cluster. */
-function inventoryOf(
+export function inventoryOf(
   view: View,
   { own, running, ca, uid }: { own: readonly HostId[]; running: Running; ca: string; uid: string },
   { inventory: before }: VaultRemains,
-  { except, now }: Asked,
+  { except, now }: Omit<Asked, 'token'>,
 ): Inventory {
   const caFingerprint256 = parseCertificate(ca).fingerprint256;
   if (before !== null && before.clusterUid === uid && before.caFingerprint256 === caFingerprint256)

@@ -15,6 +15,7 @@ import type { Digest, HostId, RunId } from '../../model/ids.ts';
 import { withoutWaiting } from '../../plan/approved.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
+import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
 import { awayWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
@@ -126,6 +127,12 @@ export async function runPlan(
   policy: Policy = standardPolicy,
 ): Promise<Ran | 'nothing-to-do'> {
   const ports = withoutDead(all, request.seen, request.intent);
+  const mayChange = (view: View | undefined): void => {
+    const adopting = view === undefined || request.intent.kind === 'adopt' ? [] : beingAdopted(view);
+    if (adopting.length > 0) throw refused(adopting);
+  };
+  // Taking the lock is a write to the machines too.
+  mayChange(request.seen);
   const { clock } = ports;
   const { cancel, stop } = request.signals;
   const lockable = [...ports.machines.values()].map((m) => m.lock);
@@ -142,6 +149,7 @@ export async function runPlan(
       { clock, note, signal },
     );
     if (!fresh.result.ok) throw refused(fresh.result.refusals);
+    mayChange(fresh.view);
     const { warnings } = fresh.result;
     const plan = withoutWaiting(fresh.result.plan, request.approved);
     const away = fresh.planned.desired.away.map(({ id }) => id);

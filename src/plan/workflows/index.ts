@@ -7,6 +7,7 @@ import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
 import { missedMembers } from '../refusals/etcd/missed-members.ts';
+import { beingAdopted, changedSinceAdopt } from '../refusals/ownership/adoption.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
 import { ownership } from '../refusals/ownership/ownership.ts';
 import { twins } from '../refusals/ownership/twins.ts';
@@ -21,6 +22,7 @@ import { oldVault } from '../refusals/vault/old-vault.ts';
 import { settingWarnings } from '../setting-warnings.ts';
 import type { Stage } from '../stage.ts';
 import type { Intent, IntentOf } from '../types.ts';
+import { adoptCandidates } from './adopt.ts';
 import { atNextPass } from './apply/encryption.ts';
 import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
@@ -54,6 +56,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view, intent, { desire }) =>
       intent.restartFounding === true ? restartStages(view, desire) : applyStages(atNextPass(view), intent),
     warnings: (view, intent) => [
+      ...beingAdopted(view).map((found) => ({ ...found, severity: 'warning' as const })),
       ...heldWarnings(view, intent),
       ...settingWarnings(view.desired.config, view.desired.files.patches),
       ...leftToOthers(view),
@@ -79,6 +82,10 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
   revoke: {
     refusals: [twins, ownership, oldVault],
     stages: (view) => [{ view, candidates: revocationCandidates(view) }],
+  },
+  adopt: {
+    refusals: [unreached, twins, ownership, changedSinceAdopt],
+    stages: (view) => [{ view, candidates: adoptCandidates(view) }],
   },
   'back-up': { refusals: [twins, ownership], stages: (view) => [{ view, candidates: backUpCandidates(view) }] },
   reboot: {

@@ -21,6 +21,7 @@ type Change = PlannedStep['changes'][number];
 
 const TITLES = {
   apply: 'Plan',
+  adopt: 'Adoption',
   reset: 'Reset',
   reboot: 'Reboot',
   rotate: 'Rotation',

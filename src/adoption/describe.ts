@@ -1,0 +1,232 @@
+import { type PatchFile, patchProblems } from '../config/fields/kubeadm-patches.ts';
+import { refusedArgument } from '../config/refused-argument.ts';
+import type { ClusterConfig } from '../config/schema.ts';
+import { componentFields } from '../desired/components.ts';
+import { manifestPaths, type Seen, type StaticPod } from '../facts/survey/cluster.ts';
+import type { Survey } from '../facts/survey/types.ts';
+import type { Fields } from '../model/fields.ts';
+import type { Finding } from '../model/finding.ts';
+import type { HostId } from '../model/ids.ts';
+import { sameValue } from '../render/fields.ts';
+import { manifestImage } from '../render/manifest.ts';
+import { merge } from '../render/merge.ts';
+import { yamlText } from '../render/yaml.ts';
+import { fieldsOfPatch, type OwnFlag, ownFlags, ownVolumes, patchBetween } from './differences.ts';
+import { type Draft, type DraftOptions, draftOf, imageOf, listedIn } from './draft.ts';
+import { validated } from './file.ts';
+import { notAdopted } from './refusals.ts';
+
+/** Returns the manifests that a machine's own kubeadm makes from a configuration, in a dry run. */
+export type Render = (
+  machine: Seen,
+  config: ClusterConfig,
+  patches: readonly PatchFile[],
+) => Promise<ReadonlyMap<StaticPod, string>>;
+
+/** A cluster.yaml and its patches, from which kubeadm makes the running manifests. */
+export interface Description {
+  text: string;
+  config: ClusterConfig;
+  /** The content of the patches, by their paths relative to cluster.yaml. */
+  patches: ReadonlyMap<string, string>;
+  /** The fields that the patches set, by the same paths. */
+  patched: ReadonlyMap<string, readonly string[]>;
+  /** The number of manifests that were compared. */
+  proven: number;
+}
+
+/** A static pod on a machine: its manifest, and the one that kubeadm makes. */
+interface Pair {
+  machine: Seen;
+  pod: StaticPod;
+  running: string;
+  made: string;
+}
+
+type Patch = { host: HostId; pod: StaticPod; fields: Fields };
+type Refused = { refusals: readonly Finding[] };
+
+const OWNERS = { ...componentFields, etcd: 'etcd' } as const;
+const COMMON = 'patches/all-control-planes';
+
+/**
+ * Describes a cluster in three dry runs. The first shows which flags and volumes are not kubeadm's, and they become fields. The second shows the remaining
+ * differences, which become patches. The third must give the running manifests.
+ */
+export async function describeCluster(
+  survey: Survey,
+  options: DraftOptions,
+  render: Render,
+): Promise<Description | Refused> {
+  const machines = listedIn(survey).filter(({ role }) => role !== 'worker');
+  const attempt = async (draft: Draft, patches: readonly Patch[]) => {
+    const file = validated(draft);
+    if (!file.ok) return file;
+    const pairs = machines.map(async (machine) => {
+      const own = patches.filter(({ host }) => host === machine.id).map(fileOf);
+      return [...(await render(machine, file.config, own))].map(([pod, made]): Pair => {
+        return { machine, pod, made, running: machine.seen.manifests.get(manifestPaths[pod]) ?? '' };
+      });
+    });
+    return { ...file, pairs: (await Promise.all(pairs)).flat() };
+  };
+
+  const plain = draftOf(survey, options);
+  const first = await attempt(plain, []);
+  if (!first.ok) return first;
+  const unsayable = first.pairs.flatMap(refusedFlags);
+  if (unsayable.length > 0) return { refusals: unsayable };
+
+  const flagged = withFields(plain, first.pairs);
+  // A flag may name a file in a volume that only a patch adds. The validation accepts that only if the file names a directory of patches.
+  const second = await attempt(withSpec(flagged, { kubeadm: { patches: COMMON } }), []);
+  if (!second.ok) return second;
+  const patches = second.pairs.flatMap(({ machine, pod, made, running }): Patch[] => {
+    const fields = patchBetween(made, running);
+    return fields === null ? [] : [{ host: machine.id, pod, fields }];
+  });
+  const unpatchable = [
+    ...second.pairs.flatMap(otherImage),
+    ...patches.flatMap((patch) => refusedPatch(patch, machines)),
+  ];
+  if (unpatchable.length > 0) return { refusals: unpatchable };
+
+  const placed = new Map(
+    patches.map((patch) => [`${folderOf(patch, patches, machines)}/${fileOf(patch).name}`, patch]),
+  );
+  const third = await attempt(withPatchFolders(flagged, [...placed.keys()]), patches);
+  if (!third.ok) return third;
+  const unproven = third.pairs.flatMap(remaining);
+  if (unproven.length > 0) return { refusals: unproven };
+  return {
+    text: third.text,
+    config: third.config,
+    patches: new Map([...placed].map(([path, patch]) => [path, fileOf(patch).content])),
+    patched: new Map([...placed].map(([path, { fields }]) => [path, fieldsOfPatch(fields)])),
+    proven: third.pairs.length,
+  };
+}
+
+const CHANGE_BY_HAND = 'Change the manifest by hand first, on one machine at a time. The pod restarts then.';
+
+function refusedFlags({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
+  return ownFlags(made, running).flatMap(({ name, values }) => {
+    const why =
+      name === ''
+        ? 'kubeadm starts it by its plain name'
+        : (values.length === 0 ? [null] : values)
+            .map((value) => refusedArgument(OWNERS[pod], name, value))
+            .find(Boolean);
+    if (why === undefined) return [];
+    const has =
+      name === '' ? 'has another command' : values.length === 0 ? `lacks kubeadm’s --${name}` : `has its own --${name}`;
+    return [notAdopted(`${pod} on ${id} ${has}, which cluster.yaml cannot say (${why})`, CHANGE_BY_HAND, id)];
+  });
+}
+
+/** Refuses an image that only a patch could keep, because the patch would keep its version through every upgrade. */
+function otherImage({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
+  if (manifestImage(made) === manifestImage(running)) return [];
+  return [
+    notAdopted(
+      `${pod} on ${id} runs ${manifestImage(running)}, but cluster.yaml can only give it ${manifestImage(made)}`,
+      CHANGE_BY_HAND,
+      id,
+    ),
+  ];
+}
+
+function refusedPatch(patch: Patch, machines: readonly Seen[]): readonly Finding[] {
+  const { host, pod, fields } = patch;
+  const isExternal = machines.some(({ id, role }) => id === host && role === 'etcd');
+  const problems = isExternal
+    ? [`${fieldsOfPatch(fields).join(', ')}; an external etcd takes no patches`]
+    : patchProblems(fileOf(patch));
+  return problems.map((problem) =>
+    notAdopted(`${pod} on ${host} differs from kubeadm’s manifest: ${problem}`, CHANGE_BY_HAND, host),
+  );
+}
+
+function remaining({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
+  const patch = patchBetween(made, running);
+  const rest = [
+    ...ownFlags(made, running).map(({ name }) => `--${name}`),
+    ...(patch === null ? [] : fieldsOfPatch(patch)),
+  ];
+  return rest.length === 0
+    ? []
+    : [
+        notAdopted(
+          `kubeadm cannot make the manifest of ${pod} on ${id}: it differs in ${rest.join(', ')}`,
+          CHANGE_BY_HAND,
+          id,
+        ),
+      ];
+}
+
+/** Adds the flags, volumes and etcd's image. A setting goes to the common section if all machines have it, and otherwise to the host. */
+function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
+  const entries = (flags: readonly OwnFlag[]) =>
+    flags.flatMap(({ name, values }): Fields[] =>
+      values.length === 0 ? [{ name, omit: true }] : values.map((value) => ({ name, value })),
+    );
+  return [...Map.groupBy(pairs, ({ pod }) => pod)].reduce((before, [pod, all]) => {
+    const flags = all.map(({ made, running }) => ownFlags(made, running));
+    const common = shared(flags);
+    const section = { extraArgs: entries(common) };
+    const spec =
+      pod === 'etcd'
+        ? { etcd: { ...section, ...etcdImage(all) } }
+        : {
+            controlPlane: {
+              [OWNERS[pod]]: {
+                ...section,
+                extraVolumes: shared(all.map(({ made, running }) => ownVolumes(made, running))),
+              },
+            },
+          };
+    return withSpec(before, spec, (host) => {
+      const own = flags[all.findIndex(({ machine }) => machine.id === host)] ?? [];
+      return {
+        extraArgs: { [OWNERS[pod]]: entries(own.filter(({ name }) => !common.some((flag) => flag.name === name))) },
+      };
+    });
+  }, draft);
+}
+
+function etcdImage(members: readonly Pair[]): Fields {
+  const other = members.find(({ made, running }) => manifestImage(made) !== manifestImage(running));
+  if (other === undefined) return {};
+  const { repository, tag } = imageOf(other.machine, 'etcd');
+  const made = manifestImage(other.made) ?? '';
+  return {
+    imageRepository: made.startsWith(`${repository}/etcd:`) ? undefined : repository,
+    imageTag: made.endsWith(`:${tag}`) ? undefined : tag,
+  };
+}
+
+/** Returns the items that all lists have. */
+function shared<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
+  return first.filter((item) => others.every((list) => list.some((one) => sameValue(one, item))));
+}
+
+function fileOf({ pod, fields }: Patch): PatchFile {
+  return { name: `${pod}+strategic.yaml`, content: yamlText(fields) };
+}
+
+function folderOf({ host, pod, fields }: Patch, all: readonly Patch[], machines: readonly Seen[]): string {
+  const has = ({ id, role }: Seen) =>
+    role !== 'control-plane' || all.some((one) => one.host === id && one.pod === pod && sameValue(one.fields, fields));
+  return machines.every(has) ? COMMON : `patches/${host}`;
+}
+
+function withPatchFolders(draft: Draft, files: readonly string[]): Draft {
+  const ifUsed = (folder: string) => (files.some((file) => file.startsWith(`${folder}/`)) ? `./${folder}` : undefined);
+  return withSpec(draft, { kubeadm: { patches: ifUsed(COMMON) } }, (host) => ({ patches: ifUsed(`patches/${host}`) }));
+}
+
+function withSpec(draft: Draft, fields: Fields, ofHost: (name: string) => Fields = () => ({})): Draft {
+  const { hosts, ...spec } = draft.spec;
+  const merged = hosts.map((host) => ({ ...merge(host, ofHost(host.name)), name: host.name }));
+  return { ...draft, spec: { ...merge(spec, fields), hosts: merged } };
+}

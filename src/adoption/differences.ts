@@ -1,0 +1,120 @@
+import { type Fields, isMap } from '../model/fields.ts';
+import { at, parsedFields, sameValue } from '../render/fields.ts';
+import { flagsIn, manifestCommand } from '../render/manifest.ts';
+import { sameCommand, sameManifest } from '../render/manifest-difference.ts';
+
+/** A flag with which a running pod differs from kubeadm's manifest. It has no values if the running pod lacks it. */
+export interface OwnFlag {
+  name: string;
+  values: readonly string[];
+}
+
+/** etcd reads these flags only when it starts without data. The first apply sets them, so that such a member cannot begin a second cluster. */
+const AT_BOOTSTRAP = /^initial-cluster(?:-state|-token)?$/;
+
+export function ownFlags(made: string, running: string): readonly OwnFlag[] {
+  const [given, has] = [flagsIn(manifestCommand(made)), flagsIn(manifestCommand(running))];
+  const words = (flags: typeof has, name: string) => (flags.get(name) ?? []).map((value) => `--${name}=${value}`);
+  return [...new Set([...has.keys(), ...given.keys()])]
+    .filter((name) => !AT_BOOTSTRAP.test(name) && !sameCommand(words(given, name), words(has, name)))
+    .map((name) => ({ name, values: has.get(name) ?? [] }));
+}
+
+/** Returns the hostPath volumes that only the running pod mounts, as entries of `extraVolumes`. Those with further settings are left to a patch. */
+export function ownVolumes(made: string, running: string): readonly Fields[] {
+  const [given, has] = [podOf(made), podOf(running)];
+  const usual = itemsAt(given, ['spec', 'volumes']).map(({ name }) => name);
+  return itemsAt(ownContainer(has), ['volumeMounts']).flatMap(({ name, mountPath, readOnly, ...rest }, _n, mounts) => {
+    const volume = itemsAt(has, ['spec', 'volumes']).find((one) => one.name === name)?.hostPath;
+    const isPlain = Object.keys(rest).length === 0 && mounts.filter((mount) => mount.name === name).length === 1;
+    if (usual.includes(name) || !isMap(volume) || !isPlain) return [];
+    return [
+      { name, hostPath: volume.path, mountPath, readOnly: readOnly === true, pathType: volume.type || undefined },
+    ];
+  });
+}
+
+/**
+ * Returns a strategic merge patch of only the leaves in which the running pod differs, apart from its flags; null if there are none. A patch never has the
+ * command, because it would replace the whole list, and never a list's index, because kubeadm changes the order between versions.
+ */
+export function patchBetween(made: string, running: string): Fields | null {
+  const [given, has] = [withoutCommand(made), withoutCommand(running)];
+  if (sameManifest(JSON.stringify(given), JSON.stringify(has))) return null;
+  const patch = difference(given, has, '');
+  return isMap(patch) ? patch : null;
+}
+
+/** Returns the fields that a patch sets, for people: `resources.requests.cpu`, `env[GOGC]`. It leaves out their values, which may be passwords. */
+export function fieldsOfPatch(patch: unknown, path = '', key = ''): readonly string[] {
+  const id = MERGE_KEYS[key];
+  if (Array.isArray(patch) && id !== undefined)
+    return patch.flatMap(({ [id]: name, ...rest }: Fields) =>
+      key === 'containers' && /^(?:etcd|kube-)/.test(String(name)) ? fieldsOfPatch(rest) : [`${path}[${name}]`],
+    );
+  if (!isMap(patch) || Object.keys(patch).length === 0) return [path];
+  return Object.entries(patch).flatMap(([name, value]) =>
+    fieldsOfPatch(value, path === '' ? name : `${path}.${name}`, name),
+  );
+}
+
+/** The lists of a Pod that a strategic merge patch merges, and the field that identifies an item. */
+const MERGE_KEYS: Readonly<Record<string, string>> = {
+  containers: 'name',
+  initContainers: 'name',
+  env: 'name',
+  volumes: 'name',
+  imagePullSecrets: 'name',
+  volumeMounts: 'mountPath',
+  ports: 'containerPort',
+  hostAliases: 'ip',
+};
+
+/** Returns the patch from one value to another; undefined if they mean the same. */
+function difference(from: unknown, to: unknown, key: string): unknown {
+  if (sameManifest(JSON.stringify({ [key]: from }), JSON.stringify({ [key]: to }))) return undefined;
+  const id = MERGE_KEYS[key];
+  if (id !== undefined && Array.isArray(from)) {
+    const [before, after] = [from.filter(isMap), Array.isArray(to) ? to.filter(isMap) : []];
+    const changed = after.flatMap((item) => {
+      const patch = difference(
+        before.find((one) => one[id] === item[id]),
+        item,
+        '',
+      );
+      return isMap(patch) ? [{ [id]: item[id], ...patch }] : [];
+    });
+    const gone = before.filter((item) => !after.some((one) => one[id] === item[id]));
+    // A patch that changes the order must name every item.
+    if (changed.length + gone.length === 0) return after.map((item) => ({ [id]: item[id] }));
+    return [...changed, ...gone.map((item) => ({ [id]: item[id], $patch: 'delete' }))];
+  }
+  if (!isMap(from) || !isMap(to)) return sameValue(from, to) ? undefined : (to ?? null);
+  const fields = [...new Set([...Object.keys(to), ...Object.keys(from)])]
+    .map((name) => [name, difference(from[name], to[name], name)] as const)
+    .filter(([, patch]) => patch !== undefined);
+  return fields.length === 0 ? undefined : Object.fromEntries(fields);
+}
+
+function podOf(text: string): Fields {
+  return parsedFields(text) ?? {};
+}
+
+function itemsAt(fields: unknown, path: readonly string[]): readonly Fields[] {
+  const list = at(fields, path);
+  return Array.isArray(list) ? list.filter(isMap) : [];
+}
+
+function ownContainer(pod: Fields): Fields | undefined {
+  const containers = itemsAt(pod, ['spec', 'containers']);
+  return containers.find(({ name }) => name === at(pod, ['metadata', 'name'])) ?? containers[0];
+}
+
+function withoutCommand(text: string): Fields {
+  const pod = podOf(text);
+  const own = ownContainer(pod);
+  const containers = itemsAt(pod, ['spec', 'containers']).map((one) =>
+    one === own ? { ...one, command: undefined, args: undefined } : one,
+  );
+  return { ...pod, spec: { ...(isMap(pod.spec) && pod.spec), containers } };
+}

@@ -1,0 +1,53 @@
+import { existsSync } from 'node:fs';
+import { readFile, rm, rmdir } from 'node:fs/promises';
+import { dirname, relative, resolve } from 'node:path';
+import { z } from 'zod';
+import { makeFolder } from '../../files/owner.ts';
+import { replaceFile } from '../../files/replace.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { parseJson } from '../../model/fields.ts';
+import { cannotWrite } from '../../model/file-error.ts';
+
+/** The list of what an adoption writes on this computer. It lies beside cluster.yaml from before the first file until the adoption is finished or undone. */
+const AdoptionFiles = z.object({
+  /** `writing` is left by an interrupted run. From `finishing` on, machines may have keelson's records. */
+  state: z.enum(['writing', 'written', 'finishing']),
+  /** Files and directories, relative to cluster.yaml. None of them existed before. */
+  paths: z.array(z.string()),
+});
+export type AdoptionFiles = z.output<typeof AdoptionFiles>;
+
+const listOf = (file: string): string => `${file}.adopting`;
+
+/** Returns the list beside this cluster.yaml, with absolute paths; null if there is none. */
+export async function readAdoptionFiles(file: string): Promise<AdoptionFiles | null> {
+  if (!existsSync(listOf(file))) return null;
+  const { data } = AdoptionFiles.safeParse(parseJson(await readFile(listOf(file), 'utf8')));
+  if (data !== undefined) return { ...data, paths: data.paths.map((path) => resolve(dirname(file), path)) };
+  throw new KeelsonError('config.unreadable', `${listOf(file)} is damaged`, {
+    where: listOf(file),
+    action: 'It only lists the files for keelson adopt --undo. Remove it.',
+  });
+}
+
+export function noteAdoptionFiles(file: string, { state, paths }: AdoptionFiles): Promise<void> {
+  const listed = { state, paths: paths.map((path) => relative(dirname(resolve(file)), path)) };
+  return writeNew(listOf(file), `${JSON.stringify(listed, null, 2)}\n`, 0o644);
+}
+
+export async function writeNew(path: string, content: string, mode: number): Promise<void> {
+  try {
+    await makeFolder(dirname(path));
+    await replaceFile(path, content, { mode });
+  } catch (error) {
+    throw new KeelsonError('vault.write-failed', cannotWrite(path, error), { where: path, cause: error });
+  }
+}
+
+/** Removes the paths, and then the list. Without paths, it only removes the list. */
+export async function removeAdoptionFiles(file: string, paths: readonly string[]): Promise<void> {
+  for (const path of paths) await rm(path, { recursive: true, force: true });
+  await rm(listOf(file), { force: true });
+  // The directory of the vaults stays if another cluster uses it.
+  if (paths.length > 0) await rmdir(resolve(dirname(file), '.keelson')).catch(() => undefined);
+}

@@ -1,0 +1,85 @@
+import type { Description } from '../../adoption/describe.ts';
+import { controllerOf } from '../../adoption/draft.ts';
+import { installerOf } from '../../adoption/refusals.ts';
+import { componentFields, components } from '../../desired/components.ts';
+import type { Survey } from '../../facts/survey/types.ts';
+import type { Finding } from '../../model/finding.ts';
+import type { Hold } from '../../state/holds.ts';
+
+/** The adoption that the user is asked about. It has the names of settings, but never their values. */
+export interface AdoptionProposal {
+  cluster: string;
+  kubernetesVersion: string;
+  topology: 'stacked' | 'external';
+  /** The installer that has left its marks; null if none has. */
+  installer: string | null;
+  hosts: readonly { name: string; role: string }[];
+  /** The Nodes that cluster.yaml does not list. keelson leaves them alone. */
+  leftOut: readonly { name: string; because: string }[];
+  /** False if no API server has answered, so that only the named workers are known. */
+  sawNodes: boolean;
+  /** The settings that differ from kubeadm's own, and where cluster.yaml or a patch has them. `host` is absent for a setting of all machines. */
+  kept: readonly { what: string; host?: string; names: readonly string[] }[];
+  /** The number of running manifests that kubeadm's dry run has reproduced. */
+  proven: number;
+  files: { configuration: string; patches: string | null; vault: string; backup: string | null };
+}
+
+export interface AdoptionReport extends AdoptionProposal {
+  /** The path of the age identity, if keelson has just created it. */
+  identityMade: string | null;
+  holds: readonly Hold[];
+  /** A preview of the first `keelson apply`: its number of steps and the titles of those that restart something, or its refusals. */
+  firstApply: { steps: number; disruptive: readonly string[] } | { refusals: readonly Finding[] };
+}
+
+export function proposalOf(survey: Survey, described: Description, files: AdoptionProposal['files']): AdoptionProposal {
+  const { metadata, spec } = described.config;
+  const others = survey.machines.filter(({ id }) => !spec.hosts.some(({ name }) => name === id));
+  return {
+    cluster: metadata.name,
+    kubernetesVersion: spec.kubernetesVersion,
+    topology: spec.etcd.topology,
+    installer: installerOf(survey),
+    hosts: spec.hosts.map(({ name, roles }) => ({ name, role: roles[0] ?? 'worker' })),
+    leftOut: others.map((one) => ({
+      name: one.id,
+      because:
+        controllerOf(one) === null && one.seen.is === 'unknown' ? one.seen.because : `${controllerOf(one)} manages it`,
+    })),
+    sawNodes: survey.api.is === 'known',
+    kept: keptIn(described),
+    proven: described.proven,
+    files,
+  };
+}
+
+function keptIn({ config: { spec }, patched }: Description): AdoptionProposal['kept'] {
+  const flags = (entries: readonly { name: string; value?: string | undefined }[] = []) => [
+    ...new Set(entries.map(({ name, value }) => (value === undefined ? `no --${name}` : `--${name}`))),
+  ];
+  const owners = [...components.map((pod) => [pod, componentFields[pod]] as const), ['etcd', 'etcd'] as const];
+  return [
+    ...owners.flatMap(([pod, of]) => [
+      { what: `flags of ${pod}`, names: flags((of === 'etcd' ? spec.etcd : spec.controlPlane?.[of])?.extraArgs) },
+      ...spec.hosts.map(({ name, extraArgs }) => ({
+        what: `flags of ${pod}`,
+        host: name,
+        names: flags(extraArgs?.[of]),
+      })),
+      {
+        what: `volumes of ${pod}`,
+        names: of === 'etcd' ? [] : (spec.controlPlane?.[of].extraVolumes ?? []).map(({ hostPath }) => hostPath),
+      },
+    ]),
+    { what: 'SANs of kube-apiserver', names: spec.controlPlane?.apiServer.certSANs ?? [] },
+    { what: 'SANs of etcd', names: [...new Set([...spec.etcd.serverCertSANs, ...spec.etcd.peerCertSANs])] },
+    { what: 'kubelet settings', names: Object.keys(spec.kubelet) },
+    ...spec.hosts.map(({ name, kubelet = {} }) => ({
+      what: 'kubelet settings',
+      host: name,
+      names: Object.keys(kubelet),
+    })),
+    ...[...patched].map(([what, names]) => ({ what, names })),
+  ].filter(({ names }) => names.length > 0);
+}

@@ -1,0 +1,62 @@
+import { existsSync } from 'node:fs';
+import type { RunSignals } from '../../engine/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import type { Asks } from '../apply.ts';
+import { refuseLocked } from '../lock.ts';
+import { locate, type OpenOptions } from '../open/context.ts';
+import { openVault } from '../open/ports.ts';
+import { noRun, type RunReport } from '../reports/run-report.ts';
+import { planOf } from '../run/run.ts';
+import { runAndReport, type Tells } from '../run/run-and-report.ts';
+import type { Target } from '../target.ts';
+import { noteAdoptionFiles, readAdoptionFiles, removeAdoptionFiles } from './adoption-files.ts';
+
+export interface FinishRequest extends Pick<Asks, 'confirm'>, Tells {
+  /** The path of cluster.yaml. */
+  file: string;
+  signals: RunSignals;
+}
+
+/** Writes keelson's records to the machines of an adopted cluster, and restarts nothing. Returns null if the user did not confirm. */
+export async function finishAdoption(target: Target, request: FinishRequest): Promise<RunReport | null> {
+  const { file, confirm, signals, reading = (work) => work } = request;
+  const files = await readAdoptionFiles(file);
+  const planned = await reading(target.plan({ kind: 'adopt' }, { signal: signals.cancel }));
+  const plan = planOf(planned.report.result);
+  let report: RunReport = { ...noRun, command: 'adopt', cluster: target.name, outcome: 'nothing-to-do' };
+  if (plan.steps.length === 0) await request.report?.(report);
+  else {
+    await refuseLocked(planned.locked, (await target.operator('adopt')).isDead, signals.cancel);
+    request.plan?.(planned.report);
+    if (!(await confirm(plan))) return null;
+    if (files !== null) await noteAdoptionFiles(file, { ...files, state: 'finishing' });
+    report = await runAndReport(target, { command: 'adopt', run: planned.run(plan), next: 'plan' }, signals, request);
+  }
+  await removeAdoptionFiles(file, []);
+  return report;
+}
+
+/** Removes the files of an unfinished adoption. It asks no machine. Returns their paths, or null if the user did not confirm. */
+export async function undoAdoption(
+  options: OpenOptions,
+  confirm: (paths: readonly string[]) => Promise<boolean>,
+): Promise<readonly string[] | null> {
+  const files = await readAdoptionFiles(options.file);
+  // A colleague may have finished the adoption with a shared copy of the vault.
+  const vault = await locate(options)
+    .then((located) => openVault(located).read())
+    .catch(() => null);
+  const isManaged = vault?.is === 'open' && vault.identity.adopted?.unfinished === undefined;
+  if (isManaged || files?.state === 'finishing')
+    throw new KeelsonError('usage', 'the machines have keelson’s records already, so the adoption cannot be undone', {
+      action: `Run ${isManaged ? '' : 'keelson adopt --finish, and then '}keelson release, which hands the cluster back to plain kubeadm.`,
+    });
+  if (files === null)
+    throw new KeelsonError('usage', `there is no ${options.file}.adopting, so no adoption is unfinished here`, {
+      action: 'Run the command in the directory where keelson adopt has written its files.',
+    });
+  const paths = files.paths.filter((path) => existsSync(path));
+  if (!(await confirm(paths))) return null;
+  await removeAdoptionFiles(options.file, files.paths);
+  return paths;
+}
