@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { kubeadmClusterOf, withExistingEtcd } from '../desired/kubeadm-cluster.ts';
 import { stackedConfig } from '../testing/views/stacked.ts';
-import { withEtcdArguments, withSettings } from './cluster-configuration.ts';
+import { asV1beta4, withEtcdArguments, withSettings } from './cluster-configuration.ts';
 import { clusterConfiguration, type KubeadmCluster } from './kubeadm-cluster.ts';
 
 // The ClusterConfiguration as kubeadm 1.36 stores it.
@@ -91,5 +91,57 @@ describe('settings that have changed', () => {
     } as const;
     const text = stringify(clusterConfiguration({ ...cluster, etcd: external }));
     expect(withSettings(text, { ...cluster, etcd: external })).toBe(text);
+    expect(parse(withSettings(kept, { ...cluster, etcd: external })).etcd).toEqual(parse(text).etcd);
+    expect(parse(withSettings(text, withExistingEtcd(cluster))).etcd).toEqual(parse(kept).etcd);
+  });
+});
+
+describe('kubeadm-config in v1beta3', () => {
+  const old = `apiServer:
+  extraArgs:
+    profiling: "false"
+    audit-log-maxage: "30"
+  timeoutForControlPlane: 4m0s
+apiVersion: kubeadm.k8s.io/v1beta3
+certificatesDir: /etc/kubernetes/ssl
+clusterName: shop
+controllerManager: {}
+etcd:
+  local:
+    dataDir: /var/lib/etcd
+    extraArgs:
+      initial-cluster-state: new
+      snapshot-count: "5000"
+kind: ClusterConfiguration
+kubernetesVersion: v1.36.3
+ownField: kept
+`;
+  const kept = {
+    apiVersion: 'kubeadm.k8s.io/v1beta4',
+    certificatesDir: '/etc/kubernetes/ssl',
+    clusterName: 'shop',
+    ownField: 'kept',
+  };
+
+  it('is converted as kubeadm converts it', () => {
+    expect(parse(asV1beta4(old)).apiServer).toEqual({
+      extraArgs: [
+        { name: 'audit-log-maxage', value: '30' },
+        { name: 'profiling', value: 'false' },
+      ],
+    });
+    expect(asV1beta4(stored)).toBe(stored);
+  });
+
+  it('gets the arguments of etcd as a list', () => {
+    const extraArgs = [{ name: 'snapshot-count', value: '5000' }, ...existing];
+    expect(parse(withEtcdArguments(old, existing))).toMatchObject({ ...kept, etcd: { local: { extraArgs } } });
+  });
+
+  it('gets the settings of cluster.yaml, and keeps all other fields', () => {
+    const cluster = withExistingEtcd(kubeadmClusterOf(stackedConfig()));
+    const once = withSettings(old, cluster);
+    expect(parse(once)).toMatchObject({ ...kept, etcd: { local: { extraArgs: existing } } });
+    expect(withSettings(once, cluster)).toBe(once);
   });
 });

@@ -1,4 +1,5 @@
 import { parse } from 'yaml';
+import { isMap } from '../model/fields.ts';
 import { at, type FieldPath, parsedFields, sameValue, withFields } from './fields.ts';
 import { clusterConfiguration, type KubeadmCluster } from './kubeadm-cluster.ts';
 import type { NameValue } from './kubeadm-config.ts';
@@ -11,6 +12,31 @@ interface ClusterConfiguration {
   etcd?: { local?: { extraArgs?: readonly NameValue[] } };
 }
 
+const COMPONENTS = [['apiServer'], ['controllerManager'], ['scheduler'], ['etcd', 'local']] as const;
+
+/**
+ * Converts a ClusterConfiguration from v1beta3 to v1beta4, as `kubeadm config migrate` does, but keeps unknown fields. Any other text stays unchanged. Source:
+ * cmd/kubeadm/app/apis/kubeadm/v1beta3/conversion.go.
+ */
+export function asV1beta4(text: string): string {
+  const there = parsedFields(text);
+  if (there?.apiVersion !== 'kubeadm.k8s.io/v1beta3') return text;
+  const lists = COMPONENTS.flatMap((component) => {
+    const path = [...component, 'extraArgs'];
+    const flags = at(there, path);
+    if (!isMap(flags)) return [];
+    const names = Object.keys(flags).sort();
+    return [{ path, wanted: names.map((name) => ({ name, value: String(flags[name] ?? '') })) }];
+  });
+  // In v1beta4 this timeout belongs to the InitConfiguration, which kubeadm does not store.
+  const timeout = ['apiServer', 'timeoutForControlPlane'];
+  return withFields(text, [
+    { path: ['apiVersion'], wanted: 'kubeadm.k8s.io/v1beta4' },
+    ...lists,
+    ...(at(there, timeout) === undefined ? [] : [{ path: timeout, wanted: undefined }]),
+  ]);
+}
+
 /**
  * Sets arguments of the local etcd in the ClusterConfiguration from the ConfigMap kube-system/kubeadm-config, and returns the new text. Each argument replaces
  * all existing ones of the same name. kubeadm generates etcd's manifest from this configuration whenever a control plane joins or is upgraded.
@@ -19,7 +45,7 @@ interface ClusterConfiguration {
  * plane would instead start a second, empty cluster behind the same load balancer.
  */
 export function withEtcdArguments(text: string, args: readonly NameValue[]): string {
-  const config = parse(text) as ClusterConfiguration | null;
+  const config = parse(asV1beta4(text)) as ClusterConfiguration | null;
   const local = config?.etcd?.local;
   if (config?.kind !== 'ClusterConfiguration' || local === undefined) {
     throw new Error('this is no ClusterConfiguration with a local etcd');
@@ -49,14 +75,18 @@ const changeable: readonly FieldPath[] = [
 ];
 
 /**
- * Sets the changeable fields in the ClusterConfiguration from the ConfigMap kube-system/kubeadm-config, and returns the new text. The text is unchanged when no
- * field differs. Later joins and upgrades use this configuration.
+ * Sets the changeable fields in the ClusterConfiguration from the ConfigMap kube-system/kubeadm-config, and returns the new text. The text is unchanged when it
+ * is in v1beta4 and no field differs. Later joins and upgrades use this configuration.
  */
-export function withSettings(text: string, cluster: KubeadmCluster): string {
+export function withSettings(stored: string, cluster: KubeadmCluster): string {
+  const text = asV1beta4(stored);
   const there = parsedFields(text);
   if (there?.kind !== 'ClusterConfiguration') return text;
   const wanted = clusterConfiguration(cluster);
   const paths = changeable.filter((path) => path[0] !== 'etcd' || path[1] === cluster.etcd.is);
+  // kubeadm refuses a configuration that has both a local and an external etcd, so a change between them replaces the whole section.
+  const isOther = at(there, ['etcd', cluster.etcd.is === 'local' ? 'external' : 'local']) !== undefined;
+  if (isOther) return withSettings(withFields(text, [{ path: ['etcd'], wanted: wanted.etcd }]), cluster);
   const different = paths.filter((path) => !sameSetting(at(there, path), at(wanted, path)));
   return withFields(
     text,

@@ -1,6 +1,6 @@
 import type { View } from '../../facts/types.ts';
 import { parseVersion } from '../../model/version.ts';
-import { settingIn } from '../../render/cluster-configuration.ts';
+import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { hasReached, type VersionChange } from '../../state/upgrade.ts';
@@ -34,7 +34,7 @@ export const joinsWithVersion = defineStep<{ from: string; to: string }, StoredH
     if (cluster === null) return noApiServer(world, view);
     const place = { name: 'kubeadm-config', key: 'ClusterConfiguration' };
     await changeConfigMap(world, cluster.through, place, (text) => ({
-      text: withFields(text, [{ path: ['kubernetesVersion'], wanted: to }]),
+      text: withFields(asV1beta4(text), [{ path: ['kubernetesVersion'], wanted: to }]),
     }));
   },
 });

@@ -6,7 +6,7 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeCall } from '../../ports/kube-api.ts';
 import type { World } from '../../ports/world.ts';
-import { settingIn } from '../../render/cluster-configuration.ts';
+import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { isDrained } from '../../state/upgrade.ts';
@@ -51,7 +51,7 @@ export function proxyChanges(view: View, to: string): readonly Change[] {
 export async function disableProxy(world: World, view: View, { on }: KubeCall): Promise<void> {
   if (!mustDisable(view)) return;
   await changeConfigMap(world, on, { name: 'kubeadm-config', key: 'ClusterConfiguration' }, (text) => ({
-    text: withFields(text, [{ path: ['proxy', 'disabled'], wanted: true }]),
+    text: withFields(asV1beta4(text), [{ path: ['proxy', 'disabled'], wanted: true }]),
   }));
 }
 
