@@ -1,6 +1,8 @@
 export const API_VERSION = 'keelson.dev/v1alpha1';
 
 export const documentKinds = [
+  'Adoption',
+  'AdoptionUndone',
   'Audit',
   'Backup',
   'BackupAccess',
