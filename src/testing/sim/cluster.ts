@@ -60,6 +60,8 @@ export class SimCluster {
   readonly destroyed = new Set<HostId>();
   /** The machines that nobody reached while cluster.yaml did not list them. */
   readonly takenForDead = new Set<HostId>();
+  /** The machines that got their keys from plain kubeadm, before any vault existed. */
+  readonly madeByHand = new Set<HostId>();
   readonly violations: string[] = [];
   readonly trace: string[] = [];
   /** The name of the operator's computer on which new keelson processes start. */
@@ -379,6 +381,7 @@ export class SimCluster {
     this.vault = { ...from.vault };
     this.backups.push(...from.backups);
     this.handedOver = from.handedOver;
+    for (const id of from.madeByHand) this.madeByHand.add(id);
     this.identifiers.adopt(from.identifiers);
     this.#processes.adopt(from.#processes);
     this.#writes = from.#writes;

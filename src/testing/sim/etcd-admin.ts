@@ -24,8 +24,8 @@ const DEADLINE_MS = 3_000;
 const HOLDS_TIMERS = 'keelson/apply';
 const WRITES = /^(?:(?:add|promote|update|remove) member|put|remove|move leader|compact|defragment|disarm)$/;
 
-/** Simulates the etcd client of one keelson process. */
-export function simEtcdAdmin(own: InProcess): EtcdAdmin {
+/** Simulates the etcd client of one keelson process. It uses the vault's CA, unless it has `borrowed` a machine's certificate. */
+export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: string }): EtcdAdmin {
   const { sim, gate, clock, sawServing } = own;
   const { etcd, kube, machines } = sim;
 
@@ -58,6 +58,10 @@ export function simEtcdAdmin(own: InProcess): EtcdAdmin {
       // etcd reads its leaf certificate from disk at every handshake.
       const leaf = leafOf(host, 'server');
       if (leaf === null) return failed('tls', `${host} serves no valid certificate`);
+      if (borrowed !== undefined)
+        return isAccepted(borrowed.cert, etcd.trustsOf(host)) && isTrusted(leaf, borrowed.ca)
+          ? body(data)
+          : failed('tls', `${host} and the borrowed certificate have different CAs`);
       const { ca, rotation } = sim.vault;
       // keelson shows a member's own certificate, with its chain, while the key of the signing CA is lost.
       const lent = lentIn(rotation);
@@ -197,7 +201,8 @@ export function simEtcdAdmin(own: InProcess): EtcdAdmin {
     get: (e, key, _signal, { linearizable }) =>
       (linearizable ? quorate : ask)('get', e, (data) => {
         return okay({
-          value: data.log.findLast((entry) => entry.key === key)?.value ?? null,
+          // An empty value stands for a deleted key.
+          value: data.log.findLast((entry) => entry.key === key)?.value || null,
           revision: revisionOf(data),
         });
       }),

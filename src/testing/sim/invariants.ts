@@ -82,7 +82,7 @@ function keys(sim: SimCluster): string[] {
     const mayHold =
       etcd.topology === 'stacked'
         ? isControlPlane
-        : pki.caKeyPlacement === 'first-host' && machine.id === hosts[0]?.name;
+        : pki.caKeyPlacement === 'first-host' && machine.id === hosts.find(({ roles }) => roles.includes('etcd'))?.name;
     for (const path of isControlPlane ? [] : CONTROL_PLANE_KEYS)
       if (machine.files.has(path)) found.push(`${path} lies on ${machine.id}, which is no control plane`);
     for (const [path, file] of machine.files) {
@@ -99,9 +99,9 @@ function keys(sim: SimCluster): string[] {
  * Finds machines that have private keys but were never recorded in the vault, so that no command would ever clean them. Earlier states of the vault count too,
  * because a test may have replaced the vault with an older copy.
  */
-function unrecorded({ machines, vault, backups, destroyed }: SimCluster): string[] {
+function unrecorded({ machines, vault, backups, destroyed, madeByHand }: SimCluster): string[] {
   const isKnown = (id: HostId): boolean =>
-    [vault, ...backups].some((one) => recordedIn(one).some(({ name }) => name === id));
+    madeByHand.has(id) || [vault, ...backups].some((one) => recordedIn(one).some(({ name }) => name === id));
   return [...machines.values()].flatMap(({ id, files }) => {
     const holds = !destroyed.has(id) && [...files.values()].some(({ content }) => content.includes('PRIVATE KEY'));
     return holds && !isKnown(id) ? [`private keys lie on ${id}, which the vault does not know`] : [];

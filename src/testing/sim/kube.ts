@@ -68,6 +68,11 @@ const commandOf = remembered((manifest) => flagsOf(manifestCommand(manifest)));
 export class SimKube {
   /** The time that an API server needs to start. A test sets more for busy machines. */
   serverStartMs = START_MS;
+  /**
+   * Whether kubeadm writes all flags and volumes, and applies whole patches, as an adoption needs it. By default it writes the short manifests that the recorded
+   * clusters in test/released have.
+   */
+  wholeManifests = false;
   readonly #options: SimKubeOptions;
   /** The Kubernetes objects, by etcd cluster id. A newly bootstrapped etcd cluster starts with an empty store. */
   readonly #stores = new Map<string, KubeStore>();
@@ -122,6 +127,7 @@ export class SimKube {
     for (const [id, process] of other.#registered) this.#registered.set(id, process);
     for (const ca of other.authorities) this.authorities.add(ca);
     this.#issued = other.#issued;
+    this.wholeManifests = other.wholeManifests;
   }
 
   /** Saves a copy of the Kubernetes objects in an etcd cluster, under the id of the etcd snapshot that was just taken. */

@@ -19,7 +19,7 @@ export interface Patches {
   directory?: string;
 }
 
-interface LocalEndpoint {
+export interface LocalEndpoint {
   advertiseAddress?: string;
   bindPort?: number;
 }
@@ -52,7 +52,9 @@ export interface ClusterDocument {
   kind: 'ClusterConfiguration';
   kubernetesVersion?: string;
   imageRepository?: string;
+  clusterName?: string;
   controlPlaneEndpoint?: string;
+  networking?: { podSubnet?: string; serviceSubnet?: string; dnsDomain?: string };
   apiServer?: Partial<ControlPlaneComponent>;
   controllerManager?: Partial<ControlPlaneComponent>;
   scheduler?: Partial<ControlPlaneComponent>;

@@ -7,7 +7,14 @@ import { type HandlerWorld, seconds } from './handler.ts';
 import { KUBERNETES_CA } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
 import { patchedPod, simulateKubeadm } from './kubeadm.ts';
-import { type ClusterDocument, type Patches, type Registration, readKubeadmConfig } from './kubeadm-config.ts';
+import { wholeManifest } from './kubeadm-components.ts';
+import {
+  type ClusterDocument,
+  type LocalEndpoint,
+  type Patches,
+  type Registration,
+  readKubeadmConfig,
+} from './kubeadm-config.ts';
 import { hasLocalSocket, INSTANCE_CONFIG, instanceConfig, kubeletConfigOf } from './kubeadm-kubelet.ts';
 import { KUBELET_CERTIFICATE, KUBELET_CONFIG, kubeconfigText } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
@@ -176,7 +183,20 @@ const SETTINGS: Readonly<Record<string, 'apiServer' | 'controllerManager'>> = {
   'kube-controller-manager': 'controllerManager',
 };
 
-export function componentManifest(name: string, cluster: ClusterDocument, port = 6443): string {
+/** Returns the manifest that the machine's kubeadm writes for a component of the control plane. */
+export function componentManifest(
+  { m, world }: { m: SimMachine; world: Pick<HandlerWorld, 'kube'> },
+  name: string,
+  cluster: ClusterDocument,
+  { advertiseAddress: address = m.address, bindPort: port = 6443 }: LocalEndpoint = {},
+  patches: readonly string[] = [],
+): string {
+  const { wholeManifests } = world.kube;
+  const made = wholeManifests ? wholeManifest(name, cluster, { address, port }) : shortManifest(name, cluster, port);
+  return patchedPod(made, patches, wholeManifests);
+}
+
+function shortManifest(name: string, cluster: ClusterDocument, port: number): string {
   const servers = cluster.etcd?.external?.endpoints.join(',') ?? 'https://127.0.0.1:2379';
   const own =
     name === 'kube-apiserver' ? [`--etcd-servers=${servers}`, `--secure-port=${port}`] : ['--leader-elect=true'];
@@ -199,7 +219,7 @@ export function componentManifest(name: string, cluster: ClusterDocument, port =
  * new cluster.
  */
 export function etcdManifest(
-  { m }: Place,
+  { m, world }: { m: SimMachine; world: Pick<HandlerWorld, 'kube'> },
   { etcd, imageRepository }: ClusterDocument,
   name: string,
   address: string,
@@ -210,7 +230,11 @@ export function etcdManifest(
     { kind: 'ClusterConfiguration', imageRepository, etcd: { local: { dataDir: '/var/lib/etcd', ...etcd?.local } } },
   ];
   const config = documents.map((document) => stringify(document)).join('---\n');
-  return patchedPod(simulateKubeadm(config, etcdTagOf(m.program('kubeadm')?.version ?? '')), patches);
+  return patchedPod(
+    simulateKubeadm(config, etcdTagOf(m.program('kubeadm')?.version ?? '')),
+    patches,
+    world.kube.wholeManifests,
+  );
 }
 
 /** Returns the patches for one component, from the patch directory that the kubeadm configuration names. */

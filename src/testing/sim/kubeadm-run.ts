@@ -7,7 +7,6 @@ import type { CommandResult } from '../../ports/host.ts';
 import { args, type Command, type HandlerWorld, ok, type Pause, said, stdin, type Work } from './handler.ts';
 import { KUBERNETES_CA, tokenLives } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
-import { patchedPod } from './kubeadm.ts';
 import {
   type ClusterDocument,
   type JoinDocument,
@@ -99,7 +98,7 @@ function* init(at: Place, config: KubeadmConfig): Work {
   }
   for (const name of components) {
     yield 100;
-    const pod = patchedPod(componentManifest(name, cluster, bindPort), patchesFor(at, own.patches, name));
+    const pod = componentManifest(at, name, cluster, own.localAPIEndpoint, patchesFor(at, own.patches, name));
     put(at, `${MANIFESTS}/${name}.yaml`, pod);
   }
   yield after(at, 'manifests', 200);
@@ -254,10 +253,10 @@ function noteSocket(m: SimMachine, store: KubeStore, name: string): void {
 /** Starts the control plane's components, and restarts the kubelet when the API server is ready. */
 function* startComponents(at: Place, cluster: ClusterDocument, own: JoinDocument): Generator<number, void> {
   const { m, world } = at;
-  const port = own.controlPlane?.localAPIEndpoint?.bindPort;
+  const local = own.controlPlane?.localAPIEndpoint;
   for (const component of components) {
     yield 100;
-    const pod = patchedPod(componentManifest(component, cluster, port), patchesFor(at, own.patches, component));
+    const pod = componentManifest(at, component, cluster, local, patchesFor(at, own.patches, component));
     put(at, `${MANIFESTS}/${component}.yaml`, pod);
   }
   yield after(at, 'manifests', 100);

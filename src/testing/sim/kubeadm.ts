@@ -2,7 +2,7 @@ import { parse, parseAllDocuments, stringify } from 'yaml';
 import { remembered } from '../../model/remembered.ts';
 import { flagsOf } from './bootstrap.ts';
 import type { KubeadmDocument } from './kubeadm-config.ts';
-import { mergePatched } from './merge-patch.ts';
+import { jsonPatched, strategicallyPatched } from './merge-patch.ts';
 
 /**
  * Returns the etcd static pod that kubeadm would generate from a configuration. `etcdTag` is that kubeadm's default tag for the etcd image. The contract tests
@@ -65,15 +65,16 @@ export function patchesOf(config: string, target: string): readonly string[] {
   );
 }
 
-/** Applies kubeadm patches to a manifest. Only their changes to `metadata` are simulated. */
-export function patchedPod(manifest: string, patches: readonly string[]): string {
-  const metadata = patches.flatMap((text) =>
-    parseAllDocuments(text).map((document) => ({
-      metadata: (document.toJS() as { metadata?: object } | null)?.metadata ?? {},
-    })),
+/** Applies kubeadm patches to a manifest. Without `whole`, only their changes to `metadata` are simulated. */
+export function patchedPod(manifest: string, patches: readonly string[], whole: boolean): string {
+  const documents = patches
+    .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as { metadata?: object } | null))
+    .map((patch) => (whole ? (patch ?? {}) : { metadata: patch?.metadata ?? {} }));
+  if (documents.length === 0) return manifest;
+  const merged = documents.reduce<unknown>(
+    (made, patch) => (Array.isArray(patch) ? jsonPatched(made, patch) : strategicallyPatched(made, patch)),
+    parse(manifest),
   );
-  if (metadata.length === 0) return manifest;
-  const merged = metadata.reduce<unknown>((made, patch) => mergePatched(made, patch), parse(manifest));
   return stringify(merged, { lineWidth: 0, indentSeq: false });
 }
 

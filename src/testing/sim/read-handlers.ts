@@ -173,7 +173,7 @@ export const readHandlers = {
       `clock=${seconds(world).toFixed(9)}\nuptime=${uptime.toFixed(2)}\n${dropIns.join('')}${argv.join('')}${former.join('')}\n${names.map((name) => unitBlock(m, name, uptime, world)).join('\n')}`,
     );
   },
-  'etcd-manifest': (m, c) => {
+  'etcd-manifest': (m, c, world) => {
     const { folder, rest } = argsWithPrograms(c);
     const kubeadm = m.program('kubeadm', folder);
     if (kubeadm === null) return fail(127);
@@ -183,9 +183,9 @@ export const readHandlers = {
     const refused = refusedByKubeadm(kubeadm.version, wantedVersion(stdin(c)));
     if (refused !== null) return fail(1, refused);
     const pod = simulateKubeadm(stdin(c), etcdTagOf(kubeadm.version));
-    return { ...ok(patchedPod(pod, patchesOf(stdin(c), 'etcd'))), stderr: `${stamp}\n` };
+    return { ...ok(patchedPod(pod, patchesOf(stdin(c), 'etcd'), world.kube.wholeManifests)), stderr: `${stamp}\n` };
   },
-  'component-manifests': (m, c) => {
+  'component-manifests': (m, c, world) => {
     const { folder, rest } = argsWithPrograms(c);
     const kubeadm = m.program('kubeadm', folder);
     if (kubeadm === null) return fail(127);
@@ -193,12 +193,12 @@ export const readHandlers = {
     if (rest[0] === stamp) return fail(77);
     const { config } = readKubeadmConfig(stdin(c));
     const cluster = config?.of('ClusterConfiguration');
-    const port = config?.of('InitConfiguration')?.localAPIEndpoint?.bindPort;
+    const local = config?.of('InitConfiguration')?.localAPIEndpoint;
     if (cluster === undefined) return fail(1, 'error: no ClusterConfiguration');
     const refused = refusedByKubeadm(kubeadm.version, cluster.kubernetesVersion ?? '');
     if (refused !== null) return fail(1, refused);
     const made = components.map((name) => {
-      const pod = patchedPod(componentManifest(name, cluster, port), patchesOf(stdin(c), name));
+      const pod = componentManifest({ m, world }, name, cluster, local, patchesOf(stdin(c), name));
       return `${name}|${base64(pod)}`;
     });
     return { ...ok(text(made)), stderr: `${stamp}\n` };

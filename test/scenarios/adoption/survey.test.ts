@@ -1,0 +1,106 @@
+import { describe, expect, it } from 'vitest';
+import { describeCluster } from '../../../src/adoption/describe.ts';
+import { draftOf } from '../../../src/adoption/draft.ts';
+import { adoptionRefusals, hasExpired } from '../../../src/adoption/refusals.ts';
+import type { Survey } from '../../../src/facts/survey/types.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import { dryRuns } from '../../../src/operations/foreign/dry-run.ts';
+import { surveyCluster } from '../../../src/operations/foreign/survey.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { age } from '../sim/ageing.ts';
+import { shapeOf } from '../sim/world.ts';
+import { editAsUsual, madeByHand, reachOf, usualEdits, usualShapes } from './by-hand.ts';
+import { tracesIn } from './traces.ts';
+
+const never = new AbortController().signal;
+const byHand = (shape: string) => madeByHand(shapeOf(shape, 'preinstalled'));
+
+async function surveyOf(sim: SimCluster): Promise<Survey> {
+  return (await sim.clock.drive(surveyCluster(reachOf(sim), never))).survey;
+}
+
+const machinesIn = ({ machines }: Survey) => machines.map(({ id, role, seen }) => `${id} ${role} ${seen.is}`);
+const refusalsOf = (survey: Survey) => adoptionRefusals(survey).map(({ message }) => message);
+
+describe.each(usualShapes)('A cluster made by hand, %s', (shape) => {
+  const listed = ({ options }: SimCluster) =>
+    options.config.spec.hosts.map(({ name, roles }) => `${name} ${roles} known`);
+
+  it('has no trace of keelson, and a survey finds all of it from one control plane without changing anything', async () => {
+    const sim = await byHand(shape);
+    expect(tracesIn(sim)).toEqual([]);
+    const before = sim.fingerprint();
+    const survey = await surveyOf(sim);
+    expect(sim.fingerprint()).toBe(before);
+    expect(machinesIn(survey).sort()).toEqual(listed(sim).sort());
+    expect(survey.api.is).toBe('known');
+    expect(survey.members.map(({ host, status }) => [host, status.is])).toEqual(
+      sim.etcd.serving().map((host) => [host, 'ok']),
+    );
+    expect(refusalsOf(survey)).toEqual([]);
+    expect(sim.check()).toEqual([]);
+  });
+
+  it('has the manifests of kubeadm’s dry run, except for the edits', async () => {
+    const sim = await byHand(shape);
+    const described = async () => {
+      const { survey, hosts } = await sim.clock.drive(surveyCluster(reachOf(sim), never));
+      const found = await sim.clock.drive(describeCluster(survey, { name: 'lab' }, dryRuns(hosts, never)));
+      if ('refusals' in found) return found;
+      const { extraArgs, extraVolumes = [] } = found.config.spec.controlPlane?.apiServer ?? {};
+      return { extraArgs, volumes: extraVolumes.map(({ name }) => name), patched: [...found.patched.values()] };
+    };
+    expect(await described()).toEqual({ extraArgs: [], volumes: [], patched: [] });
+    await editAsUsual(sim);
+    expect(await described()).toEqual({
+      extraArgs: [{ name: 'encryption-provider-config', value: usualEdits.encryptionFile }],
+      volumes: ['enc'],
+      patched: [[expect.stringContaining('resources.requests.cpu')]],
+    });
+  });
+
+  it('can be adopted with expired certificates, although no certificate can be borrowed', async () => {
+    const sim = await byHand(shape);
+    await age(sim, 400);
+    sim.stopClients();
+    const survey = await surveyOf(sim);
+    expect([hasExpired(survey), survey.api.is, survey.borrowed]).toEqual([true, 'unknown', []]);
+    // Only the machines that flags name can be found.
+    const found = shape.startsWith('external') ? /^(?:cp-0|etcd-)/ : /^cp-0/;
+    expect(machinesIn(survey).sort()).toEqual(
+      listed(sim)
+        .filter((one) => found.test(one))
+        .sort(),
+    );
+  });
+});
+
+describe('A survey', () => {
+  it('reports machines that are down as not seen, and only a control plane prevents the adoption', async () => {
+    const sim = await byHand('stacked-3+1');
+    for (const name of ['cp-2', 'worker-0']) sim.powerOff(hostId(name));
+    await sim.clock.advance(10_000);
+    sim.etcd.settle();
+    await sim.clock.advance(10_000);
+    const survey = await surveyOf(sim);
+    expect(machinesIn(survey)).toEqual([
+      'cp-0 control-plane known',
+      'cp-1 control-plane known',
+      'cp-2 control-plane unknown',
+      'worker-0 worker unknown',
+    ]);
+    expect(refusalsOf(survey)).toEqual(['cp-2 was not seen: cp-2 does not answer']);
+  });
+
+  it('finds a SAN and one node’s maxPods', async () => {
+    const sim = await byHand('stacked-1+1');
+    await editAsUsual(sim);
+    const { spec } = draftOf(await surveyOf(sim), { name: 'lab' });
+    expect(spec.controlPlane).toEqual({ apiServer: { certSANs: [usualEdits.san] } });
+    expect([spec.kubelet, ...spec.hosts.map(({ kubelet }) => kubelet)]).toEqual([
+      {},
+      {},
+      { maxPods: usualEdits.maxPods },
+    ]);
+  });
+});
