@@ -3,6 +3,20 @@ import { type ClusterYaml, createTestCluster, type TestCluster, type TestCluster
 
 const ROLES: Readonly<Record<string, string>> = { cp: 'control-plane', etcd: 'etcd' };
 
+/** kube-proxy cannot write these kernel settings on a lab machine. */
+export const LAB_KUBE_PROXY = {
+  conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
+};
+
+export const LAB_KUBELET = {
+  failCgroupV1: false,
+  failSwapOn: false,
+  // Lab machines share this computer's disk. Below 15 % of free space, their kubelets would remove images that no registry brings back.
+  imageGCHighThresholdPercent: 100,
+  evictionHard: { 'nodefs.available': '100Mi', 'imagefs.available': '100Mi' },
+  mergeDefaultEvictionSettings: false,
+};
+
 /**
  * Makes a cluster of control planes and workers on lab machines. The beginning of a machine's name gives its role: `cp` is a control plane, `etcd` a member of
  * an external etcd, and all others are workers. Their software is preinstalled by default: to bring it to six machines on one computer takes minutes, and only
@@ -15,17 +29,8 @@ export function createNodes(options: TestClusterOptions): Promise<TestCluster> {
     ...options,
     config: async (file, lab) => {
       const { spec } = file;
-      spec.kubeProxy = {
-        conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
-      };
-      // Lab machines share this computer's disk. Below 15 % of free space, their kubelets would remove images that no registry brings back.
-      const evictionHard = { 'nodefs.available': '100Mi', 'imagefs.available': '100Mi' };
-      spec.kubelet = {
-        ...spec.kubelet,
-        imageGCHighThresholdPercent: 100,
-        evictionHard,
-        mergeDefaultEvictionSettings: false,
-      };
+      spec.kubeProxy = structuredClone(LAB_KUBE_PROXY);
+      spec.kubelet = structuredClone(LAB_KUBELET);
       spec.kubeadm = { ignorePreflightErrors: ['SystemVerification'] };
       for (const host of spec.hosts) host.roles = [ROLES[/^[a-z]+/.exec(host.name)?.[0] ?? ''] ?? 'worker'];
       spec.etcd = {

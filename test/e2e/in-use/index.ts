@@ -24,7 +24,7 @@ export function configureForUse({ spec }: ClusterYaml): void {
 }
 
 /** Starts the workloads on the last two nodes, and waits until each node's agent reaches the Deployment. */
-export async function putToUse(cluster: TestCluster): Promise<void> {
+export async function putToUse(cluster: Pick<TestCluster, 'machine'>): Promise<void> {
   const first = cluster.machine('cp-0');
   await requestCpuForProxy(first);
   await startWorkloads(first, (await nodesOf(cluster)).slice(-2));
@@ -45,13 +45,18 @@ async function requestCpuForProxy(machine: Machine): Promise<void> {
 /**
  * Runs an operation, and returns its result. Expects that the Deployment has answered meanwhile, that all workloads work
  * afterwards, and that nothing has changed on a machine or in kube-system that the operation's plans did not show.
+ * `ownMaxPods` has the nodes whose `maxPods` is not that of the patch.
  */
-export async function survives<T>(cluster: TestCluster, operation: () => Promise<T>): Promise<T> {
+export async function survives<T>(
+  cluster: TestCluster,
+  operation: () => Promise<T>,
+  ownMaxPods: Readonly<Record<string, number>> = {},
+): Promise<T> {
   const first = cluster.machine('cp-0');
   const before = await snapshot(cluster.machines(), first);
   const [began, beganAt] = [uptime(), Date.now()];
   const result = await operation();
-  await expectWorkloads(first);
+  await expectWorkloads(first, ownMaxPods);
 
   const failures = (await servedLogs(cluster))
     .flatMap(({ node, log }) => failuresIn(log).map((failure) => ({ ...failure, node })))
@@ -82,13 +87,13 @@ export async function survivesTotalLoss<T>(cluster: TestCluster, restore: () => 
 }
 
 /** Returns the machines that are nodes, sorted by name: control planes come before workers. */
-async function nodesOf(cluster: TestCluster): Promise<readonly Machine[]> {
+async function nodesOf(cluster: Pick<TestCluster, 'machine'>): Promise<readonly Machine[]> {
   const names = await kubectl(cluster.machine('cp-0'), 'get', 'nodes', '-o', 'jsonpath={.items[*].metadata.name}');
   return names.split(' ').map((name) => cluster.machine(name));
 }
 
 /** Waits until the agent of each node gets an answer, and returns the agents' logs. */
-async function servedLogs(cluster: TestCluster): Promise<readonly { node: string; log: string }[]> {
+async function servedLogs(cluster: Pick<TestCluster, 'machine'>): Promise<readonly { node: string; log: string }[]> {
   const since = uptime();
   const served = async (node: Machine) => {
     const read = (): Promise<string> => node.readFile('/var/log/in-use/requests');

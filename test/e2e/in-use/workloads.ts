@@ -8,6 +8,8 @@ import type { Machine } from '../../../lab/index.ts';
 import { kubectl } from '../nodes.ts';
 
 const IMAGE = 'keelson.dev/lab/busybox:1.35.0';
+/** The value in the kubelets' patch. */
+export const MAX_PODS = 150;
 const CONTROLLERS = [
   'deployment/policy',
   'deployment/shop',
@@ -98,7 +100,10 @@ async function allReady(machine: Machine): Promise<void> {
 }
 
 /** Expects that every workload does its job, and that the kubelets' patch and the changed Corefile are in effect. */
-export async function expectWorkloads(machine: Machine): Promise<void> {
+export async function expectWorkloads(
+  machine: Machine,
+  ownMaxPods: Readonly<Record<string, number>> = {},
+): Promise<void> {
   const eventually = (message: string, ...args: readonly string[]) =>
     expect.poll(() => inUse(machine, ...args).catch(String), { ...PATIENT, message });
   await allReady(machine);
@@ -112,6 +117,8 @@ export async function expectWorkloads(machine: Machine): Promise<void> {
   const lookup = ['exec', 'debug', '--', 'busybox', 'nslookup', '-type=a', LEGACY.name];
   await eventually('the changed Corefile', ...lookup).toContain(LEGACY.address);
   await eventually('the client of the API', 'logs', 'deployment/operator', '--tail=2').toContain(order);
-  const capacities = await kubectl(machine, 'get', 'nodes', '-o', 'jsonpath={.items[*].status.capacity.pods}');
-  expect(new Set(capacities.split(' ')), 'maxPods of the patch').toEqual(new Set(['150']));
+  const ofNodes = async (field: string) =>
+    (await kubectl(machine, 'get', 'nodes', '-o', `jsonpath={.items[*].${field}}`)).split(' ');
+  const wanted = (await ofNodes('metadata.name')).map((name) => String(ownMaxPods[name] ?? MAX_PODS));
+  expect(await ofNodes('status.capacity.pods'), 'maxPods of the patch').toEqual(wanted);
 }

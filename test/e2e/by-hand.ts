@@ -1,0 +1,144 @@
+import { randomBytes, randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { expect, vi } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
+import type { Lab, Machine } from '../../lab/index.ts';
+import { clientCredentials, etcdGateway } from './etcd-gateway.ts';
+import type { ClusterYaml, TestCluster } from './harness.ts';
+import { putToUse } from './in-use/index.ts';
+import { createNodes, kubectl } from './nodes.ts';
+import { endpointOf, initAndJoin, named, sh } from './plain-kubeadm.ts';
+
+// The fixture "a cluster made by hand": plain kubeadm has made it, and somebody has edited it since. kubeadm's ConfigMaps know none of the edits.
+
+export const shapes = {
+  single: ['cp-0', 'worker-0'],
+  stacked: ['cp-0', 'cp-1', 'cp-2', 'worker-0'],
+  external: ['etcd-0', 'etcd-1', 'etcd-2', 'cp-0', 'worker-0'],
+} as const;
+
+export const edits = {
+  encryptionFile: '/etc/kubernetes/enc/enc.yaml',
+  san: 'api.example.com',
+  /** The CPU request of the scheduler. */
+  cpu: '150m',
+  maxPods: { 'worker-0': 42 },
+} as const;
+
+const MANIFESTS = '/etc/kubernetes/manifests';
+const PATIENT = { timeout: 300_000, interval: 1_000 };
+
+/** Returns such a cluster at the older version. Its directory has no cluster.yaml. `inUse: false` leaves out the workloads, which take minutes to start. */
+export async function createByHand(
+  name: string,
+  shape: keyof typeof shapes,
+  { inUse = true } = {},
+): Promise<TestCluster> {
+  const machines = shapes[shape].map((one) => ({ name: one }));
+  const cluster = await createNodes({ name, machines, kubernetesVersion: olderKubernetesVersion });
+  try {
+    rmSync(cluster.configFile);
+    await initAndJoin(cluster.lab, olderKubernetesVersion);
+    await editByHand(cluster.lab);
+    if (inUse) await putToUse(cluster);
+    return cluster;
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** Makes the edits, waits until they are in effect, and stores an encrypted Secret. */
+export async function editByHand(lab: Lab): Promise<void> {
+  const first = lab.machine('cp-0');
+  const providers = [
+    { aescbc: { keys: [{ name: 'key1', secret: randomBytes(32).toString('base64') }] } },
+    { identity: {} },
+  ];
+  const resources = [{ resources: ['secrets'], providers }];
+  const encryption = stringify({
+    apiVersion: 'apiserver.config.k8s.io/v1',
+    kind: 'EncryptionConfiguration',
+    resources,
+  });
+  await Promise.all([
+    ...named(lab, 'cp').map((machine) => editControlPlane(machine, encryption, endpointOf(lab))),
+    ...Object.entries(edits.maxPods).map(async ([name, maxPods]) => {
+      await edit(lab.machine(name), '/var/lib/kubelet/config.yaml', (config) => Object.assign(config, { maxPods }));
+      await sh(lab.machine(name), 'systemctl restart kubelet');
+    }),
+  ]);
+  await vi.waitFor(() => kubectl(first, 'create', 'secret', 'generic', 'kept', '--from-literal=is=there'), PATIENT);
+  await vi.waitFor(() => kubectl(first, 'wait', 'nodes', '--all', '--for=condition=Ready'), PATIENT);
+  await expectEdits(lab);
+}
+
+async function editControlPlane(machine: Machine, encryption: string, endpoint: string | undefined): Promise<void> {
+  const { encryptionFile, san, cpu } = edits;
+  const certificate = [
+    `--kubernetes-version ${olderKubernetesVersion} --apiserver-advertise-address ${machine.address}`,
+    `--apiserver-cert-extra-sans ${san}`,
+    ...(endpoint === undefined ? [] : [`--control-plane-endpoint ${endpoint}`]),
+  ];
+  await sh(
+    machine,
+    `mv /etc/kubernetes/pki/apiserver.{crt,key} /root; kubeadm init phase certs apiserver ${certificate.join(' ')}`,
+  );
+  // "Encrypting Confidential Data at Rest" shows these three additions.
+  const flag = `--encryption-provider-config=${encryptionFile}`;
+  await machine.writeFile(encryptionFile, encryption, 0o600);
+  await edit(machine, `${MANIFESTS}/kube-apiserver.yaml`, ({ spec }) => {
+    spec.containers[0].command.push(flag);
+    spec.containers[0].volumeMounts.push({ name: 'enc', mountPath: '/etc/kubernetes/enc', readOnly: true });
+    spec.volumes.push({ name: 'enc', hostPath: { path: '/etc/kubernetes/enc', type: 'DirectoryOrCreate' } });
+  });
+  await edit(machine, `${MANIFESTS}/kube-scheduler.yaml`, ({ spec }) => {
+    spec.containers[0].resources.requests.cpu = cpu;
+  });
+  const isBack = `grep -qa -- ${flag} /proc/$(pidof kube-apiserver)/cmdline; curl -fsk https://${machine.address}:6443/readyz`;
+  await vi.waitFor(() => sh(machine, isBack), PATIENT);
+}
+
+/** Edits a YAML file. The new text is written elsewhere first, because the kubelet would run a second file in its directory. */
+async function edit(machine: Machine, path: string, change: (fields: ClusterYaml) => void): Promise<void> {
+  const fields: ClusterYaml = parse(await machine.readFile(path));
+  change(fields);
+  await machine.writeFile('/root/edited', stringify(fields, { lineWidth: 0 }));
+  await sh(machine, `chmod --reference=${path} /root/edited; mv /root/edited ${path}`);
+}
+
+/** Expects that each edit is in effect, as clients of the cluster see it. */
+export async function expectEdits(lab: Lab): Promise<void> {
+  const first = lab.machine('cp-0');
+  const eventually = (message: string, read: () => Promise<string>) =>
+    expect.poll(() => read().catch(String), { ...PATIENT, message });
+  const field = (path: string, ...object: readonly string[]) =>
+    kubectl(first, 'get', ...object, '-o', `jsonpath={${path}}`);
+  for (const { name, address } of named(lab, 'cp')) {
+    const direct = [`--server=https://${address}:6443`, `--tls-server-name=${edits.san}`];
+    await eventually(`the SAN and the old Secret on ${name}`, () => field('.data.is', 'secret/kept', ...direct)).toBe(
+      btoa('there'),
+    );
+    const secret = randomUUID();
+    await kubectl(first, 'create', 'secret', 'generic', secret, ...direct);
+    expect(await storedSecret(lab, secret), `a new Secret of ${name}`).toMatch(/^k8s:enc:aescbc:v1:key1:/);
+    const cpu = () =>
+      field('.spec.containers[0].resources.requests.cpu', '-n', 'kube-system', `pod/kube-scheduler-${name}`);
+    await eventually(`the CPU request on ${name}`, cpu).toBe(edits.cpu);
+  }
+  for (const [name, maxPods] of Object.entries(edits.maxPods))
+    await eventually(`maxPods of ${name}`, () => field('.status.capacity.pods', `node/${name}`)).toBe(String(maxPods));
+}
+
+async function storedSecret(lab: Lab, name: string): Promise<string | undefined> {
+  const [member = lab.machine('cp-0')] = named(lab, 'etcd');
+  const gateway = etcdGateway(member.name, member.address, await clientCredentials(member), { timeoutMs: 30_000 });
+  const key = `/registry/secrets/default/${name}`;
+  return (await gateway.list(key).finally(gateway.close)).get(key);
+}
+
+/** Returns the arguments with which keelson logs in to the first control plane. */
+export function loginTo({ lab }: TestCluster): readonly string[] {
+  return [`root@${lab.machine('cp-0').address}`, '--ssh-key', lab.identityFile, '--yes'];
+}
