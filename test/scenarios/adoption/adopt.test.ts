@@ -1,0 +1,174 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
+import { KeelsonError } from '../../../src/model/errors.ts';
+import { undoAdoption } from '../../../src/operations/foreign/end-adoption.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { age, endedCertificates } from '../sim/ageing.ts';
+import { shapeOf } from '../sim/world.ts';
+import { adopted, adoptIn, applyIn, finishIn, newFile, planIn } from './adopting.ts';
+import { editAsUsual, editKubelet, editManifest, machineIn, madeByHand, putByHand, usualEdits, usualShapes } from './by-hand.ts';
+
+const byHand = (shape = 'stacked-1+1') => madeByHand(shapeOf(shape, 'preinstalled'));
+const textOn = (sim: SimCluster, host: string, path: string) => machineIn(sim, host).files.get(path)?.content ?? '';
+const manifestOn = (sim: SimCluster, host: string, pod: string) => textOn(sim, host, `${paths.manifestDirectory}/${pod}.yaml`);
+
+/** Returns every file and every etcd process. `own` adds keelson's directories. */
+function stateOf(sim: SimCluster, own: boolean): unknown {
+  return [...sim.machines.values()].map(({ id, files }) => [
+    sim.etcd.process(id)?.pid,
+    [...files].filter(([path]) => own || !path.includes('/keelson')),
+  ]);
+}
+
+async function refusalOf(sim: SimCluster): Promise<string> {
+  const file = newFile();
+  const error: unknown = await adoptIn(sim, file).catch((thrown: unknown) => thrown);
+  expect(readdirSync(dirname(file))).toEqual([]);
+  return error instanceof KeelsonError ? `${error.code}: ${error.message}` : String(error);
+}
+
+describe.each(usualShapes)('keelson adopt, %s', (shape) => {
+  it('changes no machine before --finish, restarts nothing, and keeps the edits through the first apply', async () => {
+    const sim = await byHand(shape);
+    await editAsUsual(sim);
+    const [all, others, file] = [stateOf(sim, true), stateOf(sim, false), newFile()];
+    const report = await adoptIn(sim, file);
+    expect(report?.kept).toEqual(
+      expect.arrayContaining([
+        { what: 'flags of kube-apiserver', names: ['--encryption-provider-config'] },
+        { what: 'SANs of kube-apiserver', names: [usualEdits.san] },
+        { what: 'kubelet settings', host: 'worker-0', names: ['maxPods'] },
+        { what: 'patches/all-control-planes/kube-scheduler+strategic.yaml', names: ['resources.requests.cpu'] },
+      ]),
+    );
+    if (process.env.SHOW) console.log(readFileSync(file, 'utf8'), JSON.stringify(await planIn(sim, file), (k, v) => (['id', 'after', 'params', 'diff'].includes(k) ? undefined : v)));
+    expect(await applyIn(sim, file)).toBe('adopt.unfinished: the adoption of lab is not finished');
+    expect(await applyIn(sim, file, { intent: { kind: 'reboot', which: 'all', hosts: [] } })).toMatch(/^adopt.unfinished/);
+    expect(stateOf(sim, true)).toEqual(all);
+
+    expect(await finishIn(sim, file)).toEqual({ is: 'done' });
+    expect(stateOf(sim, false)).toEqual(others);
+    expect(readdirSync(dirname(file))).not.toContain('cluster.yaml.adopting');
+
+    const before = ['kube-apiserver', 'kube-scheduler'].map((pod) => manifestOn(sim, 'cp-0', pod));
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(['kube-apiserver', 'kube-scheduler'].map((pod) => manifestOn(sim, 'cp-0', pod))).toEqual(before);
+    expect(textOn(sim, 'worker-0', paths.nodeKubeletConfig)).toContain(`maxPods: ${usualEdits.maxPods}`);
+    expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
+    expect(sim.violations).toEqual([]);
+  });
+});
+
+describe('keelson adopt', () => {
+  it('gives a host the flags and patches that only its manifests have', async () => {
+    const sim = await byHand('stacked-3+1');
+    await editManifest(sim, 'cp-1', 'kube-controller-manager', (container) => {
+      container.command = [...container.command.filter((word: string) => !word.startsWith('--use-service')), '--v=4'];
+      container.env = [{ name: 'HTTPS_PROXY', value: 'http://user:password@proxy:3128' }];
+    });
+    const file = newFile();
+    const report = await adoptIn(sim, file);
+    expect(report?.kept).toContainEqual({ what: 'patches/cp-1/kube-controller-manager+strategic.yaml', names: ['env[HTTPS_PROXY]'] });
+    expect(readFileSync(file, 'utf8')).toMatch(/name: cp-1,.*controllerManager: \[\{name: v, value: "4"\}/);
+    expect(JSON.stringify(report)).not.toContain('password');
+  });
+
+  it('writes nothing when the user declines, and --undo leaves no file', async () => {
+    const sim = await byHand();
+    await editAsUsual(sim);
+    const file = newFile();
+    expect(await adoptIn(sim, file, { confirm: false })).toBeNull();
+    expect(readdirSync(dirname(file))).toEqual([]);
+    await adoptIn(sim, file);
+    await expect(adoptIn(sim, file)).rejects.toMatchObject({ code: 'adopt.unfinished' });
+    expect(await undoAdoption({ file }, async () => true)).toHaveLength(4);
+    expect(readdirSync(dirname(file))).toEqual([]);
+  });
+
+  it('overwrites no file', async () => {
+    const sim = await byHand();
+    await editAsUsual(sim);
+    const file = newFile();
+    writeFileSync(join(dirname(file), 'patches'), 'mine');
+    await expect(adoptIn(sim, file)).rejects.toThrow(/patches exists already/);
+    expect(readdirSync(dirname(file))).toEqual(['patches']);
+  });
+
+  it('does not finish after a colleague has edited a machine, or with other machines', async () => {
+    const sim = await byHand();
+    const file = newFile();
+    await adoptIn(sim, file);
+    const text = readFileSync(file, 'utf8');
+    writeFileSync(file, text.replace(/.*name: worker-0.*\n/, ''));
+    expect(await finishIn(sim, file)).toMatchObject({ error: { code: 'adopt.changed', message: /^worker-0: cluster.yaml lists other/ } });
+    writeFileSync(file, text);
+    await editKubelet(sim, 'worker-0', { maxPods: 7 });
+    expect(await finishIn(sim, file)).toMatchObject({ error: { code: 'adopt.changed', details: { host: 'worker-0' } } });
+    expect(textOn(sim, 'cp-0', paths.record)).toBe('');
+  });
+
+  it('leaves out a worker that is down', async () => {
+    const sim = await byHand();
+    machineIn(sim, 'worker-0').up = false;
+    const report = await adoptIn(sim, newFile());
+    expect(report).toMatchObject({ hosts: [{ name: 'cp-0' }], leftOut: [{ name: 'worker-0' }] });
+  });
+
+  it('takes a cluster whose certificates have expired, and the first apply brings it back', async () => {
+    const sim = await byHand();
+    await age(sim, 400);
+    const file = await adopted(sim, ['cp-0', 'worker-0']);
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(endedCertificates(sim)).toEqual([]);
+    expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
+  });
+
+  it('refuses a cluster that keelson manages', async () => {
+    const sim = await byHand();
+    await adopted(sim);
+    expect(await refusalOf(sim)).toBe('adopt.refused: keelson already manages cp-0, as a machine of the cluster lab');
+  });
+
+  it.each<[string, (sim: SimCluster) => unknown, string]>([
+    [
+      'a copy of a manifest',
+      (sim) => putByHand(sim, 'cp-1', `${paths.manifest}.backup`, manifestOn(sim, 'cp-1', 'etcd')),
+      'cp-1 has 2 manifests of etcd',
+    ],
+    ['a control plane that is down', (sim) => Object.assign(machineIn(sim, 'cp-2'), { up: false }), 'cp-2 was not seen'],
+    [
+      'cloned machines',
+      (sim) => Object.assign(machineIn(sim, 'worker-0'), { machineId: machineIn(sim, 'cp-2').machineId }),
+      'cp-2 and worker-0 have the same /etc/machine-id',
+    ],
+    [
+      'an external CA',
+      (sim) => [...sim.machines.values()].map(({ files }) => files.delete('/etc/kubernetes/pki/ca.key')),
+      'no machine has /etc/kubernetes/pki/ca.key',
+    ],
+    [
+      'different encryption keys',
+      async (sim) => {
+        await editAsUsual(sim);
+        putByHand(sim, 'cp-2', usualEdits.encryptionFile, `${textOn(sim, 'cp-2', usualEdits.encryptionFile)}# other\n`);
+      },
+      'cp-2 and cp-0 have different encryption configurations',
+    ],
+    [
+      'a flag that keelson depends on',
+      (sim) => editManifest(sim, 'cp-0', 'kube-scheduler', ({ command }) => command.push('--leader-elect-resource-name=other')),
+      'kube-scheduler on cp-0 has its own --leader-elect-resource-name',
+    ],
+    [
+      'an image of its own for one component',
+      (sim) => editManifest(sim, 'cp-1', 'kube-scheduler', (container) => Object.assign(container, { image: 'example.com/scheduler:v1.36.3' })),
+      'kube-scheduler on cp-1 runs example.com/scheduler:v1.36.3',
+    ],
+  ])('refuses %s, and writes nothing', async (_name, change, message) => {
+    const sim = await byHand('stacked-3+1');
+    await change(sim);
+    expect(await refusalOf(sim)).toContain(`adopt.refused: ${message}`);
+  });
+});
