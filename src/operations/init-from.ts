@@ -50,7 +50,7 @@ const FORMATS: readonly { name: string; apiVersion: RegExp; load: () => Promise<
 ];
 
 const NEW_CLUSTER =
-  'keelson creates a new cluster from this file, and does not take over a running one. List fresh machines, or reset the old ones first.';
+  'This file describes a new cluster, and does not take over a running one. List fresh machines, or use keelson adopt.';
 
 /** Makes a valid cluster.yaml from another tool's file. Connects to no machine and writes nothing. */
 export async function importCluster(file: string, flags: ImportFlags): Promise<Imported> {
@@ -80,7 +80,7 @@ export async function importCluster(file: string, flags: ImportFlags): Promise<I
     reason,
   }));
   return {
-    text: `${schemaLine('cluster')}# Made from a file of ${format}, for a new cluster: keelson does not take over a running one.\n${text}`,
+    text: `${schemaLine('cluster')}# Made from a file of ${format}, for a new cluster: it does not take over a running one.\n${text}`,
     format,
     // A variable of a group is left once for each of its machines.
     notCarriedOver: [...new Map(left.map((one) => [JSON.stringify(one), one])).values()].sort(
