@@ -1,3 +1,4 @@
+import { parseEndpoint } from '../config/fields/address.ts';
 import { networkDefaults } from '../config/fields/network.ts';
 import { API_VERSION, defaults } from '../config/schema.ts';
 import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
@@ -5,6 +6,7 @@ import { paths } from '../desired/paths.ts';
 import { flagsOn, manifestPaths, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { type Fields, isMap } from '../model/fields.ts';
+import { parseIp } from '../model/ip.ts';
 import { compareVersions } from '../model/version.ts';
 import { tryParseCertificate } from '../model/x509.ts';
 import { at, parsedFields } from '../render/fields.ts';
@@ -98,6 +100,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
     etcd: etcdOf(listed, member ?? first),
     controlPlane: {
       endpoint,
+      loadBalancer: isBalanced(endpoint, listed) ? { kind: 'external' } : undefined,
       apiServerPort: unless(
         Number(flag('kube-apiserver', 'secure-port') ?? defaults.ports.apiServer),
         defaults.ports.apiServer,
@@ -157,6 +160,14 @@ function endpointOf(survey: Survey, { address, seen }: Seen): string | undefined
   const server = seen.servers.get('admin');
   const isAlone = seenIn(survey, 'control-plane').length === 1;
   return isAlone && placesIn(server)[0]?.address === address ? undefined : server?.replace(/^https:\/\/|\/$/g, '');
+}
+
+/** Whether the endpoint is an IP address and a port on which no API server itself listens. */
+function isBalanced(endpoint: string | undefined, machines: readonly Seen[]): boolean {
+  const { host = '', port = null } = parseEndpoint(endpoint ?? '') ?? {};
+  const listens = ({ address, seen }: Seen): boolean =>
+    address === host && (port === null || String(port) === flagValue(flagsOn(seen, 'kube-apiserver'), 'secure-port'));
+  return parseIp(host) !== null && !machines.some(listens);
 }
 
 export function criSocketOf({ seen, node }: Seen): string {
