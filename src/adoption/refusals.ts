@@ -261,6 +261,8 @@ const members: Reason = (survey) => {
           `Promote it with etcdctl member promote ${id}. ${remove}`,
         ),
       ];
+    // A machine that has not answered has its own refusal.
+    if (survey.machines.some((one) => one.address === peer?.address && one.seen.is === 'unknown')) return [];
     if (machine === undefined)
       return [
         notAdopted(
