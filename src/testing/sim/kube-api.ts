@@ -15,8 +15,8 @@ const SERVED = '/etc/kubernetes/pki/apiserver.crt';
 const WRITES = /^(?:apply|patch|create|remove|evict) /;
 const CHECKS = ['ping', 'log', 'etcd', 'poststarthook/rbac/bootstrap-roles', 'shutdown'];
 
-/** Simulates the Kubernetes API client of one keelson process. */
-export function simKubeApi(own: InProcess): KubeApi {
+/** Simulates the Kubernetes API client of one keelson process. It trusts the vault's CA, unless it has `borrowed` a machine's kubeconfig. */
+export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
   const { sim, gate } = own;
   const { kube, machines } = sim;
 
@@ -60,7 +60,7 @@ export function simKubeApi(own: InProcess): KubeApi {
       throw new KeelsonError('kube.not-listening', `nothing accepts connections on the API server's port of ${on}`, {
         host: on,
       });
-    const authority = sim.vault.clusterKeys.get('kubernetes-ca')?.public;
+    const authority = borrowed?.ca ?? sim.vault.clusterKeys.get('kubernetes-ca')?.public;
     const [signer] = certificatesIn(authority ?? '');
     if (signer === undefined || machine.files.get(KUBERNETES_CA)?.content.includes(signer) !== true)
       throw new KeelsonError('kube.tls', `no trusted connection to the API server on ${on}`, { host: on });

@@ -7,6 +7,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import type { Reach } from '../../../src/operations/foreign/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { simEtcdAdmin } from '../../../src/testing/sim/etcd-admin.ts';
+import { simKubeApi } from '../../../src/testing/sim/kube-api.ts';
 import type { ClusterDocument } from '../../../src/testing/sim/kubeadm-config.ts';
 import { kubeletConfigOf } from '../../../src/testing/sim/kubeadm-kubelet.ts';
 import { componentManifest, etcdManifest } from '../../../src/testing/sim/kubeadm-phases.ts';
@@ -73,6 +74,7 @@ function makeMember(sim: SimCluster, m: SimMachine, members: readonly SimMachine
   const extraArgs = [
     { name: 'initial-cluster', value: members.map(({ id, address }) => `${id}=https://${address}:2380`).join(',') },
     { name: 'initial-cluster-state', value: 'new' },
+    { name: 'listen-client-urls', value: `https://${m.address}:2379` },
   ];
   const own = { ...cluster, etcd: { local: { extraArgs } } };
   putByHand(sim, m.id, paths.manifest, etcdManifest({ m, world: sim }, own, m.id, m.address, []));
@@ -179,6 +181,7 @@ export function reachOf(
   process: SimProcess = sim.process(),
 ): Reach {
   const { ports, gate } = process;
+  const own = { sim, gate, clock: ports.clock, sawServing: new Map(), run: null };
   const hostAt = (address: string) => {
     const { id = hostId(address) } = [...sim.machines.values()].find((machine) => machine.address === address) ?? {};
     const runAll = () => Promise.reject(new KeelsonError('host.unreachable', `${id} does not answer`, { host: id }));
@@ -188,8 +191,7 @@ export function reachOf(
     clock: ports.clock,
     given: named.map((name) => machineIn(sim, name).address),
     logIn: async (machines) => new Map(machines.map(({ address }) => [address, hostAt(address)])),
-    kube: () => ports.kube,
-    etcd: ({ credentials }) =>
-      simEtcdAdmin({ sim, gate, clock: ports.clock, sawServing: new Map(), run: null }, credentials),
+    kube: ({ credentials }) => simKubeApi(own, credentials),
+    etcd: ({ credentials }) => simEtcdAdmin(own, credentials),
   };
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { describeCluster } from '../../../src/adoption/describe.ts';
 import { draftOf } from '../../../src/adoption/draft.ts';
+import { validated } from '../../../src/adoption/file.ts';
 import { adoptionRefusals, hasExpired } from '../../../src/adoption/refusals.ts';
 import type { Survey } from '../../../src/facts/survey/types.ts';
 import { hostId } from '../../../src/model/ids.ts';
@@ -47,7 +48,7 @@ describe.each(usualShapes)('A cluster made by hand, %s', (shape) => {
       const { survey, hosts } = await sim.clock.drive(surveyCluster(reachOf(sim), never));
       const found = await sim.clock.drive(describeCluster(survey, { name: 'lab' }, dryRuns(hosts, never)));
       if ('refusals' in found) return found;
-      const { extraArgs, extraVolumes = [] } = found.config.spec.controlPlane?.apiServer ?? {};
+      const { extraArgs = [], extraVolumes = [] } = found.config.spec.controlPlane?.apiServer ?? {};
       return { extraArgs, volumes: extraVolumes.map(({ name }) => name), patched: [...found.patched.values()] };
     };
     expect(await described()).toEqual({ extraArgs: [], volumes: [], patched: [] });
@@ -90,6 +91,15 @@ describe('A survey', () => {
       'worker-0 worker unknown',
     ]);
     expect(refusalsOf(survey)).toEqual(['cp-2 was not seen: cp-2 does not answer']);
+  });
+
+  it('takes an endpoint that is not the only control plane’s own address for a load balancer of the user', async () => {
+    const sim = await byHand('external-3+2+1');
+    const survey = await surveyOf(sim);
+    const alone = { ...survey, machines: survey.machines.filter(({ id }) => id !== 'cp-1') };
+    expect(validated(draftOf(alone, { name: 'lab' }))).toMatchObject({
+      config: { spec: { controlPlane: { loadBalancer: { kind: 'external' } } } },
+    });
   });
 
   it('finds a SAN and one node’s maxPods', async () => {
