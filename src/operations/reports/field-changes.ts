@@ -19,8 +19,9 @@ export interface FieldChange {
 
 /** Returns the changes since the last apply. Returns undefined if the vault does not have the configuration of that apply. */
 export async function changesSinceApply(view: View, vault: Vault): Promise<readonly FieldChange[] | undefined> {
-  const digest = inventoryIn(view)?.configDigest;
-  if (digest === undefined) return undefined;
+  const { configDigest: digest, appliedAt } = inventoryIn(view) ?? {};
+  // The first inventory of an adopted cluster comes from no apply.
+  if (digest === undefined || appliedAt === view.desired.cluster.adoptedAt) return undefined;
   if (digest === configDigest(view.desired.config)) return [];
   const applied = await vault.appliedConfig();
   // The stored configuration may be missing or outdated, because earlier versions of keelson write only the inventory to the vault.

@@ -8,11 +8,21 @@ import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age, endedCertificates } from '../sim/ageing.ts';
 import { shapeOf } from '../sim/world.ts';
 import { adopted, adoptIn, applyIn, finishIn, newFile, planIn } from './adopting.ts';
-import { editAsUsual, editKubelet, editManifest, machineIn, madeByHand, putByHand, usualEdits, usualShapes } from './by-hand.ts';
+import {
+  editAsUsual,
+  editKubelet,
+  editManifest,
+  machineIn,
+  madeByHand,
+  putByHand,
+  usualEdits,
+  usualShapes,
+} from './by-hand.ts';
 
 const byHand = (shape = 'stacked-1+1') => madeByHand(shapeOf(shape, 'preinstalled'));
 const textOn = (sim: SimCluster, host: string, path: string) => machineIn(sim, host).files.get(path)?.content ?? '';
-const manifestOn = (sim: SimCluster, host: string, pod: string) => textOn(sim, host, `${paths.manifestDirectory}/${pod}.yaml`);
+const manifestOn = (sim: SimCluster, host: string, pod: string) =>
+  textOn(sim, host, `${paths.manifestDirectory}/${pod}.yaml`);
 
 /** Returns every file and every etcd process. `own` adds keelson's directories. */
 function stateOf(sim: SimCluster, own: boolean): unknown {
@@ -43,9 +53,10 @@ describe.each(usualShapes)('keelson adopt, %s', (shape) => {
         { what: 'patches/all-control-planes/kube-scheduler+strategic.yaml', names: ['resources.requests.cpu'] },
       ]),
     );
-    if (process.env.SHOW) console.log(readFileSync(file, 'utf8'), JSON.stringify(await planIn(sim, file), (k, v) => (['id', 'after', 'params', 'diff'].includes(k) ? undefined : v)));
     expect(await applyIn(sim, file)).toBe('adopt.unfinished: the adoption of lab is not finished');
-    expect(await applyIn(sim, file, { intent: { kind: 'reboot', which: 'all', hosts: [] } })).toMatch(/^adopt.unfinished/);
+    expect(await applyIn(sim, file, { intent: { kind: 'reboot', which: 'all', hosts: [] } })).toMatch(
+      /^adopt.unfinished/,
+    );
     expect(stateOf(sim, true)).toEqual(all);
 
     expect(await finishIn(sim, file)).toEqual({ is: 'done' });
@@ -65,12 +76,15 @@ describe('keelson adopt', () => {
   it('gives a host the flags and patches that only its manifests have', async () => {
     const sim = await byHand('stacked-3+1');
     await editManifest(sim, 'cp-1', 'kube-controller-manager', (container) => {
-      container.command = [...container.command.filter((word: string) => !word.startsWith('--use-service')), '--v=4'];
+      container.command = [...container.command.filter((word: string) => !word.startsWith('--controllers')), '--v=4'];
       container.env = [{ name: 'HTTPS_PROXY', value: 'http://user:password@proxy:3128' }];
     });
     const file = newFile();
     const report = await adoptIn(sim, file);
-    expect(report?.kept).toContainEqual({ what: 'patches/cp-1/kube-controller-manager+strategic.yaml', names: ['env[HTTPS_PROXY]'] });
+    expect(report?.kept).toContainEqual({
+      what: 'patches/cp-1/kube-controller-manager+strategic.yaml',
+      names: ['env[HTTPS_PROXY]'],
+    });
     expect(readFileSync(file, 'utf8')).toMatch(/name: cp-1,.*controllerManager: \[\{name: v, value: "4"\}/);
     expect(JSON.stringify(report)).not.toContain('password');
   });
@@ -102,10 +116,14 @@ describe('keelson adopt', () => {
     await adoptIn(sim, file);
     const text = readFileSync(file, 'utf8');
     writeFileSync(file, text.replace(/.*name: worker-0.*\n/, ''));
-    expect(await finishIn(sim, file)).toMatchObject({ error: { code: 'adopt.changed', message: /^worker-0: cluster.yaml lists other/ } });
+    expect(await finishIn(sim, file)).toMatchObject({
+      error: { code: 'adopt.changed', message: /^worker-0: cluster.yaml lists other/ },
+    });
     writeFileSync(file, text);
     await editKubelet(sim, 'worker-0', { maxPods: 7 });
-    expect(await finishIn(sim, file)).toMatchObject({ error: { code: 'adopt.changed', details: { host: 'worker-0' } } });
+    expect(await finishIn(sim, file)).toMatchObject({
+      error: { code: 'adopt.changed', details: { host: 'worker-0' } },
+    });
     expect(textOn(sim, 'cp-0', paths.record)).toBe('');
   });
 
@@ -137,7 +155,11 @@ describe('keelson adopt', () => {
       (sim) => putByHand(sim, 'cp-1', `${paths.manifest}.backup`, manifestOn(sim, 'cp-1', 'etcd')),
       'cp-1 has 2 manifests of etcd',
     ],
-    ['a control plane that is down', (sim) => Object.assign(machineIn(sim, 'cp-2'), { up: false }), 'cp-2 was not seen'],
+    [
+      'a control plane that is down',
+      (sim) => Object.assign(machineIn(sim, 'cp-2'), { up: false }),
+      'cp-2 was not seen',
+    ],
     [
       'cloned machines',
       (sim) => Object.assign(machineIn(sim, 'worker-0'), { machineId: machineIn(sim, 'cp-2').machineId }),
@@ -158,12 +180,18 @@ describe('keelson adopt', () => {
     ],
     [
       'a flag that keelson depends on',
-      (sim) => editManifest(sim, 'cp-0', 'kube-scheduler', ({ command }) => command.push('--leader-elect-resource-name=other')),
+      (sim) =>
+        editManifest(sim, 'cp-0', 'kube-scheduler', ({ command }) =>
+          command.push('--leader-elect-resource-name=other'),
+        ),
       'kube-scheduler on cp-0 has its own --leader-elect-resource-name',
     ],
     [
       'an image of its own for one component',
-      (sim) => editManifest(sim, 'cp-1', 'kube-scheduler', (container) => Object.assign(container, { image: 'example.com/scheduler:v1.36.3' })),
+      (sim) =>
+        editManifest(sim, 'cp-1', 'kube-scheduler', (container) =>
+          Object.assign(container, { image: 'example.com/scheduler:v1.36.3' }),
+        ),
       'kube-scheduler on cp-1 runs example.com/scheduler:v1.36.3',
     ],
   ])('refuses %s, and writes nothing', async (_name, change, message) => {

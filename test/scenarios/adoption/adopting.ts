@@ -15,10 +15,10 @@ import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
 import type { PlanResult } from '../../../src/plan/types.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimProcess } from '../../../src/testing/sim/process.ts';
-import { emptyVault } from '../../../src/testing/sim/vault.ts';
 import { type Applied, type ApplyOptions, apply, reported } from '../sim/apply.ts';
 import { contextOf, targetIn } from '../sim/target.ts';
 import { shapeOf } from '../sim/world.ts';
+import { putVault } from './adopted-as.ts';
 import { reachOf } from './by-hand.ts';
 
 const never = new AbortController().signal;
@@ -46,7 +46,11 @@ export interface Adopting {
 }
 
 /** Runs `keelson adopt`. cluster.yaml and the patches are real files, and the vault is the simulation's. */
-export async function adoptIn(sim: SimCluster, file: string, { named, confirm = true, process = sim.process() }: Adopting = {}): Promise<AdoptionReport | null> {
+export async function adoptIn(
+  sim: SimCluster,
+  file: string,
+  { named, confirm = true, process = sim.process() }: Adopting = {},
+): Promise<AdoptionReport | null> {
   const means: AdoptionMeans = {
     reach: {
       ...reachOf(sim, named, process),
@@ -54,9 +58,8 @@ export async function adoptIn(sim: SimCluster, file: string, { named, confirm = 
       hostKeys: async () => [],
     },
     open: async () => contextOf(process, await subjectIn(sim, file)),
-    writeVault: async (_context, { etcdCa, rotation: _none, ...contents }) => {
-      const { certificate, key } = etcdCa;
-      sim.vault = { ...emptyVault(), ...contents, ca: key === null ? null : { certificate, key } };
+    writeVault: async (_context, vault) => {
+      putVault(sim, vault);
       return { identityMade: null, setAside: null };
     },
     backUp: async (_context, { out = '' }) => {
@@ -71,7 +74,10 @@ export async function adoptIn(sim: SimCluster, file: string, { named, confirm = 
 /** Drives the simulation's clock for work that also waits for real files. */
 async function withFiles<T>(sim: SimCluster, work: Promise<T>): Promise<T> {
   let isOver = false;
-  const ended = work.then(() => (isOver = true), () => (isOver = true));
+  const ended = work.then(
+    () => (isOver = true),
+    () => (isOver = true),
+  );
   while (!isOver) await Promise.race([ended, sim.clock.advance(20).then(() => new Promise(setImmediate))]);
   return work;
 }
@@ -79,7 +85,10 @@ async function withFiles<T>(sim: SimCluster, work: Promise<T>): Promise<T> {
 export async function finishIn(sim: SimCluster, file: string, process = sim.process()): Promise<Applied> {
   const target = targetIn(process, await subjectIn(sim, file));
   const request = { file, confirm: async () => true, signals: { cancel: never, stop: never } };
-  return withFiles(sim, reported(process, () => finishAdoption(target, request)));
+  return withFiles(
+    sim,
+    reported(process, () => finishAdoption(target, request)),
+  );
 }
 
 /** Adopts the cluster and finishes the adoption. Returns the path of its cluster.yaml. */

@@ -1,6 +1,7 @@
 import { type HostId, hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { recordedIn, type VaultStore } from '../../../src/testing/sim/vault.ts';
+import { adoptedAs } from '../adoption/adopted-as.ts';
 import { become } from '../sim/changing.ts';
 import type { Mutation } from '../sim/commands.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -32,6 +33,8 @@ export interface Born {
   shape: Shape;
   /** Whether the machines are bare. */
   isNew?: boolean;
+  /** Whether plain kubeadm has made the cluster, and keelson has adopted it. */
+  isAdopted?: boolean;
 }
 
 /** A cluster, and what its operators have. */
@@ -84,8 +87,9 @@ export class Life {
     this.#desks = new Desks(this.newest);
   }
 
-  static async begin({ shape, seed, isNew }: Born, mutation: Mutation): Promise<Life> {
-    const sim = isNew === true ? newCluster(shape, seed) : await runningCluster(shape, seed, mutation.policy);
+  static async begin({ shape, seed, isNew, isAdopted }: Born, mutation: Mutation): Promise<Life> {
+    const running = () => (isAdopted === true ? adoptedAs(shape, seed) : runningCluster(shape, seed, mutation.policy));
+    const sim = isNew === true ? newCluster(shape, seed) : await running();
     sim.startClients();
     return new Life(sim, shape, mutation);
   }

@@ -17,7 +17,7 @@ import { targetIn } from './target.ts';
 import { type Shape, policy as standard, subjectOf } from './world.ts';
 
 /** The commands that need no backup and no reset. `put-back` stands for `restore --undo` without the `apply` that follows. */
-export type SimIntent = Exclude<Intent, { kind: 'adopt' | 'restore' | 'reset' | 'revoke' | 'survivors' }>;
+export type SimIntent = Exclude<Intent, { kind: 'restore' | 'reset' | 'revoke' | 'survivors' }>;
 
 /** The end of one `keelson apply`. */
 export type Applied = { is: 'done' | 'nothing-to-do' | 'died' } | { is: 'failed'; error: KeelsonError };
@@ -93,7 +93,7 @@ function operate(target: Target, intent: SimIntent, request: ApplyRequest): Prom
 /** Runs a single plan: that of `backup create --to-targets`, or one pass of a rotation. */
 async function runOnePlan(
   target: Target,
-  wanted: IntentOf<'rotate' | 'back-up'>,
+  wanted: IntentOf<'adopt' | 'rotate' | 'back-up'>,
   { signals = { cancel: never, stop: never }, ...tells }: ApplyRequest,
 ): Promise<RunReport> {
   const planned = await target.plan(wanted, { signal: signals.cancel, onWait: tells.note ?? (() => {}) });

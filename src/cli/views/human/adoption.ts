@@ -16,7 +16,11 @@ const MOST = 12;
 function section(title: string, items: readonly string[], style: Style, columns: number): string[] {
   if (items.length === 0) return [];
   const shown = items.length > MOST ? [...items.slice(0, MOST - 1), `and ${items.length - MOST + 1} more`] : items;
-  return [style.bold(title), ...shown.flatMap((item) => wrap(item, columns - 4, '  ').map((line) => `  ${line}`)), ''];
+  return [
+    style.bold(title),
+    ...shown.flatMap((item) => wrap(item, columns - 4).map((line, n) => `${n === 0 ? '  ' : '    '}${line}`)),
+    '',
+  ];
 }
 
 export function proposalLines(proposal: AdoptionProposal, style: Style, columns: number): string[] {
@@ -78,14 +82,7 @@ export function adoptedLines(
   const preview =
     'refusals' in firstApply
       ? [...findingsBlock('keelson apply would be refused', firstApply.refusals, style, columns), '']
-      : section(
-          `The first keelson apply will have ${count(firstApply.steps, 'step')}`,
-          firstApply.disruptive.length === 0
-            ? ['None of them restarts anything.']
-            : firstApply.disruptive.map((title) => `restarts: ${title}`),
-          style,
-          columns,
-        );
+      : restartLines(firstApply, style, columns);
   return [
     'The files are written. No machine was changed.',
     ...(identityMade === null
@@ -103,4 +100,15 @@ export function adoptedLines(
     '      keelson adopt --finish  lets keelson manage the cluster, and restarts nothing',
     '      keelson adopt --undo    removes the files',
   ];
+}
+
+function restartLines(
+  { steps, disruptive }: { steps: number; disruptive: readonly string[] },
+  style: Style,
+  columns: number,
+): string[] {
+  const title = `The first keelson apply will have ${count(steps, 'step')}`;
+  return disruptive.length === 0
+    ? [`${title}, and will restart nothing.`, '']
+    : section(`${title}. These are disruptive:`, disruptive, style, columns);
 }
