@@ -138,7 +138,7 @@ async function storedSecret(lab: Lab, name: string): Promise<string | undefined>
   return (await gateway.list(key).finally(gateway.close)).get(key);
 }
 
-/** Returns the arguments with which keelson logs in to the first control plane. */
-export function loginTo({ lab }: TestCluster): readonly string[] {
-  return [`root@${lab.machine('cp-0').address}`, '--ssh-key', lab.identityFile, '--yes'];
+/** Returns the arguments with which keelson logs in to these machines, and accepts all host keys. */
+export function loginTo({ lab }: TestCluster, names: readonly string[] = ['cp-0']): readonly string[] {
+  return [...names.map((name) => `root@${lab.machine(name).address}`), '--ssh-key', lab.identityFile, '--yes'];
 }

@@ -220,18 +220,11 @@ export async function offerNewerImages(machines: readonly Machine[]): Promise<vo
   await Promise.all(machines.map(offer));
 }
 
-/** Follows "Upgrading kubeadm clusters" for one control plane and its workers. `flags` are added to each `kubeadm upgrade`. */
-export async function upgradeWithKubeadm(
-  lab: Lab,
-  version: string,
-  flags: (machine: Machine) => string,
-): Promise<void> {
-  const first = lab.machine('cp-0');
+/** Follows "Upgrading kubeadm clusters" for one control plane and its workers, without the drains. `first` and `others` are the commands of kubeadm. */
+export async function upgradeWithKubeadm(lab: Lab, first: string, others: string): Promise<void> {
   await Promise.all([offerNewerImages(lab.machines()), installNewer(lab.machines(), 'kubeadm')]);
-  for (const machine of [first, ...named(lab, 'worker')]) {
-    const verb = machine.name === first.name ? `apply ${version} --yes` : 'node';
-    await sh(machine, `kubeadm upgrade ${verb} ${IGNORED} ${flags(machine)}`);
-    await installNewer([machine], 'kubelet', 'kubectl');
-    await sh(machine, 'systemctl restart kubelet');
-  }
+  await sh(lab.machine('cp-0'), `${first} --yes`);
+  for (const worker of named(lab, 'worker')) await sh(worker, others);
+  await installNewer(lab.machines(), 'kubelet', 'kubectl');
+  for (const machine of lab.machines()) await sh(machine, 'systemctl restart kubelet');
 }

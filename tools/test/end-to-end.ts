@@ -60,7 +60,7 @@ export async function runEndToEnd(options: EndToEndOptions): Promise<Tally> {
 }
 
 function makesClusters(source: string): boolean {
-  return /from '\.\/(?:nodes|whole-clusters|ha-cluster)\.ts'|content: 'cluster'/.test(source);
+  return /from '\.\/(?:nodes|whole-clusters|ha-cluster|by-hand)\.ts'|content: 'cluster'/.test(source);
 }
 
 /** Lanes that are given the same list share it. */
