@@ -84,7 +84,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
   if (first === undefined) throw new Error('the survey has no control plane');
   const kubeadm = kubeadmConfigIn(survey);
   const flag = (pod: StaticPod, flagName: string) => flagValue(flagsOn(first.seen, pod), flagName);
-  const kubelets = kubeletSettingsOf(listed);
+  const kubelets = kubeletSettingsOf(listed, (survey.api.is === 'known' && survey.api.value.kubeletConfig) || '');
   const algorithm = tryParseCertificate(
     first.seen.certificates.get(`${paths.pkiDirectory}/apiserver.crt`) ?? '',
   )?.algorithm;

@@ -9,16 +9,28 @@ const KUBEADM_GIVES: Fields = { healthzBindAddress: '127.0.0.1', healthzPort: 10
 const OF_THE_MACHINE = ['resolvConf'];
 
 /**
- * Returns the kubelets' settings that somebody has chosen: those that all nodes share, and the rest for each node. Fields that cluster.yaml cannot set stay in
+ * Returns the kubelets' settings that somebody has chosen: those that all nodes share, and the rest for each node. A value of the ConfigMap
+ * kubelet-config (`shared`) stays common although single nodes have replaced it, because new nodes must get it. Fields that cluster.yaml cannot set stay in
  * the nodes' files, which keelson changes only field by field.
  */
-export function kubeletSettingsOf(machines: readonly Seen[]): { common: Fields; own: ReadonlyMap<HostId, Fields> } {
+export function kubeletSettingsOf(
+  machines: readonly Seen[],
+  shared: string,
+): { common: Fields; own: ReadonlyMap<HostId, Fields> } {
   const chosen = machines.flatMap(({ id, role, seen }): [HostId, [string, unknown][]][] =>
     role === 'etcd' ? [] : [[id, Object.entries(chosenIn(seen.kubeletConfig?.text ?? ''))]],
   );
   const has = (fields: readonly [string, unknown][], [name, value]: [string, unknown]): boolean =>
     fields.some((field) => field[0] === name && sameValue(field[1], value));
-  const common = (chosen[0]?.[1] ?? []).filter((field) => chosen.every(([, fields]) => has(fields, field)));
+  const everywhere = (chosen[0]?.[1] ?? []).filter((field) => chosen.every(([, fields]) => has(fields, field)));
+  // A node's own map would be merged with the common one, and so could gain entries.
+  const replaced = Object.entries(chosenIn(shared)).filter(
+    ([name, value]) =>
+      !isMap(value) &&
+      !clusterWideKubeletFields.includes(name) &&
+      chosen.every(([, fields]) => fields.some((field) => field[0] === name)),
+  );
+  const common = [...new Map([...replaced, ...everywhere])];
   const isOwn = (field: [string, unknown]): boolean =>
     !has(common, field) && !clusterWideKubeletFields.includes(field[0]);
   return {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { stringify } from 'yaml';
 import { describeCluster } from '../../../src/adoption/describe.ts';
 import { draftOf } from '../../../src/adoption/draft.ts';
 import { validated } from '../../../src/adoption/file.ts';
@@ -10,7 +11,8 @@ import { surveyCluster } from '../../../src/operations/foreign/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age } from '../sim/ageing.ts';
 import { shapeOf } from '../sim/world.ts';
-import { editAsUsual, madeByHand, reachOf, usualEdits, usualShapes } from './by-hand.ts';
+import { editAsUsual, editKubelet, madeByHand, reachOf, usualEdits, usualShapes } from './by-hand.ts';
+import { plainKubeletConfiguration } from './plain-kubeadm.ts';
 import { tracesIn } from './traces.ts';
 
 const never = new AbortController().signal;
@@ -100,6 +102,17 @@ describe('A survey', () => {
     expect(validated(draftOf(alone, { name: 'lab' }))).toMatchObject({
       config: { spec: { controlPlane: { loadBalancer: { kind: 'external' } } } },
     });
+  });
+
+  it('keeps a value of kubelet-config for new nodes, although one node has replaced it', async () => {
+    const sim = await byHand('stacked-1+1');
+    const kubelet = stringify({ ...plainKubeletConfiguration, maxPods: 150 });
+    const map = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'kube-system', name: 'kubelet-config' };
+    sim.kube.stores()[0]?.mergePatch(map, { data: { kubelet } });
+    await editKubelet(sim, 'cp-0', { maxPods: 150 });
+    await editKubelet(sim, 'worker-0', { maxPods: 42 });
+    const { spec } = draftOf(await surveyOf(sim), { name: 'lab' });
+    expect([spec.kubelet, ...spec.hosts.map((host) => host.kubelet)]).toEqual([{ maxPods: 150 }, {}, { maxPods: 42 }]);
   });
 
   it('finds a SAN and one node’s maxPods', async () => {
