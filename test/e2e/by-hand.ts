@@ -62,13 +62,13 @@ export async function editByHand(lab: Lab): Promise<void> {
     kind: 'EncryptionConfiguration',
     resources,
   });
-  await Promise.all([
-    ...named(lab, 'cp').map((machine) => editControlPlane(machine, encryption, endpointOf(lab))),
-    ...Object.entries(edits.maxPods).map(async ([name, maxPods]) => {
-      await edit(lab.machine(name), '/var/lib/kubelet/config.yaml', (config) => Object.assign(config, { maxPods }));
-      await sh(lab.machine(name), 'systemctl restart kubelet');
-    }),
-  ]);
+  await Promise.all(named(lab, 'cp').map((machine) => editControlPlane(machine, encryption, endpointOf(lab))));
+  for (const [name, maxPods] of Object.entries(edits.maxPods))
+    await edit(lab.machine(name), '/var/lib/kubelet/config.yaml', (config) => Object.assign(config, { maxPods }));
+  // All kubelets restart, because they would otherwise back off for a minute after the API's outage. Pods that start meanwhile lack their Services' variables.
+  await Promise.all(
+    [...named(lab, 'cp'), ...named(lab, 'worker')].map((node) => sh(node, 'systemctl restart kubelet')),
+  );
   await vi.waitFor(() => kubectl(first, 'create', 'secret', 'generic', 'kept', '--from-literal=is=there'), PATIENT);
   await vi.waitFor(() => kubectl(first, 'wait', 'nodes', '--all', '--for=condition=Ready'), PATIENT);
   await expectEdits(lab);

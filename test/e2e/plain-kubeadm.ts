@@ -15,7 +15,9 @@ const IGNORED = '--ignore-preflight-errors=SystemVerification';
 
 /** Runs a script as root, and returns its output. The script stops at the first error. */
 export async function sh(machine: Machine, script: string): Promise<string> {
-  return (await machine.exec(['bash', '-euo', 'pipefail', '-c', script], { timeoutMs: 900_000 })).stdout.trim();
+  return (
+    await machine.exec(['bash', '--norc', '-euo', 'pipefail', '-c', script], { timeoutMs: 900_000 })
+  ).stdout.trim();
 }
 
 /** Returns the machines whose names begin with `cp`, `etcd` or `worker`. */
