@@ -27,7 +27,7 @@ const refusalsOf = (survey: Survey) => adoptionRefusals(survey).map(({ message }
 
 describe.each(usualShapes)('A cluster made by hand, %s', (shape) => {
   const listed = ({ options }: SimCluster) =>
-    options.config.spec.hosts.map(({ name, roles }) => `${name} ${roles} known`);
+    options.config.spec.hosts.map(({ name, roles }) => `${name} ${roles[0]} known`);
 
   it('has no trace of keelson, and a survey finds all of it from one control plane without changing anything', async () => {
     const sim = await byHand(shape);
