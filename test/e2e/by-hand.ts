@@ -62,13 +62,13 @@ export async function editByHand(lab: Lab): Promise<void> {
     kind: 'EncryptionConfiguration',
     resources,
   });
-  await Promise.all([
-    ...named(lab, 'cp').map((machine) => editControlPlane(machine, encryption, endpointOf(lab))),
-    ...Object.entries(edits.maxPods).map(async ([name, maxPods]) => {
-      await edit(lab.machine(name), '/var/lib/kubelet/config.yaml', (config) => Object.assign(config, { maxPods }));
-      await sh(lab.machine(name), 'systemctl restart kubelet');
-    }),
-  ]);
+  await Promise.all(named(lab, 'cp').map((machine) => editControlPlane(machine, encryption, endpointOf(lab))));
+  for (const [name, maxPods] of Object.entries(edits.maxPods))
+    await edit(lab.machine(name), '/var/lib/kubelet/config.yaml', (config) => Object.assign(config, { maxPods }));
+  // All kubelets restart, because they would otherwise back off for a minute after the API's outage. Pods that start meanwhile lack their Services' variables.
+  await Promise.all(
+    [...named(lab, 'cp'), ...named(lab, 'worker')].map((node) => sh(node, 'systemctl restart kubelet')),
+  );
   await vi.waitFor(() => kubectl(first, 'create', 'secret', 'generic', 'kept', '--from-literal=is=there'), PATIENT);
   await vi.waitFor(() => kubectl(first, 'wait', 'nodes', '--all', '--for=condition=Ready'), PATIENT);
   await expectEdits(lab);
@@ -138,7 +138,7 @@ async function storedSecret(lab: Lab, name: string): Promise<string | undefined>
   return (await gateway.list(key).finally(gateway.close)).get(key);
 }
 
-/** Returns the arguments with which keelson logs in to the first control plane. */
-export function loginTo({ lab }: TestCluster): readonly string[] {
-  return [`root@${lab.machine('cp-0').address}`, '--ssh-key', lab.identityFile, '--yes'];
+/** Returns the arguments with which keelson logs in to these machines, and accepts all host keys. */
+export function loginTo({ lab }: TestCluster, names: readonly string[] = ['cp-0']): readonly string[] {
+  return [...names.map((name) => `root@${lab.machine(name).address}`), '--ssh-key', lab.identityFile, '--yes'];
 }
