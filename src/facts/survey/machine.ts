@@ -85,7 +85,7 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
 }
 
 /** Whether a flag names a file that its program reads. Logs and data are left out, because they are large. */
-function isPath({ name, value }: NameValue): boolean {
+export function isPath({ name, value }: NameValue): boolean {
   return value.startsWith('/') && !/log-(?:path|file|dir|outputs)$|-dir$/.test(name);
 }
 

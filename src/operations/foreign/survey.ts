@@ -59,8 +59,11 @@ export interface Surveyed {
 const ORDER = ['control-plane', 'etcd', 'worker'];
 const NO_CERTIFICATE = 'no control plane has a valid certificate of an administrator in admin.conf or super-admin.conf';
 
-/** Reads a whole cluster, beginning with the machines that the user has named. Rejects only if none of them answers as a control plane. */
-export async function surveyCluster(reach: Reach, signal: AbortSignal): Promise<Surveyed> {
+/**
+ * Reads a whole cluster, beginning with the machines that the user has named. Rejects only if none of them answers as a control plane. With `workers: false`,
+ * it logs in to a worker only if the user has named it, or if it runs an etcd member.
+ */
+export async function surveyCluster(reach: Reach, signal: AbortSignal, { workers = true } = {}): Promise<Surveyed> {
   const at = reach.clock.now().toISOString();
   const [hosts, places] = [new Map<HostId, ReadHost>(), new Map<HostId, Place>()];
   const survey: Survey = {
@@ -73,14 +76,15 @@ export async function surveyCluster(reach: Reach, signal: AbortSignal): Promise<
   const found: Surveyed = { survey, hosts, places, kube: null, etcd: null };
   let next: readonly Mention[] = reach.given.map((address) => ({ id: hostId(address), address, role: 'worker' }));
   for (let named = true; next.length > 0; named = false) {
-    const logins = await reach.logIn(next.filter(runsLinux), named, signal);
-    const visits = await Promise.all(next.map((one) => visit(one, logins.get(one.address), reach.clock, signal)));
+    const wanted = next.filter((one) => runsLinux(one) && (workers || named || !isOnlyWorker(survey, one)));
+    const logins = wanted.length === 0 ? undefined : await reach.logIn(wanted, named, signal);
+    const visits = await Promise.all(next.map((one) => visit(one, logins?.get(one.address), reach.clock, signal)));
     for (const [n, machine] of visits.entries()) {
       const login = next[n]?.address ?? '';
       // Two addresses may lead to one machine.
       if (hosts.has(machine.id)) continue;
       survey.machines = [...survey.machines.filter(({ id }) => id !== machine.id), machine];
-      const host = logins.get(login);
+      const host = logins?.get(login);
       if (host === undefined || machine.seen.is === 'unknown') continue;
       const port = Number(flagValue(flagsOn(machine.seen.value, 'kube-apiserver'), 'secure-port') ?? API_SERVER_PORT);
       hosts.set(machine.id, { ...host, id: machine.id });
@@ -101,6 +105,11 @@ export async function surveyCluster(reach: Reach, signal: AbortSignal): Promise<
       (a, b) => ORDER.indexOf(a.role) - ORDER.indexOf(b.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
     );
   return found;
+}
+
+function isOnlyWorker(survey: Survey, mention: Mention): boolean {
+  const unseen = { ...mention, seen: { is: 'unknown', because: '' } } as const;
+  return mention.role === 'worker' && memberEndpoint(survey, unseen) === undefined;
 }
 
 async function visit(
