@@ -619,7 +619,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'create',
         summary: 'Back up etcd to an encrypted file on this computer',
         details:
-          'The snapshot comes from a healthy member, if possible a follower, which keeps running. The file is encrypted: only the vault’s identities open it. It gets its final name only when it is complete and its checksum is right.',
+          'The snapshot comes from a healthy member, if possible a follower, which keeps running. The file is encrypted: only the vault’s identities open it. It gets its final name only when it is complete and its checksum is right. With --host it backs up any kubeadm cluster, without cluster.yaml and vault, and writes nothing on the machines. Such a backup also holds the private keys, manifests and configuration files of the control plane, and the commands that restore it without keelson.',
         options: [
           {
             flags: '--out <FILE>',
@@ -632,6 +632,12 @@ export const commands: readonly CommandSpec[] = [
             description:
               'let a machine make it now, and send it to the targets of spec.backup; nothing comes to this computer',
           },
+          {
+            flags: '--host <HOST>',
+            description: 'a control plane of a cluster without cluster.yaml, as [USER@]ADDRESS[:PORT]; repeatable',
+            parse: collect,
+          },
+          ...login,
         ],
         examples: [
           { says: 'Before a risky change', line: 'keelson backup create' },
@@ -641,6 +647,7 @@ export const commands: readonly CommandSpec[] = [
             line: 'keelson backup create --out /mnt/nas/lab.backup --force',
           },
           { says: 'Of an etcd on Kubernetes', line: 'keelson backup create -f etcd.yaml' },
+          { says: 'Of any kubeadm cluster, with its keys', line: 'keelson backup create --host admin@10.0.0.11' },
         ],
         load: async () => (await import('./commands/backup.ts')).backupCreate,
       },
@@ -692,7 +699,7 @@ export const commands: readonly CommandSpec[] = [
       {
         name: 'verify',
         summary: 'Open a backup, and check that it is intact',
-        details: 'Asks no machine. Needs an identity that opens the vault.',
+        details: 'Asks no machine, and needs no cluster.yaml. Needs an identity that opens the backup.',
         arguments: [{ name: '<FILE>', description: 'the backup', values: 'files' }],
         examples: [{ says: 'The copy on another disk', line: 'keelson backup verify /mnt/nas/lab-Mon-06.backup' }],
         load: async () => (await import('./commands/backup.ts')).backupVerify,
@@ -700,7 +707,8 @@ export const commands: readonly CommandSpec[] = [
       {
         name: 'open',
         summary: 'Take cluster.yaml, the files that it names and the vault out of a backup',
-        details: 'Asks no machine. Needs an identity that opens the vault. Replaces no file.',
+        details:
+          'Asks no machine. Needs an identity that opens the backup. Replaces no file. A backup that was made with --host gives etcd’s snapshot, the machines’ files and RESTORE.txt instead.',
         arguments: [{ name: '<FILE>', description: 'the backup', values: 'files' }],
         options: [
           {

@@ -16,8 +16,8 @@ export type TarEntry =
     };
 
 const blockSize = 512;
-/** The longest name in a ustar header without its prefix field. All names in the lab's images are much shorter. */
-const longestName = 100;
+/** The sizes of the fields for a path in a ustar header. */
+const [longestName, longestPrefix] = [100, 155];
 const typeFlags = { file: '0', link: '2', directory: '5' } as const;
 
 /** Yields the bytes of a ustar archive in pieces, so that a large file is never completely in memory. */
@@ -52,8 +52,20 @@ async function piecesOf(path: string): Promise<{ size: number; pieces: AsyncIter
   return { size, pieces: createReadStream(path, { highWaterMark: 1 << 20 }) as AsyncIterable<Uint8Array> };
 }
 
+/** Splits a long path at a slash into the header's prefix and name. A path that cannot be split stays whole. */
+function split(path: string): readonly [prefix: string, name: string] {
+  const bytes = Buffer.from(path);
+  const at = bytes.length > longestName ? bytes.indexOf('/', bytes.length - longestName - 1) : -1;
+  const fits = at > 0 && at <= longestPrefix && at < bytes.length - 1;
+  return fits ? [bytes.toString('utf8', 0, at), bytes.toString('utf8', at + 1)] : ['', path];
+}
+
+export function fitsTar(path: string): boolean {
+  return Buffer.byteLength(split(path)[1]) <= longestName;
+}
+
 function header(entry: TarEntry, size: number): Uint8Array {
-  const name = entry.type === 'directory' ? `${entry.path}/` : entry.path;
+  const [prefix, name] = split(entry.type === 'directory' ? `${entry.path}/` : entry.path);
   const target = entry.type === 'link' ? entry.target : '';
   for (const text of [name, target]) {
     if (Buffer.byteLength(text) > longestName) {
@@ -71,6 +83,7 @@ function header(entry: TarEntry, size: number): Uint8Array {
   block.write(typeFlags[entry.type], 156);
   block.write(target, 157);
   block.write('ustar\u000000', 257);
+  block.write(prefix, 345);
   let sum = 0;
   for (const byte of block) {
     sum += byte;

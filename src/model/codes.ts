@@ -1926,7 +1926,7 @@ export const errorCodes = {
   },
   'backup.failed': {
     exit: 1,
-    when: 'The last attempt of a machine to make a backup has failed. Another machine may have made the backup instead.',
+    when: 'The last attempt of a machine to make a backup has failed. Another machine may have made the backup instead. With --host: keelson cannot read the keys that the backup needs.',
     action: 'Fix the cause that the message names. To try again now, run keelson backup create --to-targets.',
   },
   'backup.version': {

@@ -10,6 +10,7 @@ export type BuilderName =
   | 'inspect-files'
   | 'read-files'
   | 'read-texts'
+  | 'whole-files'
   | 'inspect-artefacts'
   | 'found-software'
   | 'list-directories'

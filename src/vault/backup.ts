@@ -18,10 +18,30 @@ export const FILES = 'files.json';
 export const VAULT = 'vault.age';
 export const DATABASE = 'etcd.db';
 
+/** A backup of format 2 is made without cluster.yaml and vault. In their place it has instructions, and two directories with plain files. */
+export const RESTORE = 'RESTORE.txt';
+export const CONFIG_MAPS = 'configmaps';
+export const MACHINES = 'machines';
+
+/** A file of a machine, as it was there. In the backup it is a regular file that only its owner can read. */
+export interface SavedFile {
+  path: string;
+  mode: string;
+  owner: string;
+  linkTo?: string;
+}
+
+/** Something that a restore may need, and that the backup lacks. */
+export interface BackupGap {
+  host?: string;
+  path?: string;
+  message: string;
+}
+
 /** The content of backup.json: it describes the cluster and the data in a backup. */
 export interface BackupNote {
   keelson: 'backup';
-  version: 1;
+  version: 1 | 2;
   cluster: string;
   clusterUid: string;
   etcdClusterId: string | null;
@@ -36,6 +56,12 @@ export interface BackupNote {
   revision: string;
   /** Which keys the backup belongs to. Absent in older backups, and in those of an etcd on Kubernetes. */
   keys?: BackupKeys;
+  /** Set when the backup was made without a quorum: the last writes may be missing. Only format 2 stores this. */
+  partial?: true;
+  /** Set in format 2, which has the machines' private keys as plain files. */
+  holdsKeys?: true;
+  gaps?: readonly BackupGap[];
+  machines?: readonly { name: string; folder: string; files: readonly SavedFile[] }[];
 }
 
 const SHA256_BYTES = 32;
@@ -114,6 +140,11 @@ function unreadable(file: string, cause: unknown): KeelsonError {
 
 export function damaged(file: string, why: string): KeelsonError {
   return new KeelsonError('backup.damaged', `${file} cannot be used: ${why}`, { where: file });
+}
+
+/** Whether a backup has a later format than the first, which has a cluster.yaml. `texts` are those of {@link backupTexts}. */
+export function isLaterFormat(texts: ReadonlyMap<string, string>): boolean {
+  return Number(/"version":\s*(\d+)/.exec(texts.get(NOTE) ?? '')?.[1]) > 1;
 }
 
 /** Returns the texts in a backup, by their names. They come before etcd's data, which is not read. */

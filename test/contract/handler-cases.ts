@@ -25,6 +25,7 @@ import {
   readFiles,
   readTexts,
   removePaths,
+  wholeFiles,
 } from '../../src/ports/commands/files/files.ts';
 import { certificatesIn } from '../../src/ports/commands/kubeadm/kubeadm.ts';
 import { exchangeComponent, swapManifest } from '../../src/ports/commands/kubeadm/replace-static-pod.ts';
@@ -270,6 +271,12 @@ export const contractCases = {
       return [
         ...parseTexts((await s.run(readFiles([`${D}/text`, `${D}/inner/empty`, `${D}/inner`, `${D}/absent`]))).stdout),
       ];
+    },
+  },
+  'whole-files': {
+    play: async (s) => {
+      await tree(s);
+      return (await s.run(wholeFiles([`${D}/text`, `${D}/inner/`, `${D}/inner`, `${D}/absent`]))).stdout;
     },
   },
   'read-texts': {

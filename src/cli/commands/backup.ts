@@ -6,11 +6,12 @@ import type { Unpacked } from '../../operations/backup/unpack.ts';
 import { document } from '../../operations/reports/document.ts';
 import type { Target } from '../../operations/target.ts';
 import type { Handler } from '../define.ts';
-import { nextCommand } from '../next-command.ts';
-import { openOptions, withTarget } from '../open.ts';
+import { loginOf } from '../foreign.ts';
+import { DEFAULT_FILE, nextCommand } from '../next-command.ts';
+import { withTarget } from '../open.ts';
 import { runAndShow } from '../run-and-show.ts';
 import type { Session } from '../session.ts';
-import { harmlessReport, bytes as size } from '../views/human/text.ts';
+import { count, harmlessReport, list, bytes as size } from '../views/human/text.ts';
 
 const TELL_MS = 10_000;
 
@@ -25,7 +26,11 @@ export function progressOf(session: Session): NonNullable<BackupRequest['onProgr
   };
 }
 
-export const backupCreate: Handler = async (session, _args, { out, force, toTargets }) => {
+export const backupCreate: Handler = async (session, _args, options) => {
+  const { out, force, toTargets } = options;
+  const hosts = (options.host ?? []) as readonly string[];
+  refuseMixed(session, hosts.length > 0, options);
+  if (hosts.length > 0) return backUpHosts(session, hosts, options);
   if (toTargets === true) return backUpToTargets(session, { out, force });
   const create = async (target: Target): Promise<number> => {
     const request = {
@@ -40,6 +45,62 @@ export const backupCreate: Handler = async (session, _args, { out, force, toTarg
   };
   return withTarget(session, create, { software: 'if-readable', leaving: false });
 };
+
+/** Refuses the flags of a cluster.yaml together with --host, and the flags of a login without it. */
+function refuseMixed({ options }: Session, hasHost: boolean, own: Readonly<Record<string, unknown>>): void {
+  const { file, isUsualFile, vault, kubeconfig, context } = options;
+  const named = file !== DEFAULT_FILE && isUsualFile !== true;
+  const flags = hasHost
+    ? { 'to-targets': own.toTargets, file: named, vault, kubeconfig, context }
+    : { 'ssh-key': own.sshKey, jump: own.jump };
+  const [flag] = Object.entries(flags).find(([, value]) => value !== undefined && value !== false) ?? [];
+  if (flag === undefined) return;
+  const why = hasHost ? 'does not apply with --host, which uses no cluster.yaml' : 'applies only with --host';
+  throw new KeelsonError('usage', `--${flag} ${why}`, {
+    action: `Leave out --${flag}, or ${hasHost ? 'leave out --host' : 'name a control plane with --host'}.`,
+  });
+}
+
+/** Backs up a cluster that has no cluster.yaml. */
+async function backUpHosts(
+  session: Session,
+  hosts: readonly string[],
+  options: Readonly<Record<string, unknown>>,
+): Promise<number> {
+  const [{ openReach }, { backUpForeign }, { identityFileOf }] = await Promise.all([
+    import('../../operations/foreign/reach.ts'),
+    import('../../operations/foreign/backup.ts'),
+    import('../../operations/open/identity-file.ts'),
+  ]);
+  await using reach = await openReach(loginOf(session, hosts, options));
+  const request = {
+    ...(typeof options.out === 'string' && { out: options.out }),
+    force: options.force === true,
+    identityFile: identityFileOf(session.options),
+    onProgress: progressOf(session),
+    note: session.tell,
+  };
+  const report = await session.during(reach.asked, backUpForeign(reach, request, session.interruption.cancel));
+  const { file, databaseBytes, member, revision, identityFile } = report;
+  await session.print(document('Backup', report), () => [
+    `${file}: ${size(databaseBytes)} of etcd’s data from ${member}, revision ${revision}, verified`,
+    ...keyLines(session, report),
+    `Only ${identityFile} opens it: keep a copy of that, in another place than the backup.`,
+    `To restore it, follow RESTORE.txt from: ${nextCommand(session.options, `backup open ${quote(file)} --to restore`)}`,
+  ]);
+  return 0;
+}
+
+/** Says what a backup of --host holds and lacks. */
+function keyLines({ out }: Session, report: Pick<BackupReport, 'machines' | 'gaps' | 'partial'>): string[] {
+  const { machines, gaps = [], partial } = harmlessReport(report);
+  if (machines === undefined) return [];
+  return [
+    `It holds the cluster’s private keys, with the files of ${list(machines.map(({ name }) => name))}.`,
+    ...(partial === true ? [out.yellow('etcd had no quorum: the most recent writes may be missing.')] : []),
+    ...gaps.map(({ message }) => `${out.yellow('!')} It lacks ${message}`),
+  ];
+}
 
 /** Makes one of the machines create a backup and send it to the targets of spec.backup. */
 function backUpToTargets(session: Session, other: Record<string, unknown>): Promise<number> {
@@ -69,15 +130,17 @@ export function createdLines({ out, options }: Session, report: BackupReport): s
 }
 
 export const backupVerify: Handler = async (session, [file]) => {
-  const [{ locateBackups }, { verifyBackup }] = await Promise.all([
-    import('../../operations/backup/targets.ts'),
+  const [{ identityFileOf }, { verifyBackup }] = await Promise.all([
+    import('../../operations/open/identity-file.ts'),
     import('../../operations/backup/verify.ts'),
   ]);
-  const { identityFile } = await locateBackups(await openOptions(session));
-  const report = await verifyBackup(String(file), identityFile);
+  const report = await verifyBackup(String(file), identityFileOf(session.options));
   await session.print(document('Backup', report), () => {
     const { file, cluster, createdAt, revision, databaseBytes } = harmlessReport(report);
-    return [`${file} is whole: cluster ${cluster}, ${createdAt}, revision ${revision}, ${size(databaseBytes)}`];
+    return [
+      `${file} is whole: cluster ${cluster}, ${createdAt}, revision ${revision}, ${size(databaseBytes)}`,
+      ...keyLines(session, report),
+    ];
   });
   return 0;
 };
@@ -88,6 +151,14 @@ export const backupOpen: Handler = async (session, [file], { to }) => {
   const { unpackBackup } = await import('../../operations/backup/unpack.ts');
   const [folder, identity] = [typeof to === 'string' ? to : '.', identityFileOf(session.options)];
   const opened = await openBackup(String(file), folder, identity);
+  const instructions = join(folder, 'RESTORE.txt');
+  if (opened.includes(instructions) && opened.includes(join(folder, 'etcd.db'))) {
+    await session.print(document('BackupFiles', { files: opened }), () => [
+      `wrote ${count(opened.length, 'file')} to ${folder}. They hold the cluster’s private keys and Secrets: delete them afterwards.`,
+      `next: read ${instructions}`,
+    ]);
+    return 0;
+  }
   const { vault } = session.options;
   const unpacked = await unpackBackup(String(file), {
     file: join(folder, 'cluster.yaml'),

@@ -46,8 +46,6 @@ export interface BackupRequest {
 
 export interface BackupReport extends Omit<BackupNote, 'keelson' | 'version'> {
   file: string;
-  /** Set when the backup was made without a quorum: the last writes may be missing. */
-  partial?: true;
   /** The size of the backup file. */
   sizeBytes: number;
   /** The size of the etcd database in the backup. */
@@ -129,9 +127,21 @@ interface BackupParts extends Pick<BackupRequest, 'configuration'> {
 }
 
 /** Encrypts a snapshot together with its description, and writes it to a file. */
-export async function writeBackup(
+export function writeBackup(
   named: string,
-  { note, snapshot, recipients, configuration, files, vault, onProgress }: BackupParts,
+  { configuration, files, vault, ...parts }: BackupParts,
+  signal: AbortSignal,
+): Promise<BackupReport> {
+  const texts = { [CONFIGURATION]: configuration, [FILES]: files && JSON.stringify(files), [VAULT]: vault };
+  const entries = Object.entries(texts).flatMap(([path, text]) => (text === undefined ? [] : [[path, text] as const]));
+  return writeArchive(named, parts, entries, signal);
+}
+
+/** Writes a backup of any format: the note, then `contents` by their paths, then the snapshot. */
+export async function writeArchive(
+  named: string,
+  { note, snapshot, recipients, onProgress }: Omit<BackupParts, 'configuration' | 'files' | 'vault'>,
+  contents: readonly (readonly [path: string, content: string | Uint8Array])[],
   signal: AbortSignal,
 ): Promise<BackupReport> {
   const told = counted(checkedSnapshot(snapshot.content), (bytes) =>
@@ -140,9 +150,7 @@ export async function writeBackup(
   const mode = 0o600;
   const entries: readonly TarEntry[] = [
     { type: 'file', path: NOTE, mode, content: `${JSON.stringify(note, null, 2)}\n` },
-    { type: 'file', path: CONFIGURATION, mode, content: configuration },
-    ...(files === undefined ? [] : [{ type: 'file', path: FILES, mode, content: JSON.stringify(files) } as const]),
-    ...(vault === undefined ? [] : [{ type: 'file', path: VAULT, mode, content: vault } as const]),
+    ...contents.map(([path, content]) => ({ type: 'file', path, mode, content }) as const),
     { type: 'file', path: DATABASE, mode, size: snapshot.sizeBytes, pieces: told },
   ];
   const file = resolve(named);

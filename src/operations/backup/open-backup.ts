@@ -1,16 +1,18 @@
-import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { readDocument } from '../../config/yaml/document.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotWrite } from '../../model/file-error.ts';
-import { backupTexts, CONFIGURATION, FILES } from '../../vault/backup.ts';
+import { backupTexts, CONFIGURATION, FILES, isLaterFormat } from '../../vault/backup.ts';
+import { mustBeFree, openWithKeys } from './open-with-keys.ts';
 
 /**
  * Extracts cluster.yaml and the files that it refers to from a backup into a directory, and returns their paths. Never replaces an existing file. Other files in
- * the backup are ignored, because the backup may come from an untrusted source.
+ * the backup are ignored, because the backup may come from an untrusted source. A backup of `backup create --host` has no cluster.yaml, and is extracted whole.
  */
 export async function openBackup(file: string, folder: string, identityFile: string): Promise<readonly string[]> {
   const parts = await backupTexts(file, identityFile);
+  if (isLaterFormat(parts)) return openWithKeys(file, folder, identityFile);
   const texts = new Map([[CONFIGURATION, parts.get(CONFIGURATION) ?? '']]);
   const files = JSON.parse(parts.get(FILES) ?? '{}') as Record<string, string>;
   const { value } = readDocument(texts.get(CONFIGURATION) ?? '');
@@ -21,12 +23,7 @@ export async function openBackup(file: string, folder: string, identityFile: str
     if (named.has(plain) || named.has(dirname(plain))) texts.set(path, text);
   }
   const places = [...texts].map(([path, text]) => ({ place: join(folder, inside(path)), text }));
-  for (const { place } of places)
-    if ((await stat(place).catch(() => null)) !== null)
-      throw new KeelsonError('usage', `${place} already exists`, {
-        where: place,
-        action: 'Choose an empty directory, or one that does not exist yet.',
-      });
+  for (const { place } of places) await mustBeFree(place);
   for (const { place, text } of places) {
     try {
       await mkdir(dirname(place), { recursive: true });

@@ -7,6 +7,7 @@ import { restoreStop } from '../../steps/etcd/restore.ts';
 import { type MadePlan, makePlan } from '../run/run.ts';
 import type { BackupContext } from './create.ts';
 import { withDiskSpace } from './disk-space.ts';
+import { restoredByHand } from './open-with-keys.ts';
 import { verifyBackup } from './verify.ts';
 
 export interface RestoreRequest {
@@ -21,6 +22,7 @@ export type PlannedRestore = MadePlan & { intent: RestoreIntent };
 export async function restoreIntent({ file, destroyed }: RestoreRequest, identityFile: string): Promise<RestoreIntent> {
   const path = resolve(file);
   const contents = await verifyBackup(path, identityFile);
+  if (contents.holdsKeys === true) throw restoredByHand(file);
   const { databaseSha256, databaseBytes, cluster, clusterUid, createdAt, revision, etcdVersion, member } = contents;
   const backup = { file: path, sha256: databaseSha256, bytes: databaseBytes };
   return {

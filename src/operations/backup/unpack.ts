@@ -1,14 +1,15 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { backupIdentity, backupTexts, CONFIGURATION, NOTE, VAULT } from '../../vault/backup.ts';
+import { backupIdentity, backupTexts, CONFIGURATION, isLaterFormat, NOTE, VAULT } from '../../vault/backup.ts';
 import { unpackVault } from '../../vault/copy.ts';
 import { vaultPaths } from '../../vault/open.ts';
 import { type Located, locate, type OpenOptions, vaultFolderOf } from '../open/context.ts';
 import { identityFileOf } from '../open/identity-file.ts';
 import { openVault } from '../open/ports.ts';
 import { openBackup } from './open-backup.ts';
-import { parseBackupNote } from './verify.ts';
+import { restoredByHand } from './open-with-keys.ts';
+import { parseBackupNote, verifyBackup } from './verify.ts';
 
 export interface Unpacked {
   /** The paths of the new files. */
@@ -23,6 +24,9 @@ export interface Unpacked {
  */
 export async function unpackBackup(file: string, options: OpenOptions): Promise<Unpacked> {
   const identityFile = identityFileOf(options);
+  // A file that cannot be read is reported later, because the restore may find an intact copy on a target.
+  const isLater = await backupTexts(file, identityFile).then(isLaterFormat, () => false);
+  if (isLater && (await verifyBackup(file, identityFile)).holdsKeys === true) throw restoredByHand(file);
   const isMissing = options.text === undefined && basename(options.file) === CONFIGURATION && !existsSync(options.file);
   const files = isMissing ? await openBackup(file, dirname(options.file), identityFile) : [];
   // cluster.yaml may describe an EtcdCluster, or be invalid for this version of keelson. The caller reports that.

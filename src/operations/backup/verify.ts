@@ -38,6 +38,7 @@ export async function verifyBackup(file: string, identityFile: string): Promise<
 export function parseBackupNote(text: string): BackupNote {
   const note = JSON.parse(text) as Partial<BackupNote>;
   if (note.keelson !== 'backup') throw new Error('it was not written by keelson');
-  if (note.version !== 1) throw new Error(`it was made by a newer keelson: its format is ${note.version}`);
+  if (note.version !== 1 && note.version !== 2)
+    throw new Error(`it was made by a newer keelson: its format is ${note.version}`);
   return { ...note, ...(note.keys === undefined ? {} : { keys: backupKeysSchema.parse(note.keys) }) } as BackupNote;
 }

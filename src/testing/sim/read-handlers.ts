@@ -121,6 +121,20 @@ export const readHandlers = {
     const lines = content.replace(/\n$/, '').split('\n');
     return content === '' ? [] : [`file|${path}`, ...lines.map((line) => `text|${line}`)];
   }),
+  'whole-files': (m, c) => {
+    const inside = (folder: string) => [...m.files.keys()].filter((path) => path.replace(/[^/.][^/]*$/, '') === folder);
+    const paths = args(c).flatMap((path) => (path.endsWith('/') ? inside(path).sort() : [path]));
+    return ok(
+      text(
+        paths.flatMap((path) => {
+          const f = m.files.get(path);
+          if (f?.type !== 'file') return [];
+          const about = `${f.mode}|${f.owner}:${f.owner}|${Buffer.byteLength(f.content)}`;
+          return [`file|${base64(path)}|${about}||${base64(f.content)}`];
+        }),
+      ),
+    );
+  },
   'inspect-artefacts': (m, c) => {
     const [, ...paths] = args(c);
     const stamps = [...m.stamps].map(([path, stamp]) => `stamp|${path}|${stamp}`);

@@ -33,6 +33,16 @@ export function readSecretFiles(paths: readonly string[]): ReadCommand {
 }
 
 /**
+ * Prints `file|PATH|MODE|OWNER:GROUP|SIZE|LINK|CONTENT` for each regular file, and `unread|PATH|WHY` for each that cannot be read or has more than 4 MiB. PATH,
+ * LINK and CONTENT are in base64. It follows links, and LINK is the target of a file that is one. A path that ends with a slash stands for the files in this
+ * directory. The output never appears in an error.
+ */
+export function wholeFiles(paths: readonly string[]): ReadCommand {
+  const argv = script(shellFile(import.meta.url, './whole-files.sh'), [String(4 * 2 ** 20), ...paths]);
+  return readCommand('whole-files', argv, { secret: true, outputLimit: 32 * 2 ** 20, timeoutMs: 60_000 });
+}
+
+/**
  * Prints `file|PATH`, then `text|LINE` for each line, for each regular file that is not empty. A single process reads all files. Only for text, because the
  * output does not show whether the last line ends with a newline.
  */

@@ -1,0 +1,56 @@
+import { createWriteStream } from 'node:fs';
+import { lstat, mkdir, rm } from 'node:fs/promises';
+import { dirname, join, normalize } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { KeelsonError } from '../../model/errors.ts';
+import { cannotWrite } from '../../model/file-error.ts';
+import { backupFiles, backupTexts, CONFIG_MAPS, DATABASE, MACHINES, NOTE, RESTORE } from '../../vault/backup.ts';
+import { verifyBackup } from './verify.ts';
+
+/** Whether a file belongs to the format. Others are ignored, because the backup may come from an untrusted source. */
+function isExpected(path: string): boolean {
+  const isBelow = [MACHINES, CONFIG_MAPS].some((folder) => path.startsWith(`${folder}/`));
+  return [NOTE, RESTORE, DATABASE].includes(path) || (isBelow && normalize(path) === path);
+}
+
+/** Verifies a backup of `backup create --host`, and extracts it so that only the user can read it. Returns the files' paths. Never replaces a file. */
+export async function openWithKeys(file: string, folder: string, identityFile: string): Promise<readonly string[]> {
+  await verifyBackup(file, identityFile);
+  for (const path of [...(await backupTexts(file, identityFile)).keys(), DATABASE].filter(isExpected))
+    await mustBeFree(join(folder, path));
+  const written: string[] = [];
+  for await (const { path, pieces } of backupFiles(file, identityFile)) {
+    if (!isExpected(path)) {
+      for await (const _piece of pieces);
+      continue;
+    }
+    const place = join(folder, path);
+    try {
+      await mkdir(dirname(place), { recursive: true, mode: 0o700 });
+      const stream = createWriteStream(place, { flags: 'wx', mode: 0o600 }).once('open', () => written.push(place));
+      await pipeline(pieces, stream);
+    } catch (error) {
+      // Nobody must take a part of the backup for all of it.
+      await Promise.all(written.map((one) => rm(one, { force: true })));
+      const action = 'Choose a directory with --to where you may write, and that has enough space.';
+      throw new KeelsonError('backup.unwritten', cannotWrite(place, error), { where: place, action, cause: error });
+    }
+  }
+  return written;
+}
+
+export async function mustBeFree(place: string): Promise<void> {
+  if ((await lstat(place).catch(() => null)) !== null)
+    throw new KeelsonError('usage', `${place} already exists`, {
+      where: place,
+      action: 'Choose an empty directory, or one that does not exist yet.',
+    });
+}
+
+/** Returns the error for `keelson restore` of such a backup. No vault vouches for its data and keys, so keelson cannot tell whether they fit the machines. */
+export function restoredByHand(file: string): KeelsonError {
+  return new KeelsonError('usage', `${file} was made with --host, and keelson restore does not take such a backup`, {
+    where: file,
+    action: `Run keelson backup open ${file} --to restore, and follow restore/${RESTORE}. If keelson has adopted the cluster since, restore a later backup of keelson backup create instead.`,
+  });
+}
