@@ -89,6 +89,10 @@ describe('bad usage', () => {
     ['an option of another tool', ['apply', '--dry-run=server'], /keelson plan shows what keelson apply would change/],
     ['an option with one dash', ['apply', '-auto-approve'], /With --yes nothing is asked\. See keelson apply --help\./],
     ['an argument that is missing', ['backup', 'verify'], /next: See keelson backup verify --help\./],
+    ['--host with targets', ['backup', 'create', '--host', 'a b', '--to-targets'], /--to-targets does not apply with/],
+    ['--host with a file', ['backup', 'create', '--host', 'a b', '-f', 'x.yaml'], /--file does not apply with --host/],
+    ['a host that is none', ['backup', 'create', '--host', 'a b'], /does not have the form \[USER@\]ADDRESS/],
+    ['a login without --host', ['backup', 'create', '--ssh-key', 'key'], /--ssh-key applies only with --host/],
     ['help for an unknown command', ['help', 'aply'], /unknown command 'aply'\n {2}next: Did you mean apply\?/],
     ['help for another one', ['backup', 'crate', '--help'], /unknown command 'crate'\n {2}next: Did you mean create\?/],
     [

@@ -1,0 +1,116 @@
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { machineInDirectory, staticPod } from '../../../test/scenarios/adoption/in-directory.ts';
+import { paths } from '../../desired/paths.ts';
+import type { SeenMachine } from '../../facts/survey/types.ts';
+import type { BackupNote } from '../../vault/backup.ts';
+import { missingKeys, readMachineFiles } from './backup-files.ts';
+import { restoreText } from './restore-text.ts';
+
+let root: string;
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'keelson-files-'));
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+const MOUNTS = { '/etc/kubernetes': '/etc/kubernetes', '/conf': '/srv/api', '/etc/ssl/etcd': '/etc/ssl/etcd' };
+const ENCRYPTS = '--encryption-provider-config=/conf/enc.yaml';
+
+function read(
+  flags: readonly string[],
+  files: Record<string, string | Buffer>,
+  { links = {}, seen = {} }: { links?: Record<string, string>; seen?: Partial<SeenMachine> } = {},
+) {
+  const all = { [paths.apiServerManifest]: staticPod('kube-apiserver', flags, MOUNTS), ...files };
+  const { machine, host } = machineInDirectory(root, 'cp-0', all, seen);
+  for (const [path, target] of Object.entries(links)) symlinkSync(target, root + path);
+  return readMachineFiles(machine, host, new AbortController().signal);
+}
+
+describe.runIf(process.platform === 'linux')('the files of a backup', () => {
+  it('include what flags name, and what those files name, byte for byte', async () => {
+    const large = Buffer.alloc(300 * 1024, Buffer.from([0, 255, 124, 10]));
+    const flags = ['--admission-control-config-file=/conf/admission.yaml', '--audit-log-path=/conf/audit.log'];
+    const { files, gaps } = await read([...flags, '--etcd-prefix=/registry'], {
+      '/srv/api/admission.yaml': 'plugins: [{ name: ImagePolicyWebhook, path: image/policy.yaml }]',
+      '/srv/api/image/policy.yaml': 'imagePolicy: { kubeConfigFile: /conf/image/kubeconfig }',
+      '/srv/api/image/kubeconfig': 'users: [{ user: { client-key: a|b.key } }]\nkubeconfig: kubeconfig',
+      '/srv/api/image/a|b.key': large,
+      '/srv/api/audit.log': '{}',
+      '/etc/kubernetes/tmp/kubeadm-backup-etcd/db': 'old data',
+    });
+    expect(gaps).toEqual([]);
+    expect([...files.keys()].toSorted()).toEqual([
+      paths.apiServerManifest,
+      ...['admission.yaml', 'image/a|b.key', 'image/kubeconfig', 'image/policy.yaml'].map((name) => `/srv/api/${name}`),
+    ]);
+    expect(files.get('/srv/api/image/a|b.key')?.content.equals(large)).toBe(true);
+  });
+
+  it('name each file that is missing, too large, a dead link, or only in the image', async () => {
+    const flags = ['--audit-policy-file=/conf/gone', '--token-auth-file=/conf/large', '--oidc-ca-file=/image/ca'];
+    const links = { '/etc/kubernetes/admin.conf': 'nothing' };
+    const { gaps } = await read(flags, { '/srv/api/large': Buffer.alloc(4 * 2 ** 20 + 1) }, { links });
+    expect(gaps.map(({ message }) => message).toSorted()).toEqual([
+      '/etc/kubernetes/admin.conf of cp-0: it is a link to nothing',
+      '/image/ca of cp-0: no hostPath volume has it (named by --oidc-ca-file)',
+      '/srv/api/gone of cp-0: there is no such file (named by --audit-policy-file)',
+      '/srv/api/large of cp-0: it has more than 4194304 bytes (named by --token-auth-file)',
+    ]);
+  });
+
+  it('include Kubespray’s links, etcd service and CA keys', async () => {
+    const flags = ['--client-ca-file=/etc/kubernetes/ssl/ca.crt', '--etcd-cafile=/etc/ssl/etcd/ssl/ca.pem'];
+    const [current, dated] = ['current', '2026'].map((name) => `/var/lib/kubelet/pki/kubelet-client-${name}.pem`);
+    const own = {
+      '/etc/kubernetes/ssl/ca.crt': 'CA',
+      '/etc/kubernetes/ssl/ca.key': 'key',
+      '/etc/kubernetes/kubelet.env': '',
+      '/etc/ssl/etcd/ssl/ca.pem': 'etcd CA',
+      '/etc/ssl/etcd/ssl/ca-key.pem': 'etcd key',
+      '/etc/systemd/system/etcd.service': 'EnvironmentFile=/opt/etcd.env\nEnvironmentFile=-/opt/none\n',
+      '/opt/etcd.env': 'ETCD_NAME=etcd1\n',
+      [String(dated)]: 'certificate',
+    };
+    const links = { [paths.pkiDirectory]: 'ssl', [String(current)]: 'kubelet-client-2026.pem' };
+    const etcd = { argv: ['etcd'], flags: [{ name: 'data-dir', value: '/data/my etcd' }], unit: 'etcd.service' };
+    const saved = await read(flags, own, { links, seen: { etcd } });
+    expect([...saved.gaps, ...missingKeys([saved])]).toEqual([]);
+    expect([...saved.files.keys()]).toEqual(
+      expect.arrayContaining([...Object.keys(own), '/etc/kubernetes/pki/ca.key']),
+    );
+
+    const note = { cluster: 'old', createdAt: '2026-01-01T00:00:00Z', etcdVersion: '3.4.13' } as BackupNote;
+    const member = { id: 'a1', name: 'etcd1', peerUrls: ['https://192.0.2.10:2380'], clientUrls: [], isLearner: false };
+    const text = restoreText(note, [saved], [member], []);
+    for (const command of [
+      `ln -sfn ${dated} ${current}\n`,
+      'systemctl stop etcd.service\n',
+      "ETCDCTL_API=3 etcdctl snapshot restore etcd.db --data-dir '/data/my etcd'/.restored",
+      '--initial-cluster etcd1=https://192.0.2.10:2380 ',
+    ])
+      expect(text).toContain(command);
+    expect(text).not.toContain('--bump-revision');
+  });
+
+  it('say that the keys of an external CA and of a KMS are elsewhere', async () => {
+    const saved = await read([ENCRYPTS, `--client-ca-file=${paths.kubernetesCa}`], {
+      [paths.kubernetesCa]: 'CA',
+      '/srv/api/enc.yaml': 'resources:\n- providers:\n  - kms:\n      endpoint: unix:///run/kms.sock\n',
+    });
+    expect(missingKeys([saved]).map(({ message }) => message)).toEqual([
+      'the key of the CA /etc/kubernetes/pki/ca.crt: no machine that was read has it',
+      'the keys of the KMS provider: the Secrets can be read only with this KMS',
+    ]);
+  });
+
+  it.each([
+    ['missing', {}, 'there is no such file'],
+    ['empty', { '/srv/api/enc.yaml': '' }, '/conf/enc.yaml is empty'],
+  ])('are not enough if the encryption configuration is %s', async (_what, files, why) => {
+    const saved = await read([ENCRYPTS], files);
+    expect(() => missingKeys([saved])).toThrow(why);
+  });
+});
