@@ -93,7 +93,7 @@ function operate(target: Target, intent: SimIntent, request: ApplyRequest): Prom
 /** Runs a single plan: that of `backup create --to-targets`, or one pass of a rotation. */
 async function runOnePlan(
   target: Target,
-  wanted: IntentOf<'rotate' | 'back-up'>,
+  wanted: IntentOf<'adopt' | 'rotate' | 'back-up'>,
   { signals = { cancel: never, stop: never }, ...tells }: ApplyRequest,
 ): Promise<RunReport> {
   const planned = await target.plan(wanted, { signal: signals.cancel, onWait: tells.note ?? (() => {}) });
