@@ -86,6 +86,16 @@ export { applyEtcdCluster, planEtcdCluster } from './operations/etcd-cluster/run
 export type { EtcdClusterStatus } from './operations/etcd-cluster/status.ts';
 export { explainField, type FieldReport } from './operations/explain-field.ts';
 export {
+  type DroppedSetting,
+  type InspectedCertificate,
+  type InspectedFinding,
+  type InspectedMachine,
+  type Inspection,
+  inspect,
+  type Topic,
+} from './operations/foreign/inspect.ts';
+export type { Login, NewMachine } from './operations/foreign/reach.ts';
+export {
   type ClusterAnswers,
   clusterFile,
   type EtcdClusterAnswers,

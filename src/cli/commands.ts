@@ -212,6 +212,28 @@ export const commands: readonly CommandSpec[] = [
     load: async () => (await import('./commands/init.ts')).init,
   },
   {
+    name: 'inspect',
+    summary: 'Report on any kubeadm cluster: certificates, quorum, backups, and what an upgrade would drop',
+    details:
+      'Needs no cluster.yaml and no vault, works with any version of Kubernetes, and changes nothing. It finds the other machines by itself, and asks before it logs in there. Exit code 3 when a certificate expires within 30 days, or a part of etcd or of the control plane is down or was not seen.',
+    arguments: [
+      {
+        name: '<HOST...>',
+        description: 'a control plane, as [USER@]ADDRESS[:PORT]; also the workers if the API is down',
+      },
+    ],
+    options: [...login, html],
+    examples: [
+      { says: 'What state is this cluster in', line: 'keelson inspect admin@10.0.0.11' },
+      { says: 'An HTML report for colleagues', line: 'keelson inspect admin@10.0.0.11 --html cluster.html' },
+      {
+        says: 'The days until the first certificate expires',
+        line: 'keelson inspect admin@10.0.0.11 --yes -o json | jq \'[.certificates[] | select(.kind != "unverified").daysLeft] | min\'',
+      },
+    ],
+    load: async () => (await import('./commands/inspect.ts')).inspect,
+  },
+  {
     name: 'adopt',
     summary: 'Take over a running kubeadm cluster, without a restart',
     details:

@@ -38,7 +38,7 @@ const probes: { readonly [N in HostFactName]: Probe<HostFacts[N] extends Fact<in
   endpoint: endpointProbe,
   formerPeers: formerPeersProbe,
 };
-const hostFactNames = Object.keys(probes) as HostFactName[];
+export const hostFactNames = Object.keys(probes) as HostFactName[];
 
 export interface HostSources {
   hosts: ReadonlyMap<HostId, ReadHost>;

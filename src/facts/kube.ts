@@ -83,7 +83,7 @@ export async function readKube(
   return { servers, cluster: null };
 }
 
-async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promise<KubeServerFact> {
+export async function readServer(kube: KubeApi, on: HostId, signal: AbortSignal): Promise<KubeServerFact> {
   try {
     const call = { on, signal };
     const readiness = await kube.readyz(call);

@@ -1984,6 +1984,38 @@ export const errorCodes = {
       'Make SSH to these machines work again, so that keelson can stop them. Or switch them off permanently, and name each with --destroyed NAME.',
   },
 
+  // --- inspection
+  'inspect.fragile': {
+    exit: 0,
+    when: 'An inspected cluster works, but one loss or restart could stop it.',
+    action: 'Follow the advice of the finding.',
+  },
+  'inspect.job': {
+    exit: 0,
+    when: 'A cron job, a timer or a CronJob seems to save etcd’s data or to renew certificates. keelson has not tested it.',
+    action: 'Check that the job succeeds.',
+  },
+  'inspect.no-backup': {
+    exit: 0,
+    when: 'keelson has found no job that saves etcd’s data. It cannot see jobs on other computers, or snapshots of disks.',
+    action: 'Make a backup with keelson backup create --host.',
+  },
+  'inspect.dropped': {
+    exit: 0,
+    when: 'A manifest, a kubelet or a certificate has a setting that kubeadm’s ConfigMaps lack, so kubeadm would not write it again.',
+    action: 'Put the setting into kubeadm-config, into kubelet-config, or into a patch.',
+  },
+  'inspect.production': {
+    exit: 0,
+    when: 'An inspected cluster does not meet a requirement of the Kubernetes page “Production environment”, or only you can judge it.',
+    action: 'Decide whether the requirement matters for this cluster.',
+  },
+  'inspect.adoption': {
+    exit: 0,
+    when: 'keelson adopt would accept the cluster. The message names a hold, a machine that it would leave out, or the command.',
+    action: 'Run keelson adopt. It changes no machine before --finish.',
+  },
+
   // --- adoption
   'adopt.no-cluster': {
     exit: 1,

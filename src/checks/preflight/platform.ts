@@ -100,7 +100,7 @@ export const tools = ofEachHost('check.tools', ({ id, view, facts, preflight }, 
  * The first minor version whose kubelet does not start with cgroup v1 unless `failCgroupV1: false` is set. kubeadm also refuses a machine with cgroup v1,
  * unless that preflight check is ignored. Source: validators/cgroup_validator_linux.go of k8s.io/system-validators.
  */
-const REFUSES_CGROUP_V1 = 35;
+export const REFUSES_CGROUP_V1 = 35;
 const KUBELET_TAKES_V1 = 'kubelet: { failCgroupV1: false }';
 const KUBEADM_TAKES_V1 = 'kubeadm: { ignorePreflightErrors: [SystemVerification] }';
 

@@ -19,7 +19,7 @@ import { said } from '../text.ts';
 import type { UpgradeCheck, UpgradeInput } from './types.ts';
 
 /** A file, ConfigMap or section of cluster.yaml with settings for programs that will be upgraded. */
-interface Place {
+export interface Place {
   /** The location, for messages: `spec.kubelet`, `/etc/default/kubelet on cp-0`. */
   where: string;
   text: string;
@@ -36,7 +36,7 @@ export function refusedInConfig(view: View): readonly Finding[] {
   return refusedIn(configPlaces(view), view.desired.config.spec.kubernetesVersion);
 }
 
-function refusedIn(places: readonly Place[], to: string): readonly Finding[] {
+export function refusedIn(places: readonly Place[], to: string): readonly Finding[] {
   return places.flatMap((place) => [
     ...unknownIn(place, goneIn(to)),
     ...lockedGatesIn(place, to),

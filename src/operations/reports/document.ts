@@ -17,6 +17,7 @@ export const documentKinds = [
   'FieldExplanation',
   'HostKeys',
   'Init',
+  'Inspection',
   'Kubeconfig',
   'LockState',
   'Login',

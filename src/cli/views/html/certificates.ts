@@ -24,7 +24,10 @@ function filesOf(certificates: readonly CertificateReport[]): CertificateFile[] 
  * Returns the time line's rows for certificates, one for each expiry day. If several machines have the same file, only its earliest expiry is shown, so more
  * machines add no rows.
  */
-export function certificateRows({ certificates, renewedUntil }: StatusReport): Dated[] {
+export function certificateRows({
+  certificates,
+  renewedUntil,
+}: Pick<StatusReport, 'certificates' | 'renewedUntil'>): Dated[] {
   const isCa = ({ first }: CertificateFile): boolean => first.subject === first.issuer;
   const days = Map.groupBy(filesOf(certificates), (file) => `${isCa(file)} ${file.first.notAfter.slice(0, 10)}`);
   const rows = [...days.values()].map((files): Dated => {
@@ -43,8 +46,11 @@ export function certificateRows({ certificates, renewedUntil }: StatusReport): D
   return [...rows, { title: 'Automatic renewal', detail, at: renewedUntil, is: 'end' }];
 }
 
-export function certificatesSection({ certificates }: StatusReport): Content {
-  if (certificates.length === 0) return section('Certificates', null, 'None could be read.');
+export function certificatesSection(
+  { certificates }: Pick<StatusReport, 'certificates'>,
+  title = 'Certificates',
+): Content {
+  if (certificates.length === 0) return section(title, null, 'None could be read.');
   const files = table<CertificateFile>(
     [
       ['File', ({ first }) => html`<code>${first.path}</code>`],
@@ -55,7 +61,7 @@ export function certificatesSection({ certificates }: StatusReport): Content {
     ],
     filesOf(certificates),
   );
-  return section('Certificates', files);
+  return section(title, files);
 }
 
 function firstToExpire(first: CertificateReport): Content {

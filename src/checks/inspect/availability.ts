@@ -1,0 +1,131 @@
+import { kubeadmConfigIn } from '../../adoption/draft.ts';
+import { manifestCopies } from '../../adoption/refusals.ts';
+import { components } from '../../desired/components.ts';
+import { paths } from '../../desired/paths.ts';
+import { nodeFact } from '../../facts/kube.ts';
+import { isLoopback, manifestPaths, placesIn, seenIn } from '../../facts/survey/cluster.ts';
+import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { manifestWords } from '../../render/manifest.ts';
+import { argumentsDigest } from '../../state/arguments-digest.ts';
+import { list, said } from '../text.ts';
+import { fileName, hostsOf, unseenIn } from './common.ts';
+import { etcd } from './etcd.ts';
+import type { Answer, InspectInput } from './types.ts';
+
+const LOGS = 'Run crictl ps -a, crictl logs and journalctl -u kubelet there to see why.';
+
+/** Says what is down, and which loss would stop the cluster. */
+export function availability(input: InspectInput): Answer {
+  const { survey, servers } = input;
+  const members = etcd(survey);
+  const all = survey.machines.filter(({ role }) => role === 'control-plane').length;
+  const ready = [...servers.values()].filter((server) => server.is === 'ok' && server.ready).length;
+  const api = servers.size === 0 ? 'the API was not checked' : `${ready} of ${all} API servers ready`;
+  return {
+    summary: `${members.summary}; ${api}`,
+    findings: [
+      ...members.findings,
+      ...apiServers(input),
+      ...[unseen, staticPods, copies, endpoint, nodes].flatMap((check) => check(survey)),
+    ],
+    unchecked: [
+      ...members.unchecked,
+      ...unseenIn(survey, 'worker'),
+      ...(survey.api.is === 'unknown' ? ['the Nodes and the endpoint: no API server answers'] : []),
+    ],
+  };
+}
+
+function apiServers({ survey: { api }, servers }: InspectInput): readonly Finding[] {
+  if (api.is === 'unknown') {
+    const action = servers.size === 0 ? 'Renew the certificates first, if they have expired.' : LOGS;
+    return [finding('status.no-api-server', 'error', `keelson cannot read the API: ${said(api.because)}`, { action })];
+  }
+  return [...servers].flatMap(([host, server]) => {
+    if (server.is === 'ok' && server.ready) return [];
+    const why = server.is === 'ok' ? `it fails the checks ${list(server.failing)}` : server.message;
+    const message = `the API server on ${host} is not ready: ${said(why)}`;
+    return [finding('status.api-server', 'error', message, { host, action: LOGS })];
+  });
+}
+
+/** Reports control planes and etcd machines that were not seen as errors, because the report cannot vouch for the cluster without them. */
+function unseen({ machines }: Survey): readonly Finding[] {
+  return machines.flatMap(({ id: host, role, seen }) => {
+    if (role === 'worker' || seen.is === 'known') return [];
+    const action = 'Check that the machine runs, and that you can log in there with the same user and key.';
+    return [finding('status.out-of-reach', 'error', `${host} was not seen: ${said(seen.because)}`, { host, action })];
+  });
+}
+
+function staticPods(survey: Survey): readonly Finding[] {
+  return seenIn(survey, 'control-plane').flatMap(({ id: host, seen }) =>
+    components.flatMap((component) => {
+      const [path, running = []] = [manifestPaths[component], seen.node.componentArguments.get(component)];
+      const text = seen.manifests.get(path) ?? '';
+      if (manifestWords(text).length === 0) {
+        const action = 'Put a valid manifest back. kubeadm keeps those before each upgrade in /etc/kubernetes/tmp.';
+        return [finding('status.manifest-missing', 'error', `${host} has no valid ${path}`, { host, action })];
+      }
+      if (running.length === 0)
+        return [finding('status.component', 'error', `${component} does not run on ${host}`, { host, action: LOGS })];
+      if (running.includes(argumentsDigest(text))) return [];
+      const message = `${component} on ${host} runs with other arguments than its manifest has, so its next start may fail`;
+      const action = 'Run journalctl -u kubelet there to see why the kubelet has not applied the manifest.';
+      return [finding('inspect.fragile', 'warning', message, { host, action })];
+    }),
+  );
+}
+
+function copies(survey: Survey): readonly Finding[] {
+  return seenIn(survey).flatMap((machine) =>
+    manifestCopies(machine).map(([pod, files]) => {
+      const message = `${machine.id} has ${files.length} manifests of ${said(pod)}, and the kubelet may run any of them: ${said(files.map(fileName).join(', '))}`;
+      const action = `Check which one runs, and move the others out of ${paths.manifestDirectory}. The pod may restart then.`;
+      return finding('inspect.fragile', 'warning', message, { host: machine.id, action });
+    }),
+  );
+}
+
+function endpoint(survey: Survey): readonly Finding[] {
+  const servers = survey.machines.filter(({ role }) => role === 'control-plane');
+  const machineAt = (url: string | undefined): SurveyedMachine | undefined =>
+    servers.find(({ id, address }) => [id, address].includes(placesIn(url)[0]?.address ?? ''));
+  const { kind, controlPlaneEndpoint: name } = kubeadmConfigIn(survey);
+  const fragile = (message: string, action: string): Finding =>
+    finding('inspect.fragile', 'warning', message, { action });
+  if (kind !== undefined && !name) {
+    const message = 'the cluster has no controlPlaneEndpoint, so kubeadm lets no further control plane join';
+    return [fragile(message, 'Keep backups on another machine. kubeadm does not support adding an endpoint later.')];
+  }
+  const workers = Map.groupBy(seenIn(survey, 'worker'), ({ seen }) => machineAt(seen.servers.get('kubelet')));
+  const bound = [...workers].flatMap(([server, cut]) =>
+    server === undefined || servers.length < 2
+      ? []
+      : fragile(
+          `the loss of ${server.id} cuts ${hostsOf(cut)} off from the API, because kubelet.conf names only that machine`,
+          'Put a load balancer in front of the API servers, add its name to their certificates, and name it in kubelet.conf.',
+        ),
+  );
+  const [place] = placesIn(`https://${name ?? ''}`);
+  if (place === undefined || bound.length > 0) return bound;
+  const own = machineAt(`https://${name}`);
+  if (own !== undefined) {
+    const message = `the endpoint ${said(place.address)} is the machine ${own.id}: without it, no node can join, and kubeconfigs with that address stop working`;
+    return [fragile(message, 'Give your clients an address that leads to all API servers.')];
+  }
+  if (servers.length < 2) return [];
+  const where = isLoopback(place.address) ? 'a load balancer on each machine' : said(place.address);
+  const action = 'Make sure that it leads to every API server, and that it does not depend on one machine.';
+  return [
+    finding('inspect.fragile', 'info', `clients use ${where}; keelson has not tested what is behind it`, { action }),
+  ];
+}
+
+function nodes({ machines }: Survey): readonly Finding[] {
+  const down = machines.filter(({ node }) => node !== undefined && !nodeFact(node).ready);
+  if (down.length === 0) return [];
+  const message = `${hostsOf(down)} ${down.length === 1 ? 'is' : 'are'} not Ready`;
+  return [finding('status.node-not-ready', 'warning', message, { action: 'kubectl describe node says why.' })];
+}

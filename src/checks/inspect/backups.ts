@@ -1,0 +1,45 @@
+import { seenIn } from '../../facts/survey/cluster.ts';
+import { finding } from '../../model/finding.ts';
+import { list, said } from '../text.ts';
+import { hostsOf, unseenIn } from './common.ts';
+import type { Answer, InspectInput } from './types.ts';
+
+const TRY = 'Find its newest file, check that a copy is on another machine, and try a restore.';
+
+/** Lists the jobs that seem to save etcd's data. A job does not prove a backup, and keelson cannot see those that run elsewhere. */
+export function backups({ survey, cronJobs }: InspectInput, login: string): Answer {
+  const onMachines = Map.groupBy(
+    seenIn(survey).flatMap(({ id, seen }) => seen.jobs.flatMap((job) => (job.does === 'backup' ? { id, ...job } : []))),
+    ({ name }) => said(name),
+  );
+  const inCluster = cronJobs.is === 'known' ? cronJobs.value : [];
+  const names = [...onMachines.keys(), ...inCluster.flatMap(({ name, isSuspended }) => (isSuspended ? [] : name))];
+  const none = finding(
+    'inspect.no-backup',
+    'warning',
+    'no cron job, timer or CronJob was found that saves etcd’s data',
+    {
+      action: `Unless you know of a backup, make one now: keelson backup create --host ${login}`,
+    },
+  );
+  return {
+    summary: names.length === 0 ? 'none found' : `found ${list(names, 3)}`,
+    findings: [
+      ...(names.length === 0 ? [none] : []),
+      ...[...onMachines].map(([name, on]) =>
+        finding('inspect.job', 'info', `${name} on ${hostsOf(on)} seems to save etcd’s data`, { action: TRY }),
+      ),
+      ...inCluster.map(({ name, isSuspended, lastSuccess }) => {
+        const last = lastSuccess === null ? 'reports no success' : `last succeeded on ${lastSuccess.slice(0, 10)}`;
+        const message = `the CronJob ${name} seems to save etcd’s data, and ${isSuspended ? 'is suspended' : last}`;
+        const action = isSuspended ? 'Find out why, and resume it.' : TRY;
+        return finding('inspect.job', isSuspended ? 'warning' : 'info', message, { action });
+      }),
+    ],
+    unchecked: [
+      ...(names.length === 0 ? [] : ['whether these backups exist and can be restored']),
+      ...unseenIn(survey, 'control-plane', 'etcd'),
+      ...(cronJobs.is === 'unknown' ? [`CronJobs: ${said(cronJobs.because)}`] : []),
+    ],
+  };
+}

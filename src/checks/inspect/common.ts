@@ -1,0 +1,31 @@
+import { serverVersion } from '../../adoption/draft.ts';
+import { seenIn } from '../../facts/survey/cluster.ts';
+import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
+import { compareVersions } from '../../model/version.ts';
+import { list } from '../text.ts';
+import type { Answer } from './types.ts';
+
+export const DAY_MS = 86_400_000;
+
+export function notChecked(why: string): Answer {
+  return { summary: 'not checked', findings: [], unchecked: [`all of this: ${why}`] };
+}
+
+/** Returns an entry for `unchecked` if machines of these roles were not seen. */
+export function unseenIn({ machines }: Survey, ...roles: readonly SurveyedMachine['role'][]): readonly string[] {
+  const unseen = machines.filter(({ seen, role }) => seen.is === 'unknown' && roles.includes(role));
+  return unseen.length === 0 ? [] : [`${hostsOf(unseen)}: not seen`];
+}
+
+export function hostsOf(machines: readonly { id: string }[]): string {
+  return list([...new Set(machines.map(({ id }) => id))]);
+}
+
+/** Returns the versions of the API servers' images, the oldest first. */
+export function serverVersions(survey: Survey): readonly string[] {
+  return [...new Set(seenIn(survey, 'control-plane').flatMap((one) => serverVersion(one) ?? []))].sort(compareVersions);
+}
+
+export function fileName(path: string): string {
+  return path.replace(/^\/etc\/kubernetes\/(?:pki\/|manifests\/)?|^\/var\/lib\/kubelet\/pki\//, '');
+}

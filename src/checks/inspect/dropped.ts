@@ -1,0 +1,118 @@
+import { kubeadmConfigIn } from '../../adoption/draft.ts';
+import { extraNames } from '../../adoption/names.ts';
+import { installerOf } from '../../adoption/refusals.ts';
+import { components } from '../../desired/components.ts';
+import { type StaticPod, seenIn } from '../../facts/survey/cluster.ts';
+import type { Survey } from '../../facts/survey/types.ts';
+import type { Fields } from '../../model/fields.ts';
+import { finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { at, parsedFields } from '../../render/fields.ts';
+import { list, plural, said } from '../text.ts';
+import { notChecked, unseenIn } from './common.ts';
+import { type Difference, kubeletDifferences, manifestDifferences } from './differences.ts';
+import type { Answer, InspectedFinding } from './types.ts';
+
+/** A setting that the next `kubeadm upgrade` would remove or change, with all machines that have it. */
+export interface DroppedSetting extends Difference {
+  component: StaticPod | 'kubelet';
+  hosts: readonly HostId[];
+}
+
+const isReadable = ({ kind, apiVersion }: Fields): boolean =>
+  kind === 'ClusterConfiguration' && /^kubeadm\.k8s\.io\/v1beta[1-4]$/.test(String(apiVersion));
+
+function sharedKubeletConfig({ api }: Survey): Fields | null {
+  return api.is === 'known' ? parsedFields(api.value.kubeletConfig ?? '') : null;
+}
+
+export function droppedSettings(survey: Survey): readonly DroppedSetting[] {
+  const [config, shared] = [kubeadmConfigIn(survey), sharedKubeletConfig(survey)];
+  if (!isReadable(config)) return [];
+  // kubeadm does not upgrade an external etcd.
+  const pods: readonly StaticPod[] = at(config, ['etcd', 'external']) ? components : [...components, 'etcd'];
+  const all = [
+    ...pods.flatMap((component) =>
+      seenIn(survey, 'control-plane').flatMap((machine) =>
+        manifestDifferences(config, machine, component).map((one) => ({ host: machine.id, component, ...one })),
+      ),
+    ),
+    ...seenIn(survey).flatMap((machine) =>
+      (shared === null || machine.role === 'etcd' ? [] : kubeletDifferences(shared, machine)).map((one) => ({
+        host: machine.id,
+        component: 'kubelet' as const,
+        ...one,
+      })),
+    ),
+  ];
+  const same = Map.groupBy(all, ({ host: _host, ...setting }) => JSON.stringify(setting));
+  return [...same.values()].flatMap((on) =>
+    on.slice(0, 1).map(({ host: _host, ...setting }) => ({ ...setting, hosts: on.map(({ host }) => host) })),
+  );
+}
+
+/** The flags whose loss makes stored Secrets unreadable, or points etcd at another directory. */
+const VITAL = /^--(?:(?:experimental-)?encryption-provider-config|data-dir|etcd-servers|etcd-prefix)$/;
+
+function lineOf({ kind, name, value, becomes }: Difference): string {
+  const setting = kind === 'flag' || kind === 'field' ? name : `${kind} ${name}`;
+  const sign = kind === 'flag' ? '=' : ': ';
+  if (value === null) return `${setting}${sign}${becomes} would be added`;
+  if (kind === 'probe') return `the changes to ${name}`;
+  if (kind === 'env' && /_proxy$/i.test(name)) return `${setting}, unless kubeadm itself runs with it`;
+  return `${setting}${value === undefined ? '' : `${sign}${value}`}${becomes === undefined ? '' : ` would become ${becomes}`}`;
+}
+
+function findingOf(same: readonly DroppedSetting[]): InspectedFinding {
+  const [{ component, hosts }] = same as [DroppedSetting];
+  const vital = same.find(({ name }) => VITAL.test(name));
+  const effect = vital?.name.includes('encryption') ? 'could not read its encrypted Secrets' : 'may not find its data';
+  const message = `${component} on ${list(hosts)} would lose ${same.length === 1 ? 'this setting' : 'these settings'}${vital === undefined ? '' : `, and then ${effect}`}`;
+  const action =
+    component === 'kubelet'
+      ? 'Before an upgrade, put what all nodes share into the ConfigMap kubelet-config, and the rest into a directory for kubeadm upgrade --patches.'
+      : 'Before an upgrade, put flags and volumes into the ConfigMap kubeadm-config, and the rest into a directory for kubeadm upgrade --patches.';
+  const severity = vital === undefined ? 'warning' : 'error';
+  return { ...finding('inspect.dropped', severity, message, { action }), details: same.map(lineOf) };
+}
+
+function lostNames(survey: Survey, config: Fields): readonly InspectedFinding[] {
+  const given = at(config, ['apiServer', 'certSANs']);
+  const names = extraNames(seenIn(survey, 'control-plane'), 'apiserver.crt', [String(config.controlPlaneEndpoint)]);
+  const lost = names.filter((name) => !(Array.isArray(given) && given.includes(name)));
+  if (lost.length === 0) return [];
+  const message = `only the API servers’ certificates have the SANs ${list(lost.map(said), 10)}. Renewals and upgrades keep them, but a new control plane would lack them`;
+  const action = 'Add them to apiServer.certSANs in the ConfigMap kubeadm-config.';
+  return [finding('inspect.dropped', 'info', message, { action })];
+}
+
+/** Compares manifests and kubelets with kubeadm's ConfigMaps, from which `kubeadm upgrade` writes them again. */
+export function dropped(survey: Survey): Answer {
+  const config = kubeadmConfigIn(survey);
+  if (survey.api.is === 'unknown') return notChecked('no API server answers');
+  if (!isReadable(config)) return notChecked('kubeadm-config has no ClusterConfiguration of v1beta1 to v1beta4');
+  const [settings, installer] = [droppedSettings(survey), installerOf(survey)];
+  const groups = Map.groupBy(settings, ({ component, hosts }) => [component, ...hosts].join());
+  const caveat = finding(
+    'inspect.dropped',
+    'info',
+    `keelson cannot see patches that you give to kubeadm with --patches${installer === null ? '' : `, nor the settings that ${installer} gives it`}`,
+    { action: 'Compare the list with them: what they contain is kept.' },
+  );
+  const owners = list([...new Set(settings.map(({ component }) => component))]);
+  return {
+    summary:
+      settings.length === 0
+        ? 'no setting found that it would drop'
+        : `it would drop or change ${plural(settings.length, 'setting')} of ${owners}`,
+    findings: [
+      ...[...groups.values()].map(findingOf),
+      ...lostNames(survey, config),
+      ...(settings.length === 0 ? [] : [caveat]),
+    ],
+    unchecked: [
+      ...unseenIn(survey, 'control-plane', 'worker'),
+      ...(sharedKubeletConfig(survey) === null ? ['the kubelets: the ConfigMap kubelet-config is missing'] : []),
+    ],
+  };
+}

@@ -1,0 +1,158 @@
+import { flagsOn, isLoopback, placesIn, seenIn } from '../../facts/survey/cluster.ts';
+import type { Survey, SurveyedMember } from '../../facts/survey/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import { quorumOf } from '../../model/quorum.ts';
+import { size } from '../../model/text.ts';
+import { flagValue } from '../../render/flags.ts';
+import { spaceBounds } from '../../state/etcd-space.ts';
+import { list, said } from '../text.ts';
+import { hostsOf } from './common.ts';
+import type { Answer } from './types.ts';
+
+interface Voter {
+  id: string;
+  is: 'up' | 'down' | 'unknown';
+  why: string;
+}
+
+const LOGS = 'Read the log of etcd there: crictl logs, or journalctl -u etcd. Delete no data directory.';
+
+function listedMembers({ members }: Survey): SurveyedMember['members'] {
+  return members.map((member) => member.members).toSorted((a, b) => b.length - a.length)[0] ?? [];
+}
+
+/** Returns etcd's voters. Without a member list, they are the machines that are set up to run a member. */
+function votersOf(survey: Survey): readonly Voter[] {
+  const listed = listedMembers(survey).filter(({ isLearner }) => !isLearner);
+  const stateOf = (id: string, asked: SurveyedMember | undefined): Voter => {
+    if (asked === undefined) return { id, is: 'unknown', why: 'keelson could not ask' };
+    const { host, status } = asked;
+    if (status.is === 'ok')
+      return { id: host, is: status.value.leaderId === null ? 'down' : 'up', why: 'it sees no leader' };
+    // A member may work for its peers while it refuses the borrowed certificate, or while SSH does not forward the connection.
+    const runs = seenIn(survey).some((one) => one.id === host && one.seen.etcd !== null);
+    const isUnsure = ['tls', 'permission'].includes(status.reason) || (runs && status.reason === 'unreachable');
+    return { id: host, is: isUnsure ? 'unknown' : 'down', why: said(status.message) };
+  };
+  if (listed.length > 0)
+    return listed.map(({ id, name, clientUrls }) => {
+      const isIt = ({ status, clientUrl }: SurveyedMember): boolean =>
+        status.is === 'ok' ? status.value.memberId === id : clientUrls.includes(clientUrl);
+      return stateOf(said(name) || id, survey.members.find(isIt));
+    });
+  const running = seenIn(survey).filter(({ seen }) => flagsOn(seen, 'etcd').length > 0);
+  const isStacked = running.some(({ role }) => role === 'control-plane');
+  const unseen = survey.machines.filter(
+    ({ seen, role }) => seen.is === 'unknown' && (role === 'etcd' || (isStacked && role === 'control-plane')),
+  );
+  const asked = new Map(survey.members.map((member) => [member.host, member]));
+  return [...running, ...unseen].map(({ id }) => stateOf(id, asked.get(id)));
+}
+
+/** Checks etcd's quorum, alarms and quota, and how its members would start without their data. */
+export function etcd(survey: Survey): Answer {
+  const voters = votersOf(survey);
+  const of = (is: Voter['is']) => voters.filter((voter) => voter.is === is);
+  const [up, unknown, needed] = [of('up'), of('unknown'), quorumOf(voters.length)];
+  const spare = up.length - needed;
+  const isLost = up.length === 0 && unknown.length < needed && voters.length > 0 && survey.api.is === 'unknown';
+  const isSure = unknown.length === 0 && spare >= 0;
+  const members = `${up.length} of ${voters.length} etcd members`;
+  const findings = of('down').map(({ id, why }) =>
+    finding('status.member-down', 'error', `the etcd member ${id} does not work: ${why}`, { action: LOGS }),
+  );
+  if (isLost) {
+    const action = 'Bring the members back first. Copy each data directory before you change anything in it.';
+    findings.unshift(finding('status.quorum-lost', 'error', `etcd has no quorum: it needs ${needed}`, { action }));
+  }
+  if (isSure && spare === 0) {
+    const who = up.length === 1 ? hostsOf(up) : `any of ${hostsOf(up)}`;
+    const action =
+      voters.length < 3 ? 'Keep backups on another machine, and plan for three members.' : 'Repair the others first.';
+    findings.push(finding('inspect.fragile', 'warning', `the loss of ${who} stops etcd and the API`, { action }));
+  }
+  const room = spare === 0 ? 'none may fail' : `${spare} may fail`;
+  return {
+    summary: isLost
+      ? 'etcd has no quorum'
+      : isSure
+        ? `${members} work, ${room}`
+        : up.length === 0
+          ? 'etcd was not checked'
+          : `${members} are known to work`,
+    findings: [...findings, ...[split, alarms, databases, oddMembers, startingAnew].flatMap((check) => check(survey))],
+    unchecked: [
+      ...(voters.length === 0 ? ['etcd: no member was found'] : []),
+      ...[...Map.groupBy(unknown, ({ why }) => why)].map(([why, same]) => `etcd on ${hostsOf(same)}: ${why}`),
+    ],
+  };
+}
+
+function answers({ members }: Survey) {
+  return members.flatMap(({ host, status }) => (status.is === 'ok' ? [{ id: host, ...status.value }] : []));
+}
+
+function split(survey: Survey): readonly Finding[] {
+  const clusters = [...Map.groupBy(answers(survey), ({ clusterId }) => clusterId)];
+  if (clusters.length < 2) return [];
+  const parts = clusters.map(([id, members]) => `${id} on ${hostsOf(members)}`).join('; ');
+  const action = 'Copy each data directory. Find out which cluster has your objects, and stop the other members.';
+  return [finding('status.cluster-split', 'error', `etcd has split into separate clusters: ${parts}`, { action })];
+}
+
+const SHRINK = 'Run etcdctl defrag on one member at a time, or raise --quota-backend-bytes.';
+
+function alarms({ members }: Survey): readonly Finding[] {
+  return [...new Set(members.flatMap((member) => member.alarms.map(({ type }) => type)))].map((type) =>
+    type === 'NOSPACE'
+      ? finding('status.alarm-nospace', 'error', 'etcd has the alarm NOSPACE, and takes no writes', {
+          action: `${SHRINK} Then run etcdctl alarm disarm.`,
+        })
+      : finding(type === 'CORRUPT' ? 'status.alarm-corrupt' : 'status.alarm', 'error', `etcd has the alarm ${type}`, {
+          action: 'Copy each data directory. Then follow the page “Data Corruption” of etcd.io.',
+        }),
+  );
+}
+
+function databases(survey: Survey): readonly Finding[] {
+  const full = answers(survey).flatMap(({ id, dbSizeBytes, quotaBytes }) => {
+    const machine = seenIn(survey).find((one) => one.id === id);
+    const flag = machine && flagValue(flagsOn(machine.seen, 'etcd'), 'quota-backend-bytes');
+    // Before 3.6 a member does not report its quota, so only its machine knows it.
+    const quota = quotaBytes || (machine && (Number(flag) || spaceBounds.defaultQuota)) || Number.NaN;
+    return quota > 0 && dbSizeBytes >= 0.8 * quota ? [{ id, dbSizeBytes, quota, part: dbSizeBytes / quota }] : [];
+  });
+  const [most] = full.toSorted((a, b) => b.part - a.part);
+  if (most === undefined) return [];
+  const message = `etcd’s database on ${hostsOf(full)} has ${size(most.dbSizeBytes)}, and takes no writes from ${size(most.quota)} on`;
+  return [finding('status.database-size', most.part >= 0.95 ? 'error' : 'warning', message, { action: SHRINK })];
+}
+
+function oddMembers(survey: Survey): readonly Finding[] {
+  return listedMembers(survey).flatMap(({ id, name, isLearner, peerUrls }) => {
+    const member = `the etcd member ${said(name) || id}`;
+    if (isLearner) {
+      const action = `Run etcdctl member promote ${id}, or remove the member if it is permanently lost.`;
+      return [finding('status.learner', 'warning', `${member} is a learner, and does not vote`, { action })];
+    }
+    if (!isLoopback(placesIn(peerUrls[0])[0]?.address ?? '')) return [];
+    const message = `${member} has the peer URL ${said(list(peerUrls))}, so no other member can join`;
+    const action = `Give it the machine’s address: in its certificates, in its manifest, and with etcdctl member update ${id}.`;
+    return [finding('inspect.fragile', 'warning', message, { action })];
+  });
+}
+
+/** Finds members that would bootstrap a cluster if their data were lost. kubeadm leaves its first member in that state, and all members after an upgrade of etcd. */
+function startingAnew(survey: Survey): readonly Finding[] {
+  const fresh = seenIn(survey).filter(({ seen }) => {
+    const flags = flagsOn(seen, 'etcd');
+    return (
+      flagValue(flags, 'initial-cluster') !== undefined && flagValue(flags, 'initial-cluster-state') !== 'existing'
+    );
+  });
+  if (fresh.length === 0 || votersOf(survey).length < 2) return [];
+  const message = `etcd on ${hostsOf(fresh)} has the initial cluster state new: after a loss of its data it may start an empty cluster`;
+  const action =
+    'Never let such a member start with an empty data directory. Set --initial-cluster-state=existing, on one machine at a time.';
+  return [finding('inspect.fragile', 'warning', message, { action })];
+}

@@ -1,0 +1,99 @@
+import { kubeadmConfigIn } from '../../adoption/draft.ts';
+import { installerOf } from '../../adoption/refusals.ts';
+import { ZONE } from '../../desired/nodes.ts';
+import { nodeFact } from '../../facts/kube.ts';
+import { flagsOn } from '../../facts/survey/cluster.ts';
+import type { Survey, SurveyedMachine } from '../../facts/survey/types.ts';
+import type { HostId } from '../../model/ids.ts';
+import { sortFindings } from '../finding.ts';
+import { said } from '../text.ts';
+import { adoption } from './adoption.ts';
+import { availability } from './availability.ts';
+import { backups } from './backups.ts';
+import { certificates, certificatesIn, type InspectedCertificate } from './certificates.ts';
+import { serverVersions } from './common.ts';
+import { type DroppedSetting, dropped, droppedSettings } from './dropped.ts';
+import { production } from './production.ts';
+import type { Answer, InspectInput, Topic, TopicId } from './types.ts';
+import { upgrade } from './upgrade.ts';
+
+export interface InspectedMachine {
+  name: HostId;
+  address: string;
+  role: SurveyedMachine['role'];
+  /** Whether the machine runs an etcd member; null if it was not seen. */
+  isMember: boolean | null;
+  zone: string | null;
+  kubelet: string | null;
+  os: string | null;
+  /** The reason why the machine was not seen; null if it was seen. */
+  unseen: string | null;
+}
+
+/** The report of `keelson inspect`. It contains no secret of the cluster. */
+export interface Inspection {
+  /** kubeadm's `clusterName`; null if it could not be read. */
+  cluster: string | null;
+  /** The time of the report, in ISO 8601. */
+  at: string;
+  /** False if the topic `certificates` or `availability` has an error. The command then exits with code 3. */
+  healthy: boolean;
+  /** The versions of the API servers, the oldest first. */
+  versions: readonly string[];
+  /** The installer that has left its marks, such as `Kubespray`. */
+  installer: string | null;
+  topics: readonly Topic[];
+  machines: readonly InspectedMachine[];
+  certificates: readonly InspectedCertificate[];
+  dropped: readonly DroppedSetting[];
+  /** The client certificates that keelson has used. Their keys were only in its memory. */
+  borrowed: Survey['borrowed'];
+}
+
+/** Judges a cluster that keelson does not manage. `login` has the arguments with which suggested commands reach it. */
+export function inspectionOf(input: InspectInput, login: string): Inspection {
+  const { survey } = input;
+  const hosts = survey.machines.map(({ id }) => id);
+  const topic = (id: TopicId, { summary, findings, unchecked }: Answer): Topic => {
+    const sorted = sortFindings(findings, hosts);
+    const worst = sorted[0]?.severity ?? 'info';
+    const is = worst !== 'info' ? worst : unchecked.length > 0 ? 'unknown' : 'good';
+    return { id, is, summary, findings: sorted, unchecked };
+  };
+  // The other topics are about the future, and would make a cron job fail for months.
+  const urgent = [topic('certificates', certificates(input)), topic('availability', availability(input))];
+  const { clusterName } = kubeadmConfigIn(survey);
+  return {
+    cluster: typeof clusterName === 'string' ? said(clusterName) : null,
+    at: survey.at,
+    healthy: urgent.every(({ is }) => is !== 'error'),
+    versions: serverVersions(survey),
+    installer: installerOf(survey),
+    topics: [
+      ...urgent,
+      topic('backups', backups(input, login)),
+      topic('dropped', dropped(survey)),
+      topic('upgrade', upgrade(input)),
+      topic('production', production(input)),
+      topic('adoption', adoption(input, login)),
+    ],
+    machines: survey.machines.map(machineOf),
+    certificates: certificatesIn(input),
+    dropped: droppedSettings(survey),
+    borrowed: survey.borrowed,
+  };
+}
+
+function machineOf({ id, address, role, node, seen }: SurveyedMachine): InspectedMachine {
+  const { kubeletVersion, labels } = node === undefined ? { kubeletVersion: '', labels: {} } : nodeFact(node);
+  return {
+    name: id,
+    address,
+    role,
+    isMember: seen.is === 'known' ? flagsOn(seen.value, 'etcd').length > 0 : null,
+    zone: (labels as Readonly<Record<string, string>>)[ZONE] ?? null,
+    kubelet: kubeletVersion || null,
+    os: seen.is === 'known' ? said(seen.value.machine.os.name) : null,
+    unseen: seen.is === 'unknown' ? said(seen.because) : null,
+  };
+}

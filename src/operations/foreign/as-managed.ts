@@ -1,0 +1,114 @@
+import { draftOf, listedIn } from '../../adoption/draft.ts';
+import type { AsManaged } from '../../checks/inspect/types.ts';
+import { ClusterConfig } from '../../config/schema.ts';
+import { desire } from '../../desired/desire.ts';
+import { ZONE } from '../../desired/nodes.ts';
+import { paths } from '../../desired/paths.ts';
+import { hostFactNames, readHosts } from '../../facts/hosts.ts';
+import { readKube } from '../../facts/kube.ts';
+import { gatherGrants } from '../../facts/live-grants.ts';
+import { gatherLiveUse } from '../../facts/live-use.ts';
+import { flagsOn, seenIn } from '../../facts/survey/cluster.ts';
+import type { Survey } from '../../facts/survey/types.ts';
+import type { HostFactName, HostFacts, View } from '../../facts/types.ts';
+import { gatherUpgrade } from '../../facts/upgrade/gather.ts';
+import type { Unread } from '../../facts/upgrade/unread.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { VaultState } from '../../ports/vault.ts';
+import { at } from '../../render/fields.ts';
+import type { Surveyed } from './survey.ts';
+
+/** The facts that are read besides the survey's. `manifests` and `components` must never be among them, because kubeadm's dry run writes to /run. */
+const READ: readonly HostFactName[] = ['files', 'units', 'etcdData', 'etcdProcess'];
+const NOT_READ = { is: 'unknown', because: 'keelson inspect does not read it' } as const;
+/** The API servers' flags that the requirements for production ask for. */
+const OF_PRODUCTION =
+  /^(?:encryption-provider-config|audit-policy-file|admission-control-config-file|oidc-issuer-url|authentication-.*config.*)$/;
+
+/** Reads the cluster as keelson would see it after an adoption, with a configuration and a vault that exist only in memory. It writes nothing. */
+export async function readAsManaged(
+  { survey, hosts, kube }: Surveyed,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<AsManaged | Unread> {
+  if (survey.api.is === 'unknown' || kube === null) return { unread: 'no API server answers' };
+  const config = configOf(survey);
+  if ('unread' in config) return config;
+  const vault = vaultOf(survey);
+  const desired = desire(config, vault, { source: 'preinstalled' });
+  const known = <T>(value: T) => ({ is: 'known', value, at: survey.at }) as const;
+  const surveyed = listedIn(survey).map(({ id, seen }) => {
+    const own = (['machine', 'record', 'node', 'tools', 'runtime'] as const).map((name) => [name, known(seen[name])]);
+    return [id, Object.fromEntries([...hostFactNames.map((name) => [name, NOT_READ]), ...own]) as HostFacts] as const;
+  });
+  const before: View = {
+    desired,
+    facts: { hosts: new Map(surveyed), etcd: NOT_READ, kube: NOT_READ, vault: known(vault) },
+  };
+  const cache = { read: async () => null, write: async () => {} };
+  const refs = desired.machines.flatMap(({ id }) => READ.map((fact) => ({ on: id, fact })));
+  const call = { on: survey.api.value.through, signal };
+  const [machines, cluster, use, grants] = await Promise.all([
+    readHosts({ hosts, clock, cache, bundleKubeadm: null }, { kept: null }, desired, refs, before, signal),
+    readKube(desired, kube, signal),
+    gatherLiveUse(kube, call).catch(() => null),
+    gatherGrants(kube, call),
+  ]);
+  if (cluster.cluster === null) return { unread: 'no API server is ready' };
+  const view = { desired, facts: { ...before.facts, hosts: machines, kube: known(cluster) } };
+  const upgrade = await gatherUpgrade(view, { hosts, kube, clock }, { drains: true, apis: true }, signal);
+  return { view, upgrade, use, grants };
+}
+
+/** Returns the draft of cluster.yaml as a configuration. The rules for new clusters are skipped, and so are the fields that no check needs. */
+function configOf(survey: Survey): ClusterConfig | Unread {
+  const { spec, ...draft } = draftOf(survey, { name: 'inspected' });
+  const hosts = spec.hosts.map(({ address, roles, taints }, n) => ({ name: `host-${n}`, address, roles, taints }));
+  const controlPlane = { endpoint: at(spec, ['controlPlane', 'endpoint']) };
+  const etcd = { topology: at(spec, ['etcd', 'topology']), dataDir: at(spec, ['etcd', 'dataDir']) };
+  const network = { cni: { kind: 'none' }, withoutKubeProxy: at(spec, ['network', 'withoutKubeProxy']) };
+  const { kubernetesVersion, software, runtime } = spec;
+  const { data, error } = ClusterConfig.safeParse({
+    ...draft,
+    spec: { kubernetesVersion, software, runtime, controlPlane, etcd, network, hosts },
+  });
+  if (data?.spec.controlPlane === undefined)
+    return { unread: `keelson cannot describe this cluster’s ${String(error?.issues[0]?.path.at(-1))}` };
+  const [first = [], ...others] = seenIn(survey, 'control-plane').map(({ seen }) => flagsOn(seen, 'kube-apiserver'));
+  // A setting counts only if all API servers have it. Its value is left out, because a report would show it.
+  const extraArgs = first
+    .filter(({ name }) => OF_PRODUCTION.test(name) && others.every((flags) => flags.some((f) => f.name === name)))
+    .map(({ name }) => ({ name, value: 'a file' }));
+  const listed = listedIn(survey);
+  return {
+    ...data,
+    spec: {
+      ...data.spec,
+      controlPlane: { ...data.spec.controlPlane, apiServer: { ...data.spec.controlPlane.apiServer, extraArgs } },
+      // The names are added after the validation, because a Node may have a name that cluster.yaml does not accept.
+      hosts: data.spec.hosts.map((host, n) => ({
+        ...host,
+        name: listed[n]?.id ?? host.name,
+        zone: listed[n]?.node?.metadata.labels?.[ZONE],
+      })),
+    },
+  };
+}
+
+function vaultOf(survey: Survey): VaultState {
+  const ca = seenIn(survey, 'control-plane')[0]?.seen.certificates.get(paths.kubernetesCa) ?? '';
+  const { at: createdAt } = survey;
+  return {
+    is: 'open',
+    identity: {
+      clusterUid: '',
+      clusterToken: '',
+      createdAt,
+      etcd: { phase: 'handed-over' },
+      adopted: { at: createdAt },
+    },
+    hasCaKey: false,
+    clusterKeys: new Map([['kubernetes-ca', ca]]),
+    reseal: null,
+  };
+}

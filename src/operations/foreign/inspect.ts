@@ -1,0 +1,44 @@
+import { type Inspection, inspectionOf } from '../../checks/inspect/index.ts';
+import { gatherInspection } from '../../facts/inspection.ts';
+import { quote } from '../../model/shell-word.ts';
+import { readAsManaged } from './as-managed.ts';
+import { type Login, openReach } from './reach.ts';
+import { type Reach, surveyCluster } from './survey.ts';
+
+export type { InspectedCertificate } from '../../checks/inspect/certificates.ts';
+export type { DroppedSetting } from '../../checks/inspect/dropped.ts';
+export type { InspectedMachine, Inspection } from '../../checks/inspect/index.ts';
+export type { InspectedFinding, Topic } from '../../checks/inspect/types.ts';
+
+/**
+ * Reports on a kubeadm cluster of any version, without cluster.yaml and without a vault. It changes nothing. Rejects only if none of `login.hosts` answers as a
+ * control plane. `during` gets the running work, and a function that returns the machines that have not answered yet.
+ */
+export async function inspect(
+  login: Login,
+  signal: AbortSignal,
+  during: (whom: () => readonly string[], work: Promise<Inspection>) => Promise<Inspection> = (_whom, work) => work,
+): Promise<Inspection> {
+  const { hosts, identityFile, proxyJump } = login;
+  const words = [
+    ...hosts.slice(0, 1),
+    ...(identityFile === undefined ? [] : ['--ssh-key', identityFile]),
+    ...(proxyJump === undefined ? [] : ['--jump', proxyJump]),
+  ].map((word) => (/^[\w./:@,=-]+$/.test(word) ? word : quote(word)));
+  const reach = await openReach(login);
+  try {
+    return await during(reach.asked, inspectThrough(reach, words.join(' '), signal));
+  } finally {
+    await reach[Symbol.asyncDispose]();
+  }
+}
+
+/** `login` has the arguments with which the commands that the report suggests reach the cluster. */
+export async function inspectThrough(reach: Reach, login: string, signal: AbortSignal): Promise<Inspection> {
+  const surveyed = await surveyCluster(reach, signal);
+  const [facts, managed] = await Promise.all([
+    gatherInspection(surveyed.survey, surveyed, signal),
+    readAsManaged(surveyed, reach.clock, signal),
+  ]);
+  return inspectionOf({ survey: surveyed.survey, ...facts, managed }, login);
+}
