@@ -137,6 +137,7 @@ export type {
   CheckedHost,
   CheckReport,
   EtcdReport,
+  Hold,
   MemberReport,
   QuorumReport,
   StatusReport,

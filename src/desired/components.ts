@@ -24,3 +24,11 @@ export const componentManifests: Readonly<Record<Component, string>> = {
 
 /** The kubeconfigs that kubeadm can recreate on a control plane, using the CA's key on that machine. */
 export const componentKubeconfigs = ['admin', 'controller-manager', 'scheduler'] as const;
+
+/** The kubeconfigs that keelson can renew. It keeps super-admin.conf only in an adopted cluster. */
+export const renewableKubeconfigs = [...componentKubeconfigs, 'super-admin'] as const;
+export type KubeconfigName = (typeof renewableKubeconfigs)[number];
+
+export function kubeconfigsOf({ cluster }: { cluster: { adoptedAt?: string } }): readonly KubeconfigName[] {
+  return cluster.adoptedAt === undefined ? componentKubeconfigs : renewableKubeconfigs;
+}

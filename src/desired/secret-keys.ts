@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../config/schema.ts';
+import { hostPathOf } from './host-files.ts';
 
 /** The etcd key under which an encrypted copy of {@link secretKeysFile} is stored. This puts the encryption keys for Secrets into every backup. */
 export const SECRET_KEYS = 'keelson/secret-keys';
@@ -10,11 +11,5 @@ export const SECRET_KEYS = 'keelson/secret-keys';
 export function secretKeysFile({ spec }: { spec: Pick<ClusterConfig['spec'], 'controlPlane'> }): string | null {
   const { extraArgs = [], extraVolumes = [] } = spec.controlPlane?.apiServer ?? {};
   const inside = extraArgs.findLast(({ name }) => name === 'encryption-provider-config')?.value;
-  if (inside === undefined) return null;
-  // kubeadm mounts this directory into the API server's pod.
-  const mounts = [{ mountPath: '/etc/kubernetes/pki', hostPath: '/etc/kubernetes/pki' }, ...extraVolumes];
-  const [mount] = mounts
-    .filter(({ mountPath }) => inside === mountPath || inside.startsWith(`${mountPath}/`))
-    .toSorted((a, b) => b.mountPath.length - a.mountPath.length);
-  return mount === undefined ? null : `${mount.hostPath}${inside.slice(mount.mountPath.length)}`;
+  return inside === undefined ? null : hostPathOf(inside, extraVolumes);
 }

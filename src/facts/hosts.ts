@@ -15,6 +15,7 @@ import { nodeProbe } from './node.ts';
 import type { Probe } from './probe.ts';
 import { unitsProbe } from './services.ts';
 import { imagesProbe, runtimeProbe, toolsProbe } from './software.ts';
+import { traitsProbe } from './traits.ts';
 import type { Fact, FactRef, HostFactName, HostFacts, ManifestFact, View } from './types.ts';
 import { isSame, memoryText, nothingRemembered, type Remembered, recall, rememberedOf } from './version-cache.ts';
 
@@ -37,6 +38,7 @@ const probes: { readonly [N in HostFactName]: Probe<HostFacts[N] extends Fact<in
   balancerUse: balancerUseProbe,
   endpoint: endpointProbe,
   formerPeers: formerPeersProbe,
+  traits: traitsProbe,
 };
 const hostFactNames = Object.keys(probes) as HostFactName[];
 

@@ -255,8 +255,10 @@ export function kubeProxyFact(map: KubeObject, daemonSet: KubeObject | null): Ku
   const { desiredNumberScheduled: all = 0, updatedNumberScheduled: updated = 0, numberAvailable: up = 0 } = status;
   const seen = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
   const image = spec?.template?.spec?.containers?.find(({ name }) => name === 'kube-proxy')?.image;
+  const server = /^ *server: *["']?([^"'\s]+)/m.exec(dataOf(map, 'kubeconfig.conf') ?? '')?.[1];
   return {
     config,
+    ...(server === undefined ? {} : { server }),
     changed: map.metadata.annotations?.[PROXY_CONFIG] ?? '',
     rolled: spec?.template?.metadata?.annotations?.[PROXY_CONFIG] ?? '',
     runs: metadata.annotations?.[PROXY_CONFIG] ?? '',

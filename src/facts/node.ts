@@ -1,4 +1,4 @@
-import { type Component, componentKubeconfigs, components } from '../desired/components.ts';
+import { type Component, components, kubeconfigsOf, renewableKubeconfigs } from '../desired/components.ts';
 import { mayBeNode } from '../desired/managed.ts';
 import { nodeSysctls, ownModules } from '../desired/node-system.ts';
 import type { Answer } from '../ports/answer.ts';
@@ -15,13 +15,15 @@ export const nodeProbe = defineProbe<NodeFact | null>({
       nodeSysctls(desired, on).map(([name]) => name),
       ownModules(desired, on),
     );
-    return desired.controlPlanes.has(on) ? [state, certificatesIn([...kubeconfigs.keys()])] : [state];
+    return desired.controlPlanes.has(on) ? [state, certificatesIn(kubeconfigsOf(desired).map(pathOf))] : [state];
   },
   parse: ([answer, certificates]) => (answer === undefined ? null : nodeIn(answer, certificates)),
 });
 
+const pathOf = (name: string): string => `/etc/kubernetes/${name}.conf`;
+
 /** Maps the path of each kubeconfig in /etc/kubernetes to its name, without `.conf`. */
-const kubeconfigs = new Map(componentKubeconfigs.map((name) => [`/etc/kubernetes/${name}.conf`, name]));
+const kubeconfigs = new Map(renewableKubeconfigs.map((name) => [pathOf(name), name]));
 
 /** Parses the answers to `nodeState`, and to `certificatesIn` for the kubeconfigs. */
 export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {

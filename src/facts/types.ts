@@ -275,6 +275,28 @@ export type EndpointFact =
   /** The endpoint cannot be reached: its name does not resolve, or no machine has its address. */
   | { is: 'unreachable'; why: string };
 
+/** What the owner of an adopted cluster has set up on a machine beside kubeadm. */
+export interface TraitsFact {
+  /** The server URL in kubelet.conf and admin.conf, by `kubelet` and `admin`. */
+  servers: ReadonlyMap<string, string>;
+  /** The file names of the static pods that are not kubeadm's, and whether each one names a kubeconfig in /etc/kubernetes. */
+  staticPods: ReadonlyMap<string, boolean>;
+  /** Each `host:port` in these static pods, and in the configuration of haproxy and nginx. */
+  backends: ReadonlySet<string>;
+  /** The cron files and timers that renew certificates, without keelson's. */
+  renewalJobs: readonly string[];
+  /** The addresses that /etc/hosts has for the endpoint's name. */
+  endpointInHosts: readonly string[];
+  /** Whether the endpoint's name resolves. Tested only on a machine that is not a node. */
+  resolvesEndpoint: boolean;
+  /** The open TCP ports. Read only on a machine that is not a node. */
+  ports: readonly number[];
+  /** The sockets of the KMS plug-ins in the encryption configuration, and whether each plug-in listens. */
+  kmsSockets: ReadonlyMap<string, boolean>;
+  /** The files that the control plane's flags and volumes need, and that the machine lacks. */
+  lacking: readonly string[];
+}
+
 export interface HostFacts {
   machine: Fact<MachineFacts>;
   record: Fact<RecordFact>;
@@ -302,6 +324,8 @@ export interface HostFacts {
   endpoint: Fact<EndpointFact | null>;
   /** Whether machines that leave the load balancer still answer this machine. Empty unless this machine stays in the load balancer. */
   formerPeers: Fact<ReadonlyMap<HostId, EndpointFact>>;
+  /** What the owner has set up beside kubeadm; null unless the cluster is adopted. */
+  traits: Fact<TraitsFact | null>;
 }
 
 /** The state of one API server. `failed`: the API server could not be reached, or did not report its state. */
@@ -396,6 +420,8 @@ export interface KubeProxyFact {
   runs: string;
   /** The number of kube-proxy pods that must still restart, or have not run for long enough. */
   pending: number;
+  /** The server URL in kube-proxy's kubeconfig. */
+  server?: string;
   /** The image that kube-proxy's pods run. */
   image?: string;
 }

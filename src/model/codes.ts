@@ -1312,6 +1312,11 @@ export const errorCodes = {
     when: 'A control plane lacks the manifest of one of its static pods.',
     action: 'Run keelson apply: it creates the manifest again with kubeadm. Then find out who removed the file.',
   },
+  'status.manifest-copy': {
+    exit: 3,
+    when: 'The directory of static pods has a copy of a manifest, such as etcd.yaml.backup. The kubelet reads every file there whose name does not begin with a dot, and may run the copy.',
+    action: 'Move the copy out of /etc/kubernetes/manifests. If the kubelet has run the copy, the pod restarts.',
+  },
   'status.kubeconfig-missing': {
     exit: 3,
     when: 'A machine lacks the kubeconfig with which one of its components logs in to the API server.',
@@ -2001,6 +2006,12 @@ export const errorCodes = {
     when: 'The cluster is being adopted. keelson changes nothing on its machines before keelson adopt --finish.',
     action:
       'Read cluster.yaml and the output of keelson plan. Then run keelson adopt --finish, or keelson adopt --undo.',
+  },
+  'adopt.hold': {
+    exit: 5,
+    when: 'The adopted cluster has a trait that cluster.yaml cannot express, and the operation would lose or break it. Nothing was changed.',
+    action:
+      'Lift the hold as the message says, or take the change out of cluster.yaml. keelson status lists all holds.',
   },
   'adopt.changed': {
     exit: 5,

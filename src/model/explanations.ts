@@ -36,6 +36,14 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     '    firewall-cmd --zone=trusted --list-all',
   ],
 
+  // --- adoption
+  'adopt.hold': [
+    'An adopted cluster may have traits that cluster.yaml cannot express, such as another container runtime, a load balancer on each node or a KMS plug-in. keelson keeps each of them, and calls it a hold. A hold blocks only the operations that would lose or break the trait. All other changes, renewals and reboots work.',
+    'This command lists each hold with its machines, the operations that it blocks, and the way to lift it:',
+    '    keelson status',
+    'keelson finds the holds anew at each run, so a hold ends as soon as its trait is gone. There is no flag that overrides a hold.',
+  ],
+
   // --- lock
   'lock.held': [
     'Only one run at a time can change a cluster. keelson lock shows who holds the lock, since when, and for which command.',

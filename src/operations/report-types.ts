@@ -12,6 +12,7 @@ import type {
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { EtcdPhase } from '../ports/vault.ts';
+import type { Hold } from '../state/holds.ts';
 
 export type {
   ApiServerReport,
@@ -63,6 +64,8 @@ export interface StatusReport {
   certificates: readonly CertificateReport[];
   /** The time (ISO 8601) until which the machines can renew their own certificates; null if unknown. Absent without `spec.pki.autoRenew`. */
   renewedUntil?: string | null;
+  /** The traits that cluster.yaml cannot express. They do not make a cluster unhealthy. Absent unless the cluster is adopted. */
+  holds?: readonly Hold[];
   findings: readonly Finding[];
 }
 
@@ -83,3 +86,5 @@ export interface CheckReport {
   hosts: readonly CheckedHost[];
   findings: readonly Finding[];
 }
+
+export type { Hold };

@@ -1,5 +1,6 @@
 import type { View } from '../facts/types.ts';
 import type { Finding } from '../model/finding.ts';
+import { holds } from './refusals/holds.ts';
 import { vault } from './refusals/vault/vault.ts';
 import type { Intent } from './types.ts';
 import { workflowOf } from './workflows/index.ts';
@@ -8,7 +9,7 @@ import { workflowOf } from './workflows/index.ts';
 export function planRefusals(view: View, intent: Intent): readonly Finding[] {
   const sealed = vault(view, intent);
   if (sealed.length > 0) return sealed;
-  const found = workflowOf(intent).refusals.flatMap((ask) => ask(view, intent));
+  const found = [...workflowOf(intent).refusals, holds].flatMap((ask) => ask(view, intent));
   // A machine that cannot be reached gets only one finding. All its other facts are unknown for the same reason.
   const machines = view.desired.machines.filter(({ id }) => view.facts.hosts.get(id)?.machine.is === 'unknown');
   const away = new Set<string | undefined>(machines.map(({ id }) => id));

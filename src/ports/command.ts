@@ -49,6 +49,7 @@ export type BuilderName =
   | 'audit-events'
   | 'package-lock'
   | 'survey'
+  | 'traits'
   // writing
   | 'make-directory'
   | 'own-by-root'

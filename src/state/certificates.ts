@@ -81,6 +81,14 @@ function signature(view: View, pem: string, certificate: ParsedCertificate): Lea
 function contents(view: View, spec: CertificateSpec, certificate: ParsedCertificate): LeafProblem[] {
   const found: string[] = [];
   const { subject, dns, ips, ekus, algorithm } = certificate;
+  // A certificate from before an adoption stays as long as it works, and has the names in cluster.yaml.
+  if (Date.parse(certificate.notBefore) <= Date.parse(view.desired.cluster.adoptedAt ?? '')) {
+    const needs = [...spec.dns, ...spec.ips, ...spec.ekus].filter(
+      (one) => ![spec.commonName, 'localhost', '::1'].includes(one),
+    );
+    const lacking = needs.filter((one) => ![...dns, ...ips, ...ekus].includes(one));
+    return lacking.length === 0 ? [] : [{ is: 'other', why: `it is not valid for ${lacking.join(', ')}` }];
+  }
   if (subject.commonName !== spec.commonName || subject.organizations.length > 0)
     found.push(`its subject is ${subject.text}`);
   if (!sameSet(dns, spec.dns) || !sameSet(ips, spec.ips))

@@ -1,30 +1,307 @@
-import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
+import { hostFilesOf } from '../desired/host-files.ts';
+import { API_SERVER_PORT, controlPlaneEndpoint } from '../desired/kubeadm-cluster.ts';
+import { signsKubelets } from '../desired/kubelet-serving.ts';
+import { urlHost } from '../desired/members.ts';
+import { paths } from '../desired/paths.ts';
+import { HAPROXY, KEEPALIVED } from '../desired/units.ts';
+import { isLoopback, placesIn } from '../facts/survey/cluster.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { list } from '../model/text.ts';
+import { kubeadmNetworking } from '../render/cluster-configuration.ts';
+import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
+import { clusterOf } from './cluster-view.ts';
 
-/** A trait of an adopted cluster that cluster.yaml cannot express. keelson keeps it, and refuses the operations that would lose it. */
+/** A trait of an adopted cluster that cluster.yaml cannot express. keelson keeps it, and refuses the operations that would lose or break it. */
 export interface Hold {
   /** A stable name, for scripts. */
   name: string;
   /** The machines that have the trait; empty if it belongs to the whole cluster. */
   hosts: readonly HostId[];
   what: string;
-  /** The operations that keelson refuses. */
+  /** The operations that keelson refuses where they would do harm. */
   blocks: readonly string[];
   lift: string;
 }
 
+export type Operation =
+  | `joining ${'a node' | 'a control plane' | 'an etcd member'}`
+  | 'removing a control plane'
+  | 'upgrade'
+  // The refusals of every cluster check the version skew of all Nodes.
+  | 'an upgrade beyond the version skew'
+  | 'restore'
+  | `rotate ${'etcd-ca' | 'kubernetes-ca' | 'front-proxy-ca' | 'service-account'}`
+  | 'changing kubelet settings'
+  | `spec.${'backup' | 'etcd.maintenance' | 'pki.autoRenew'}`;
+
+/** A hold whose `blocks` tell, for each operation, whether it is refused on a certain machine. */
+export type Guard = Omit<Hold, 'blocks'> & { blocks: Partial<Record<Operation, (on: HostId) => boolean>> };
+
 /** Returns the holds of an adopted cluster, as far as the facts show them. A cluster that keelson has created has none. */
-export function holdsOf({ desired }: View): readonly Hold[] {
-  if (desired.cluster.adoptedAt === undefined) return [];
-  if (desired.criSocket === DEFAULT_CRI_SOCKET || desired.criSocket.includes('containerd')) return [];
+export function holdsOf(view: View): readonly Hold[] {
+  return guardsOf(view).map((guard) => ({ ...guard, blocks: Object.keys(guard.blocks) }));
+}
+
+export function guardsOf(view: View): readonly Guard[] {
+  return isAdopted(view)
+    ? Object.entries(table).flatMap(([name, row]) => row(view).map((one) => ({ name, ...one })))
+    : [];
+}
+
+type Row = (view: View) => readonly Omit<Guard, 'name'>[];
+
+const always = (): boolean => true;
+
+/** Returns the hold if any machine has the trait. */
+function among(
+  view: View,
+  has: (on: HostId) => boolean,
+  hold: (hosts: readonly HostId[]) => Omit<Guard, 'name' | 'hosts'>,
+): ReturnType<Row> {
+  const hosts = [...view.facts.hosts.keys()].filter(has);
+  return hosts.length === 0 ? [] : [{ hosts, ...hold(hosts) }];
+}
+
+function namesOn(hosts: readonly HostId[], namesOf: (on: HostId) => Iterable<string> | undefined): string {
+  return list([...new Set(hosts.flatMap((on) => [...(namesOf(on) ?? [])]))]);
+}
+
+function machineOf({ desired }: View, on: HostId): { address: string; role: string } | undefined {
+  return desired.machines.find(({ id }) => id === on) ?? desired.leaving.find(({ host }) => host === on);
+}
+
+/** Returns the two ways to write `host:port` of a control plane's API server. */
+function placesOf(view: View, on: HostId): readonly string[] {
+  const port = view.desired.config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
+  return [on, urlHost(machineOf(view, on)?.address ?? '')].map((host) => `${host}:${port}`);
+}
+
+/** Returns `host:port` of the server in a node's kubelet.conf. */
+export function kubeletServerOn(view: View, on: HostId): string | undefined {
+  const [place] = placesIn(traitsOn(view, on)?.servers.get('kubelet'));
+  return place && `${urlHost(place.address)}:${place.port}`;
+}
+
+/** Whether a machine that stays sends its requests to this control plane, by its load balancer, its kubelet.conf or its /etc/hosts. */
+function isNamedBy(view: View, hosts: readonly HostId[], server: HostId): boolean {
+  const others = hosts.filter((on) => view.desired.machines.some(({ id }) => id === on));
+  return others.some(
+    (on) =>
+      placesOf(view, server).some(
+        (one) => traitsOn(view, on)?.backends.has(one) || kubeletServerOn(view, on) === one,
+      ) || traitsOn(view, on)?.endpointInHosts.includes(machineOf(view, server)?.address ?? ''),
+  );
+}
+
+const otherRuntime: Row = (view) => {
+  const has = (on: HostId): boolean => hasOtherRuntime(view, on);
+  return among(view, has, () => ({
+    what: 'The container runtime is not containerd, whose ctr keelson needs to start containers itself.',
+    blocks: {
+      upgrade: has,
+      restore: has,
+      'joining an etcd member': has,
+      'spec.backup': has,
+      'spec.etcd.maintenance': has,
+      'spec.pki.autoRenew': has,
+    },
+    lift: 'Move the nodes to containerd, one at a time, and then remove spec.runtime.criSocket.',
+  }));
+};
+
+const nodeBalancer: Row = (view) => {
+  const { config, controlPlanes } = view.desired;
+  const serverPort = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
+  const [proxy] = placesIn(clusterOf(view)?.kubeProxy?.server).filter(({ address }) => isLoopback(address));
+  const has = (on: HostId): boolean => {
+    const server = kubeletServerOn(view, on);
+    if (server === undefined) return false;
+    const own = [...placesOf(view, on), `127.0.0.1:${serverPort}`, `localhost:${serverPort}`];
+    if (proxy === undefined && controlPlanes.has(on) && own.includes(server)) return false;
+    const pods = controlPlanes.has(on) ? [] : [...(traitsOn(view, on)?.staticPods.keys() ?? [])];
+    return (
+      proxy !== undefined ||
+      server !== controlPlaneEndpoint(config) ||
+      pods.some((file) => /nginx|haproxy|lvscare/.test(file))
+    );
+  };
+  const serves = (on: HostId, port: number): boolean =>
+    traitsOn(view, on)?.ports.includes(port) === true || (controlPlanes.has(on) && port === serverPort);
+  return among(
+    view,
+    (on) => view.desired.nodes.some(({ host }) => host === on) && has(on),
+    (hosts) => ({
+      what: 'Nodes reach the API through a load balancer of their own, or through another server than the endpoint.',
+      blocks: {
+        ...(proxy && { 'joining a node': (on) => !serves(on, proxy.port) }),
+        'removing a control plane': (on) => isNamedBy(view, hosts, on),
+      },
+      lift: `Point kubelet.conf and ConfigMap kube-system/kube-proxy at ${controlPlaneEndpoint(config)}, restart kubelets and kube-proxy, and remove the nodes’ load balancers. Until then, take a control plane out of their configuration before it leaves${proxy === undefined ? '' : `, and give a new node a load balancer on port ${proxy.port} first, or join a worker by hand`}.`,
+    }),
+  );
+};
+
+const hostsFile: Row = (view) =>
+  among(
+    view,
+    (on) => (traitsOn(view, on)?.endpointInHosts.length ?? 0) > 0,
+    (hosts) => ({
+      what: `The endpoint’s name ${view.desired.endpoint?.host} comes from /etc/hosts.`,
+      blocks: {
+        'joining a node': (on) => traitsOn(view, on)?.resolvesEndpoint !== true,
+        'removing a control plane': (on) => isNamedBy(view, hosts, on),
+      },
+      lift: 'Put the name into DNS, and remove it from /etc/hosts. Until then, add the line on a new machine before it joins, and change lines with the address of a control plane before it leaves.',
+    }),
+  );
+
+const foreignBalancer: Row = (view) => {
+  const { loadBalancer, controlPlanes } = view.desired;
+  const isActive = (on: HostId, unit: string): boolean => unitOn(view, on, unit)?.active === 'active';
+  const programs = (on: HostId): readonly string[] => [
+    ...[...(traitsOn(view, on)?.staticPods.keys() ?? [])].flatMap(
+      (file) => /kube-vip|haproxy|keepalived/.exec(file) ?? [],
+    ),
+    ...(isActive(on, KEEPALIVED) ? ['keepalived'] : []),
+    ...(isActive(on, HAPROXY) && (traitsOn(view, on)?.backends.size ?? 0) > 0 ? ['haproxy'] : []),
+  ];
+  return among(
+    view,
+    (on) => loadBalancer === null && machineOf(view, on)?.role === 'control-plane' && programs(on).length > 0,
+    (hosts) => ({
+      what: `Control planes run a load balancer that keelson does not configure (${namesOn(hosts, programs)}), so a new control plane does not get it.`,
+      blocks: {
+        'removing a control plane': (on) =>
+          isActive(on, KEEPALIVED) || isNamedBy(view, hosts, on) || !hosts.some((one) => controlPlanes.has(one)),
+      },
+      lift: 'Move the endpoint to a load balancer on other machines. Until then, before a control plane leaves: run the load balancer on one that stays, take the leaving one out of its backends, and stop keepalived on it.',
+    }),
+  );
+};
+
+const podKubeconfig: Row = (view) => {
+  // keelson restarts the pod of kube-vip.yaml whenever it replaces its kubeconfig.
+  const readers = (on: HostId): readonly string[] =>
+    [...(traitsOn(view, on)?.staticPods ?? [])].flatMap(([file, reads]) =>
+      reads && file !== 'kube-vip.yaml' ? file : [],
+    );
+  return among(
+    view,
+    (on) => readers(on).length > 0,
+    (hosts) => ({
+      what: `Static pods read one of kubeadm’s kubeconfigs (${namesOn(hosts, readers)}), and keelson does not restart them when it replaces that file.`,
+      blocks: { 'rotate kubernetes-ca': always },
+      lift: 'Run them as DaemonSets with a service account, or name kube-vip’s manifest kube-vip.yaml. Until then, restart them after each renewal of certificates.',
+    }),
+  );
+};
+
+const noEndpoint: Row = (view) => {
+  const there = kubeadmNetworking(clusterOf(view)?.kubeadmConfig ?? '');
+  if (there === null || there.controlPlaneEndpoint) return [];
   return [
     {
-      name: 'other-runtime',
-      hosts: desired.machines.map(({ id }) => id),
-      what: `The container runtime at ${desired.criSocket} is not containerd.`,
-      blocks: ['upgrade', 'restore'],
-      lift: 'Move the nodes to containerd, one at a time, and remove spec.runtime.criSocket.',
+      hosts: [],
+      what: 'The cluster has no controlPlaneEndpoint, and kubeadm joins no further control plane without one.',
+      blocks: { 'joining a control plane': always },
+      lift: 'Set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config, and spec.controlPlane.endpoint to the same value. With the first control plane’s own address nothing else has to change, but that machine can then never leave.',
     },
   ];
-}
+};
+
+const hostFiles: Row = ({ desired, facts }) => {
+  const files = hostFilesOf(desired.config);
+  if (files.length === 0) return [];
+  return [
+    {
+      hosts: [...desired.controlPlanes.keys()],
+      what: `The control plane needs files that keelson neither copies nor backs up: ${list(files)}.`,
+      blocks: { 'joining a control plane': (on) => traitsOn({ desired, facts }, on)?.lacking.length !== 0 },
+      lift: 'List them in spec.controlPlane.files, and point the flags there. Until then, copy them to a new control plane before it joins.',
+    },
+  ];
+};
+
+const kmsPlugin: Row = (view) => {
+  const sockets = (on: HostId): ReadonlyMap<string, boolean> => traitsOn(view, on)?.kmsSockets ?? new Map();
+  return among(
+    view,
+    (on) => sockets(on).size > 0,
+    (hosts) => ({
+      what: `API servers decrypt objects with a KMS plug-in at ${namesOn(hosts, (on) => sockets(on).keys())}, which keelson does not install.`,
+      blocks: {
+        'joining a control plane': (on) => sockets(on).size === 0 || [...sockets(on).values()].includes(false),
+      },
+      lift: 'The hold stays as long as you use KMS. Before a control plane joins, copy the encryption configuration there, and start the plug-in as a service.',
+    }),
+  );
+};
+
+const foreignKubelet: Row = (view) => {
+  const has = (on: HostId): boolean => hasForeignKubelet(view, on);
+  return among(view, has, () => ({
+    what: `The kubelet does not start with kubeadm’s ${paths.kubeletFlags} and ${paths.nodeKubeletConfig}.`,
+    blocks: { upgrade: has, 'changing kubelet settings': has, 'joining a node': has },
+    lift: 'Move its flags and settings into these two files, give kubelet.service kubeadm’s drop-in 10-kubeadm.conf, and restart it, one node at a time.',
+  }));
+};
+
+const kubeletCertificates: Row = (view) =>
+  among(
+    view,
+    (on) =>
+      !signsKubelets(view.desired.config) &&
+      textOn(view, on, paths.apiServerManifest)?.includes(`--kubelet-certificate-authority=${paths.kubernetesCa}`) ===
+        true,
+    () => ({
+      what: 'API servers verify the kubelets’ serving certificates, which keelson does not issue, so kubectl logs and exec would fail with a new CA.',
+      blocks: { 'rotate kubernetes-ca': always },
+      lift: 'Remove serverTLSBootstrap and tlsCertFile from spec.kubelet, set spec.pki.signKubelets, and run keelson apply. Or go without the flag kubelet-certificate-authority until all kubelets have a certificate of the new CA.',
+    }),
+  );
+
+const renewalTimer: Row = (view) => {
+  const jobs = (on: HostId): readonly string[] => traitsOn(view, on)?.renewalJobs ?? [];
+  const has = (on: HostId): boolean => jobs(on).length > 0;
+  return among(view, has, (hosts) => ({
+    what: `A job that is not keelson’s renews certificates: ${namesOn(hosts, jobs)}.`,
+    blocks: {
+      'spec.pki.autoRenew': has,
+      'rotate kubernetes-ca': always,
+      'rotate front-proxy-ca': always,
+      'rotate etcd-ca': always,
+    },
+    lift: 'Disable the timer, or remove the cron entry. Then set spec.pki.autoRenew, which does the same work.',
+  }));
+};
+
+const unlistedNodes: Row = (view) => {
+  const { config, leaving } = view.desired;
+  const listed = new Set([...config.spec.hosts.map(({ name }) => name), ...leaving.map(({ host }) => host)]);
+  const hosts = [...(clusterOf(view)?.nodes.keys() ?? [])].filter((name) => !listed.has(name)) as HostId[];
+  if (hosts.length === 0) return [];
+  return [
+    {
+      hosts,
+      what: 'The cluster has Nodes that cluster.yaml does not list, so keelson gives them no new CA and no new kubelet.',
+      blocks: { 'rotate kubernetes-ca': always, 'an upgrade beyond the version skew': always },
+      lift: 'Add their machines to cluster.yaml under the names of their Nodes, and run keelson apply. Or drain and delete these Nodes, and let them join again afterwards.',
+    },
+  ];
+};
+
+const table: Readonly<Record<string, Row>> = {
+  'other-runtime': otherRuntime,
+  'node-load-balancer': nodeBalancer,
+  'hosts-file': hostsFile,
+  'foreign-load-balancer': foreignBalancer,
+  'static-pod-kubeconfig': podKubeconfig,
+  'no-endpoint': noEndpoint,
+  'host-files': hostFiles,
+  'kms-plugin': kmsPlugin,
+  'foreign-kubelet': foreignKubelet,
+  'kubelet-certificates': kubeletCertificates,
+  'renewal-timer': renewalTimer,
+  'unlisted-nodes': unlistedNodes,
+};

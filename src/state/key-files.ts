@@ -1,5 +1,5 @@
 import { clusterKeyFiles } from '../desired/cluster-keys.ts';
-import { type Component, componentKubeconfigs, components } from '../desired/components.ts';
+import { type Component, components, type KubeconfigName, kubeconfigsOf } from '../desired/components.ts';
 import { chainOf, hasTwoCas, ownHalves, signerOf } from '../desired/key-rotation.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
@@ -64,14 +64,14 @@ export function keepsOneCa(view: View, on: HostId): boolean {
  * Returns the kubeconfigs whose CAs differ from those of the rotation's current pass. The order of the CAs matters too: it shows which CA has signed the
  * client certificate. During a rotation, a missing kubeconfig also counts if its component runs, because the component still uses the old content.
  */
-export function oldKubeconfigs(view: View, on: HostId): readonly (typeof componentKubeconfigs)[number][] {
+export function oldKubeconfigs(view: View, on: HostId): readonly KubeconfigName[] {
   const node = factOf(view, on, 'node');
   if (node === null || !isRotated(view, on)) return [];
   const wanted = view.desired.clusterKeys.get('kubernetes-ca');
   const isInUse = (name: string): boolean =>
     view.desired.keyRotation !== undefined &&
     components.some((one) => one === `kube-${name}` && (node.componentArguments.get(one) ?? []).length > 0);
-  return componentKubeconfigs.filter((name) =>
+  return kubeconfigsOf(view.desired).filter((name) =>
     node.kubeconfigs.has(name) ? (node.kubeconfigAuthorities?.get(name) ?? wanted) !== wanted : isInUse(name),
   );
 }

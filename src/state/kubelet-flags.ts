@@ -6,6 +6,7 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { FileSpec } from '../model/file.ts';
 import type { HostId } from '../model/ids.ts';
+import { hasForeignKubelet } from './adopted.ts';
 import { nodeFactOf, nodeOf } from './cluster-view.ts';
 import { factOf, newerThan } from './fact.ts';
 import { recordedKubelet } from './own-kubelet.ts';
@@ -22,6 +23,7 @@ function changedFlags(
   const { files, node } = facts.hosts.get(on) ?? {};
   if (wanted === undefined || files?.is !== 'known' || node?.is !== 'known') return null;
   if (node.value?.kubeconfigs.has('kubelet') !== true || node.value.kubeadmPids.length > 0) return null;
+  if (hasForeignKubelet({ desired, facts }, on)) return null;
   const [fact, text = ''] = [files.value.at.get(paths.kubeletFlags), files.value.text.get(paths.kubeletFlags)];
   const flags = ARGUMENTS.exec(text)?.[2];
   // Flags with quotes or backslashes are left alone: kubeadm writes none, so somebody has edited the file by hand.

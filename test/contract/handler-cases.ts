@@ -64,6 +64,7 @@ import { endPods, removeKubeletTraces } from '../../src/ports/commands/reset/res
 import { systemctl } from '../../src/ports/commands/services.ts';
 import { apt, importImage, packageLock } from '../../src/ports/commands/software/software.ts';
 import { survey } from '../../src/ports/commands/survey.ts';
+import { traits } from '../../src/ports/commands/traits.ts';
 import { usersCommand } from '../../src/ports/commands/users-command.ts';
 import type { LockHolder } from '../../src/ports/host.ts';
 import { manifestCommand, manifestImage } from '../../src/render/manifest.ts';
@@ -436,6 +437,9 @@ export const contractCases = {
   'service-reach': { play: async (s) => (await s.run(serviceReach('127.0.0.9', '127.0.0.9', 'a.b'))).stdout },
   'pod-reach': { play: async (s) => (await s.run(podReach(`${D}/absent`, 'a.b', ['127.0.0.9']))).stdout },
   survey: { play: async (s) => (await s.run(survey())).stdout.split('\n').filter((line) => line.startsWith('job=')) },
+  traits: {
+    play: async (s) => (await s.run(traits('', '', ['/etc', `${D}/absent`]))).stdout.match(/^(?:lacks|kms|hosts)=.*/gm),
+  },
   'other-holders': { play: async (s) => (await s.run(otherHolders(s.address))).stdout },
   'load-balancer-state': {
     play: async (s) => {

@@ -90,7 +90,7 @@ const VAULT_OR_MACHINES =
 const STATE = /^safety\.(?:data-gone|all-data-gone|foreign-|machine-id|twin|vault-old|cluster-id)/;
 /** Matches the codes with which a plan is refused because of local files, such as a missing bundle or a wrong patch. `status` does not need these files. */
 const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.(?:manifest|chart)$)/;
-const OF_CONFIGURATION = /^(?:change\.|etcd\.kubeadm-refuses$)/;
+const OF_CONFIGURATION = /^(?:change\.|adopt\.hold$|etcd\.kubeadm-refuses$)/;
 
 export const refusals: StatusCheck = ({ view, plan, cluster }) => {
   if (plan.ok) return [];

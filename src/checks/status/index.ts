@@ -12,6 +12,7 @@ import { clusterId, founding, refusals, replaceable, unopened, vault } from './i
 import { leftLock } from './left-lock.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { login } from './login.ts';
+import { manifestCopies } from './manifest-copies.ts';
 import { learners, membersDown, membership, membersToJoin, quorum, versionSkew } from './members.ts';
 import { metrics } from './metrics.ts';
 import { nodeConditions, nodeDisks } from './node-troubles.ts';
@@ -66,6 +67,7 @@ const checks: readonly StatusCheck[] = [
   apiServers,
   loadBalancer,
   staticPods,
+  manifestCopies,
   standbys,
   kubeconfigs,
   nodes,

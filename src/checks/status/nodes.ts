@@ -188,6 +188,8 @@ export const nodes = ofCluster((input, kubernetes) => {
         const message = `${name} is still a node of the cluster, but cluster.yaml no longer lists it`;
         return [finding('status.node-leaving', 'warning', message, insteadOfApply(plan))];
       }
+      // A hold lists the other workers of an adopted cluster.
+      if (role === 'worker' && view.desired.cluster.adoptedAt !== undefined) return [];
       return [
         finding(
           'status.node-unknown',

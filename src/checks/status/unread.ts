@@ -23,6 +23,7 @@ const NAMES: Readonly<Record<HostFactName, string>> = {
   balancerUse: 'the configuration of its haproxy and keepalived',
   endpoint: 'the connection to the endpoint',
   formerPeers: 'machines that have left',
+  traits: 'its holds',
 };
 
 /** Reports facts that could not be read although the machine answers. Other findings report machines that do not answer. */

@@ -303,6 +303,7 @@ function emptyMachine(desired: Desired, on: HostId): View {
     balancerUse: unknown,
     endpoint: unknown,
     formerPeers: unknown,
+    traits: unknown,
   };
   return { desired, facts: { hosts: new Map([[on, facts]]), etcd: unknown, kube: unknown, vault: unknown } };
 }

@@ -26,6 +26,7 @@ import type { KubeApi } from '../../ports/kube-api.ts';
 import type { EtcdPhase } from '../../ports/vault.ts';
 import { SYSTEM_NAMESPACE } from '../../state/administrators.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
+import { holdsOf } from '../../state/holds.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { isSilentForLoad } from '../../state/overload.ts';
 import { renewedUntil } from '../../state/self-renewal.ts';
@@ -196,6 +197,7 @@ export function statusReport(
     ...(view.desired.config.spec.backup === undefined ? {} : { backup: lastBackup(view, now) }),
     certificates,
     ...(view.desired.config.spec.pki.autoRenew === true ? { renewedUntil: renewedUntil(view) } : {}),
+    ...(cluster.adoptedAt === undefined ? {} : { holds: holdsOf(view) }),
     findings,
   };
 }

@@ -26,13 +26,15 @@ export const reboot: PlanRefusal<IntentOf<'reboot'>> = (view, intent) => {
     .map((found): Finding => ({ ...found, severity: 'error' }));
 };
 
-function notEnabled({ facts }: View, host: HostId): readonly Finding[] {
+function notEnabled({ desired, facts }: View, host: HostId): readonly Finding[] {
   const units = facts.hosts.get(host)?.units;
   return [KUBELET, HAPROXY, KEEPALIVED].flatMap((name) => {
     const unit = units?.is === 'known' ? units.value.get(name) : undefined;
     if (unit?.active !== 'active' || unit.enabled) return [];
     const message = `${name} runs on ${host}, but will not start at the next boot`;
-    return [finding('check.next-boot', 'error', message, { host, action: `Run keelson apply, which enables it.` })];
+    const isUsers = name !== KUBELET && desired.loadBalancer === null;
+    const action = isUsers ? `On the machine, run systemctl enable ${name}.` : 'Run keelson apply, which enables it.';
+    return [finding('check.next-boot', 'error', message, { host, action })];
   });
 }
 

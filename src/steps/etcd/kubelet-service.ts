@@ -16,6 +16,7 @@ import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { etcdKubeletConfig } from '../../render/kubelet-config.ts';
 import { kubeletDropIn } from '../../render/systemd.ts';
+import { standsInAdopted, textOn, unitOn } from '../../state/adopted.ts';
 import { factOf, isUp, newerThan } from '../../state/fact.ts';
 import { isOtherMinor } from '../../state/former-kubelet.ts';
 import { restartReplacesEtcd } from '../../state/pod-cgroup.ts';
@@ -57,12 +58,12 @@ export const kubeletService = defineStep({
     const override = overriding(view, on, unit);
     if (override !== null) return { is: 'blocked', finding: overridden(on, override) };
     const changes: Change[] = [
-      ...folderChanges(files, paths.manifestDirectory, '700'),
+      ...(isOwners(view, on) ? [] : folderChanges(files, paths.manifestDirectory, '700')),
       ...kubeletFiles(view, on).flatMap((spec) => fileChanges(files, spec)),
     ];
     if (unit === undefined || !unit.enabled) changes.push({ summary: `enable ${KUBELET}` });
     if (!isUp(unit)) changes.push({ summary: `start ${KUBELET}` });
-    else if (changes.length > 0 || stale(view, on))
+    else if (changes.length > 0 || (!isOwners(view, on) && stale(view, on)))
       changes.push({
         summary: restartEndsEtcd(view, on)
           ? `restart ${KUBELET}, which replaces etcd’s container`
@@ -86,6 +87,13 @@ export const kubeletService = defineStep({
   },
 });
 
+/** Whether the owner of an adopted cluster has set this kubelet up for etcd. keelson then only keeps it running. */
+function isOwners(view: View, on: HostId): boolean {
+  if (!standsInAdopted(view, on) || textOn(view, on, paths.kubeletDropIn) !== undefined) return false;
+  const unit = unitOn(view, on, KUBELET);
+  return isUp(unit) || /--(?:config|pod-manifest-path)\b/.test(unit?.execStart ?? '');
+}
+
 /** Whether to wait for the kubelet. A bootstrap without custom kubelet settings skips the wait, because its next step waits for the static pod anyway. */
 function needsWait({ desired }: View): boolean {
   return isBootstrapped(desired.cluster.phase) || Object.keys(desired.config.spec.kubelet).length > 0;
@@ -93,7 +101,7 @@ function needsWait({ desired }: View): boolean {
 
 /** Whether etcd's container is replaced when the kubelet restarts with the wanted configuration. */
 export function restartEndsEtcd(view: View, on: HostId): boolean {
-  return restartReplacesEtcd(view, on, configFile(view, on).content) || isOtherMinor(view, on);
+  return (!isOwners(view, on) && restartReplacesEtcd(view, on, configFile(view, on).content)) || isOtherMinor(view, on);
 }
 
 /** Checks the unit again before the kubelet is started, because another drop-in may have appeared since the facts were read. */
@@ -112,7 +120,7 @@ const DROP_IN_NAME = paths.kubeletDropIn.slice(paths.kubeletDropIn.lastIndexOf('
  * when keelson's ExecStart is not overridden.
  */
 function overriding(view: View, on: HostId, unit: UnitFacts | undefined, files?: 'files placed'): string | null {
-  if (unit === undefined) return null;
+  if (unit === undefined || isOwners(view, on)) return null;
   const later = unit.execStartFrom.findLast((path) => path.slice(path.lastIndexOf('/') + 1) > DROP_IN_NAME);
   if (later !== undefined) return later;
   const inPlace =
@@ -189,6 +197,7 @@ function isReordered(one: string, other: string): boolean {
 }
 
 export function kubeletFiles(view: View, on: HostId): FileSpec[] {
+  if (isOwners(view, on)) return [];
   return [
     configFile(view, on),
     { path: paths.kubeletDropIn, mode: '644', content: kubeletDropIn(kubeletProgram(view, on), paths.kubeletConfig) },

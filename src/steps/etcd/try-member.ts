@@ -8,6 +8,7 @@ import { pullImages } from '../../ports/commands/upgrade/next-packages.ts';
 import { tryArguments } from '../../ports/commands/upgrade/other-version.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestVersion } from '../../render/manifest.ts';
+import { hasOtherRuntime } from '../../state/adopted.ts';
 import { replayObstacle } from '../../state/etcd-change.ts';
 
 /**
@@ -18,6 +19,8 @@ export async function tryMember(world: World, view: View, on: HostId, manifest: 
   const image = manifestImage(manifest);
   if (image === null) return;
   await mustReadLog(world, view, on, manifestVersion(manifest));
+  // The trial needs containerd.
+  if (hasOtherRuntime(view, on)) return;
   const socket = socketPath(view.desired.criSocket);
   await pullMemberImage(
     world,

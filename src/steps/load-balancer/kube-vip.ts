@@ -10,6 +10,7 @@ import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts'
 import { exchangeComponent } from '../../ports/commands/kubeadm/replace-static-pod.ts';
 import type { World } from '../../ports/world.ts';
 import { kubeVipPod } from '../../render/kube-vip.ts';
+import { isAdopted } from '../../state/adopted.ts';
 import { isMade } from '../../state/cluster-complete.ts';
 import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
 import { hasOutlivedEtcd } from '../../state/control-plane.ts';
@@ -81,12 +82,21 @@ export const kubeVip = defineStep<{ config: Kubeconfig }, { config: Kubeconfig }
 
 const NEXT = nextManifest('kube-vip');
 
-/** Whether kube-vip runs on this machine. It reads admin.conf only when it starts. */
-export function hasKubeVip(view: View, on: HostId): boolean {
-  return view.desired.loadBalancer?.kind === 'kube-vip' && factOf(view, on, 'files').text.has(paths.kubeVipManifest);
+/** Returns the kubeconfig that kube-vip on this machine reads when it starts; null if there is none. In an adopted cluster the owner's kube-vip counts too. */
+export function kubeVipConfig(view: View, on: HostId): Kubeconfig | null {
+  const manifest = factOf(view, on, 'files').text.get(paths.kubeVipManifest);
+  if (manifest === undefined) return null;
+  if (view.desired.loadBalancer?.kind === 'kube-vip') return 'admin';
+  const named = (['super-admin', 'admin'] as const).find((name) => manifest.includes(`/${name}.conf`));
+  return isAdopted(view) ? (named ?? null) : null;
 }
 
-/** Runs `replace`, which writes a new admin.conf, and restarts kube-vip. After an interruption, the prepared manifest shows that the restart is pending. */
+/** Whether an interrupted run has not restarted the owner's kube-vip. The step above does that for keelson's own. */
+export function isRestartLeft(view: View, on: HostId): boolean {
+  return view.desired.loadBalancer === null && isThere(factOf(view, on, 'files'), NEXT);
+}
+
+/** Runs `replace`, which writes a new kubeconfig, and restarts kube-vip. After an interruption, the prepared manifest shows that the restart is pending. */
 export async function withKubeVipRestart(
   world: World,
   view: View,

@@ -8,6 +8,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../ports/world.ts';
+import { standsInAdopted } from '../../state/adopted.ts';
 import { factOf } from '../../state/fact.ts';
 import { fileChanges, needed } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
@@ -28,6 +29,7 @@ export const nodeSystem = defineStep({
     { on, fact: 'node' },
   ],
   judge: (_params, view, on) => {
+    if (isOwners(view, on)) return { is: 'satisfied' };
     const lacking = lackOf(view, on);
     if (lacking !== null) return { is: 'blocked', finding: lacking };
     const files = factOf(view, on, 'files');
@@ -48,6 +50,16 @@ export const nodeSystem = defineStep({
     await must(world, applySysctls(nodeModules(view.desired, on), nodeSysctls(view.desired, on)));
   },
 });
+
+/** Whether the owner of an adopted cluster has configured this node's kernel, and cluster.yaml adds nothing. Its pod network may need other values. */
+function isOwners(view: View, on: HostId): boolean {
+  const isNode = standsInAdopted(view, on) && factOf(view, on, 'node')?.kubeletConfigured === true;
+  return (
+    isNode &&
+    sysctlText(view, on) === '' &&
+    ownSysctls(view.desired, on).length + ownModules(view.desired, on).length === 0
+  );
+}
 
 /** Gives sysctls their previous values. The kernel refuses some of these, such as 0 for `vm.dirty_bytes` or `kernel.kexec_load_disabled`. */
 export async function restoreSysctls(world: World, sysctls: readonly Sysctl[]): Promise<void> {

@@ -24,7 +24,13 @@ export const kubeletKeys = defineStep({
   settleMs: 10_000,
   parse: noParams,
   title: (_params, on) => `give the kubelet of ${on} the cluster’s current keys`,
-  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
+  reads: (_params, on) => [
+    { on, fact: 'files' },
+    { on, fact: 'units' },
+    { on, fact: 'node' },
+    { on, fact: 'traits' },
+    'vault',
+  ],
   judge: (_params, view, on) => {
     const lacks = kubeletLacks(view, on);
     const restarts = needsRestart(lacks);

@@ -70,24 +70,26 @@ export function* leaves(
 }
 
 /** Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. */
-export function kubeconfigs(at: Place, name: string, server: string, first: boolean, trusted = ''): void {
+export function kubeconfigs(
+  at: Place,
+  name: string,
+  server: string,
+  first: boolean | 'only super-admin',
+  trusted = '',
+): void {
   const cas = at.m.files.get(KUBERNETES_CA)?.content ?? '';
   const ca = trusted || (certificatesIn(cas)[0] ?? cas);
   const files: readonly (readonly [file: string, user: string])[] = [
     ['admin', 'kubernetes-admin'],
-    ...(first
-      ? ([
-          ['super-admin', 'kubernetes-super-admin'],
-          ['kubelet', `system:node:${name}`],
-        ] as const)
-      : []),
+    ...(first === false ? [] : [['super-admin', 'kubernetes-super-admin'] as const]),
+    ...(first === true ? [['kubelet', `system:node:${name}`] as const] : []),
     ['controller-manager', 'system:kube-controller-manager'],
     ['scheduler', 'system:kube-scheduler'],
   ];
   for (const [file, user] of files)
     if (!at.m.files.has(`/etc/kubernetes/${file}.conf`))
       put(at, `/etc/kubernetes/${file}.conf`, kubeconfigText(user, server, ca));
-  if (first) put(at, KUBELET_CERTIFICATE, `of system:node:${name}\n`);
+  if (first === true) put(at, KUBELET_CERTIFICATE, `of system:node:${name}\n`);
 }
 
 export function startKubelet(

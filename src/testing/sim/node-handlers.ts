@@ -10,6 +10,7 @@ import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { ofFiles } from './read-handlers.ts';
 import { surveyOf } from './survey.ts';
 import { REFUSED, unitOf } from './systemd.ts';
+import { traitsOf } from './traits.ts';
 
 /** The length and the header of a DNS response with one address. */
 const DNS_ANSWER = '002d4b4c81800001000100000000';
@@ -126,6 +127,7 @@ export const nodeHandlers = {
     if (world.away(m, address)) return ok('timed-out\n');
     return ok(world.kube.reach(m, endpoint) === null ? 'refused\n' : 'answers\n');
   },
+  traits: (m, c) => ok(traitsOf(m, args(c))),
   survey: (m, _c, world) => ok(surveyOf(m, world)),
   'other-holders': () => ok(),
   'heard-routers': () => ok(),
@@ -164,7 +166,7 @@ export const nodeHandlers = {
       at,
       nameOf(at, own.nodeRegistration ?? {}),
       `${urlHost(advertiseAddress)}:${bindPort}`,
-      false,
+      args(c).includes('super-admin') && 'only super-admin',
       atob(args(c)[0] ?? ''),
     );
     return ok();

@@ -1,7 +1,7 @@
 import { base64, type HandlerWorld, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
 
-/** Returns what the command `survey` prints. A simulated machine has no cron jobs, and only pods run etcd there. */
+/** Returns what the command `survey` prints. A simulated machine has jobs only in /etc/cron.d, and only pods run etcd there. */
 export function surveyOf(m: SimMachine, { etcd }: HandlerWorld): string {
   const manifests = [...m.files].filter(([path]) => /^\/etc\/kubernetes\/manifests\/[^./][^/]*$/.test(path));
   const servers = ['kubelet', 'admin'].flatMap((name) => {
@@ -12,6 +12,9 @@ export function surveyOf(m: SimMachine, { etcd }: HandlerWorld): string {
   return text([
     ...manifests.map(([path, { content }]) => `manifest=${path}|${base64(content)}`),
     ...servers,
+    ...m
+      .children('/etc/cron.d')
+      .flatMap((job) => (m.files.get(job)?.content.includes('certs renew') ? `job=renewal|${job}` : [])),
     ...(process === null ? [] : [`etcd=${base64(`${process.argv.join('\0')}\0`)}||`]),
     ...(data === undefined ? [] : [`log=${Buffer.from(logStart(data.clusterId)).toString('base64')}`]),
   ]);

@@ -129,6 +129,7 @@ export function goodFacts(host: HostId, n = 0): Known<HostFacts> {
     balancerUse: new Map(),
     endpoint: null,
     formerPeers: new Map(),
+    traits: null,
     artefacts: new Map(),
     foundSoftware: { programs: new Map(), hasState: false },
   };

@@ -13,6 +13,7 @@ import { plainStyle } from '../human/style.ts';
 import { bytes } from '../human/text.ts';
 import { nextLines, verdictText, versionText } from '../human/verdict.ts';
 import { certificateRows, certificatesSection } from './certificates.ts';
+import { holdsSection } from './holds.ts';
 import { type Content, html } from './html.ts';
 import { machinesPicture, nameList, type Tile, tileOf } from './machines.ts';
 import { page } from './page.ts';
@@ -44,6 +45,7 @@ export function statusPage(report: StatusReport, layout: Layout | undefined): st
     ],
     body: [
       findingsSection('Findings', findings),
+      holdsSection(report.holds ?? []),
       section('Machines', [
         html`<p class="quorum">${voterDots({ all: voters, up: healthy, unknown, needed })}<span>etcd’s ${quorumText(report, plainStyle)}</span></p>`,
         machinesPicture(tiles, needed),

@@ -1,6 +1,7 @@
 import type { MemberReport, StatusReport } from '../../../operations/report-types.ts';
 import { backupText } from './backup.ts';
 import { findingsBlock } from './finding.ts';
+import { holdLines } from './holds.ts';
 import { kubernetesLines } from './kubernetes.ts';
 import { certificateLines } from './status-certificates.ts';
 import type { Style } from './style.ts';
@@ -39,6 +40,7 @@ export function statusLines(given: StatusReport, { style, columns, verbose, rows
       : kubernetesLines(report.kubernetes, report.notJoined, style, verbose, columns)),
     ...backupLines(report, style, columns),
     ...certificateLines(report, style, verbose, columns),
+    ...holdLines(report.holds ?? [], style, columns),
     ...findingsBlock('Findings', report.findings, style, columns),
   ].slice(0, -1);
   // In a long report the verdict at the top is no longer visible, so it is repeated at the end.

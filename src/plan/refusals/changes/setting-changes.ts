@@ -9,6 +9,7 @@ import { finding, refusal } from '../../../model/finding.ts';
 import { settingIn } from '../../../render/cluster-configuration.ts';
 import { type FieldPath, sameValue } from '../../../render/fields.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
+import { hasOtherRuntime, isAdopted } from '../../../state/adopted.ts';
 import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
 import { isMarked } from '../../../state/node-remains.ts';
 import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
@@ -33,7 +34,8 @@ function ofKubeadm({ desired, facts }: View): Finding[] {
   const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeadmConfig ?? null) : null;
   if (text === null) return [];
   const { imageRepository = KUBEADM_IMAGES, etcd } = kubeadmClusterOf(desired.config);
-  const names = etcd.is === 'local' ? etcd : null;
+  // An adopted cluster's certificates may have names that the ConfigMap never had.
+  const names = etcd.is === 'local' && desired.cluster.adoptedAt === undefined ? etcd : null;
   const fields: readonly { path: FieldPath; wanted: unknown; none: unknown; where: string }[] = [
     { path: ['imageRepository'], wanted: imageRepository, none: KUBEADM_IMAGES, where: 'controlPlane.imageRepository' },
     ...(names === null
@@ -106,7 +108,13 @@ function recorded(view: View): Finding[] {
     ({ id, isPodNetwork }) => isPodNetwork && releases?.get(id)?.revisions.length,
   );
   if (told.cni !== cni && !(told.cni === 'none' && isInstalled)) found.push(changed('network.cni.kind', told.cni, cni));
-  if (told.criSocket !== view.desired.criSocket)
+  // The owner of an adopted cluster lifts a hold by moving its nodes to containerd.
+  const hasMoved =
+    isAdopted(view) &&
+    !told.criSocket.includes('containerd') &&
+    view.desired.criSocket.includes('containerd') &&
+    !view.desired.machines.some(({ id }) => hasOtherRuntime(view, id));
+  if (told.criSocket !== view.desired.criSocket && !hasMoved)
     found.push(changed('runtime.criSocket', told.criSocket, view.desired.criSocket));
   return found;
 }

@@ -88,7 +88,7 @@ export function versionPath(view: View): readonly Finding[] {
   }
   const behind = kubeletsBehind(view, to);
   if (behind.length > 0) {
-    const action = `Write spec.kubernetesVersion: ${recorded}, and apply it while these machines are on, or take them out of cluster.yaml.`;
+    const action = `Write spec.kubernetesVersion: ${recorded}, and apply it while these machines are on, or take them out of cluster.yaml. Upgrade or delete by hand the Nodes that cluster.yaml does not list.`;
     const message = `kubeadm does not upgrade a cluster to ${to} while kubelets are more than ${MOST_BEHIND} minor versions behind: ${behind.join(', ')}`;
     return [{ ...refusal('change.kubernetes-version', message), action }];
   }

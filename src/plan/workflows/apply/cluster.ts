@@ -63,6 +63,8 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
  * differ if the latter is damaged.
  */
 function initHosts({ desired, facts }: View, first: Node): readonly HostId[] {
+  // An adopted cluster keeps its super-admin.conf.
+  if (desired.cluster.adoptedAt !== undefined) return [];
   const [listed = first.host] = desired.controlPlanes.keys();
   const node = facts.hosts.get(listed)?.node;
   const hasFile = node?.is === 'known' && node.value?.kubeconfigs.has('super-admin') === true;

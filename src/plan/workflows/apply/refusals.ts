@@ -1,3 +1,4 @@
+import { adoptedSoftware } from '../../refusals/changes/adopted-software.ts';
 import { changes } from '../../refusals/changes/changes.ts';
 import { clusterChanges } from '../../refusals/changes/cluster-changes.ts';
 import { encryptionChanges } from '../../refusals/changes/encryption.ts';
@@ -58,6 +59,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unknownPeers,
   abandonedBalancer,
   clusterChanges,
+  adoptedSoftware,
   leaving,
   upgradeMembers,
   upgradeInRotation,

@@ -1,4 +1,4 @@
-import { type Component, componentKubeconfigs, components } from '../../../desired/components.ts';
+import { type Component, components, kubeconfigsOf } from '../../../desired/components.ts';
 import type { Node } from '../../../desired/nodes.ts';
 import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
@@ -96,7 +96,10 @@ export function controlPlaneUpkeep(
 
   function renewOn(after: readonly string[], on: HostId): readonly string[] {
     const why = 'the API server refuses an expired certificate';
-    return componentKubeconfigs.reduce((before, name) => [add(kubeconfigRenewed, on, before, why, { name })], after);
+    return kubeconfigsOf(view.desired).reduce(
+      (before, name) => [add(kubeconfigRenewed, on, before, why, { name })],
+      after,
+    );
   }
 
   return {

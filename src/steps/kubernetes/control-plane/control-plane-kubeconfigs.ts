@@ -11,7 +11,7 @@ import { needed } from '../../lib/compare.ts';
 import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
-import { hasKubeVip, withKubeVipRestart } from '../../load-balancer/kube-vip.ts';
+import { isRestartLeft, kubeVipConfig, withKubeVipRestart } from '../../load-balancer/kube-vip.ts';
 import { runPhase } from '../kubeadm/kubeadm.ts';
 import { prepareRestart } from './control-plane-component.ts';
 
@@ -67,8 +67,9 @@ export async function makeKubeconfigs(
 
 /** Returns the restart of kube-vip as a change, if it uses one of these kubeconfigs. */
 export function kubeVipRestart(view: View, on: HostId, replaced: readonly string[]): Change[] {
-  return replaced.includes('admin') && hasKubeVip(view, on)
-    ? [{ summary: 'restart kube-vip, which reads admin.conf' }]
+  const name = kubeVipConfig(view, on);
+  return name !== null && (replaced.includes(name) || isRestartLeft(view, on))
+    ? [{ summary: `restart kube-vip, which reads ${name}.conf` }]
     : [];
 }
 
@@ -84,7 +85,8 @@ export function kubeconfigPath(name: string): string {
 function missing(view: View, on: HostId): readonly string[] {
   if (!isControlPlane(view, on)) return [];
   const there = factOf(view, on, 'node')?.kubeconfigs;
-  return componentKubeconfigs.filter((name) => there?.has(name) !== true && !old(view, on).includes(name));
+  const used = new Set([...componentKubeconfigs, kubeVipConfig(view, on) ?? 'admin'] as const);
+  return [...used].filter((name) => there?.has(name) !== true && !old(view, on).includes(name));
 }
 
 function old(view: View, on: HostId): readonly string[] {

@@ -1,4 +1,4 @@
-import { componentKubeconfigs } from '../../../desired/components.ts';
+import { type KubeconfigName as Name, renewableKubeconfigs } from '../../../desired/components.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { tryParseCertificate } from '../../../model/x509.ts';
@@ -12,8 +12,6 @@ import { type Check, defineStep } from '../../lib/types.ts';
 import { restartPrepared } from './control-plane-component.ts';
 import { kubeconfigPath, kubeVipRestart, makeKubeconfigs, userOf } from './control-plane-kubeconfigs.ts';
 
-type Name = (typeof componentKubeconfigs)[number];
-
 /**
  * Renews a kubeconfig before its certificate expires, and restarts the component that uses it, because a component reads its kubeconfig only at startup.
  */
@@ -23,7 +21,7 @@ export const kubeconfigRenewed = defineStep<{ name: Name }, { name: Name }>({
   risk: 'disruptive',
   attempts: 2,
   settleMs: 10_000,
-  parse: (params) => ({ name: wordParam(params, 'name', componentKubeconfigs) }),
+  parse: (params) => ({ name: wordParam(params, 'name', renewableKubeconfigs) }),
   stops: ({ name }) => [userOf(name) ?? []].flat(),
   title: ({ name }, on) => `renew the certificate in ${name}.conf on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'node' }, { on, fact: 'components' }, 'kube', 'vault'],

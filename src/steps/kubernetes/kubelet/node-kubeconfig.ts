@@ -7,6 +7,7 @@ import { kubeletKubeconfig } from '../../../render/kubelet-kubeconfig.ts';
 import { isMade } from '../../../state/cluster-complete.ts';
 import { nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { factOf } from '../../../state/fact.ts';
+import { kubeletServerOn } from '../../../state/holds.ts';
 import { isNodeGone } from '../../../state/known-machine.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
@@ -48,7 +49,9 @@ export function kubeconfigOf(view: View, on: HostId): FileSpec {
   const { name, address, role } = nodeOf(view, on);
   const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   // The kubelet of a control plane uses the API server of its own machine, as in kubeadm's own kubelet.conf.
-  const server = role === 'control-plane' ? `${urlHost(address)}:${port}` : controlPlaneEndpoint(config);
+  const usual = role === 'control-plane' ? `${urlHost(address)}:${port}` : controlPlaneEndpoint(config);
+  // A kubelet of an adopted cluster keeps its server, which may be a load balancer on the node.
+  const server = kubeletServerOn(view, on) ?? usual;
   const content = kubeletKubeconfig({ nodeName: name, server, ca: clusterKeys.get('kubernetes-ca') ?? '' });
   return { path: PATH, content, mode: '600' };
 }

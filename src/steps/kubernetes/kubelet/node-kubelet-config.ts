@@ -12,6 +12,7 @@ import { systemctl } from '../../../ports/commands/services.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import type { World } from '../../../ports/world.ts';
 import { parsedFields, sameValue } from '../../../render/fields.ts';
+import { hasForeignKubelet } from '../../../state/adopted.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
 import { isClosedForKubelet } from '../../../state/cordoned.ts';
@@ -154,10 +155,10 @@ function wantedFile(view: View, on: HostId): TextFile | null {
   return there ? kubeletFile(view, on) : null;
 }
 
-/** Returns the kubelet's configuration with the wanted settings; null until kubeadm has created it, and while kubeadm runs. */
+/** Returns the kubelet's configuration with the wanted settings; null until kubeadm has created it, while kubeadm runs, and if the kubelet does not read it. */
 export function kubeletFile(view: View, on: HostId): TextFile | null {
   const node = factOf(view, on, 'node');
-  if (node?.kubeletConfigured !== true) return null;
+  if (node?.kubeletConfigured !== true || hasForeignKubelet(view, on)) return null;
   // A node with a lost kubeconfig counts as joined, because an earlier step recreates the kubeconfig.
   const joined = node.kubeconfigs.has('kubelet') || kubeconfigLost(view, on);
   if (!joined || node.kubeadmPids.length > 0) return null;

@@ -1,12 +1,13 @@
 import { DNS, readDns } from '../../../facts/kube-dns.ts';
 import { refOf } from '../../../facts/kube-refs.ts';
-import type { KubeDnsFact } from '../../../facts/types.ts';
+import type { KubeDnsFact, View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import { list } from '../../../model/text.ts';
 import { DNS_BUDGET, DNS_SCALED } from '../../../render/dns.ts';
+import { isAdopted } from '../../../state/adopted.ts';
 import { isMade } from '../../../state/cluster-complete.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
-import { type ClusterSize, dnsReplicasFor, sizeAfterPlan } from '../../../state/dns-size.ts';
+import { dnsReplicasFor, sizeAfterPlan } from '../../../state/dns-size.ts';
 import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
@@ -32,7 +33,8 @@ export const dnsSized = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     const dns = clusterOf(view)?.dns ?? (isMade(view) ? null : NEW);
-    return needed(dns === null ? [] : changesOf(dns, sizeAfterPlan(view)));
+    const check = needed(dns === null ? [] : changesOf(dns, view));
+    return check.is === 'needed' && isAdopted(view) ? { ...check, title: 'keep CoreDNS up during drains' } : check;
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
@@ -40,7 +42,7 @@ export const dnsSized = defineStep({
     const call = { on: cluster.through, signal: world.signal };
     const dns = await readDns(world.kube, call);
     if (dns === null) return;
-    const { replicas, hasOwnBudget } = wantedOf(dns, sizeAfterPlan(view));
+    const { replicas, hasOwnBudget } = wantedOf(dns, view);
     if (replicas !== dns.replicas) {
       const annotations = { [DNS_SCALED]: replicas === dns.setByOthers ? null : `${dns.setByOthers} to ${replicas}` };
       // The resource version keeps the patch from overwriting a number that somebody sets at the same moment.
@@ -59,16 +61,18 @@ const BUDGET = `the PodDisruptionBudget ${DNS_BUDGET.metadata.name}`;
  * Returns CoreDNS's replicas, and whether it gets a PodDisruptionBudget. Zero replicas stay zero, because another program then serves DNS. A single node gets
  * no budget, because it could never be drained. Pods with a user-defined budget get no second one, because the API refuses to evict a pod with two.
  */
-function wantedOf(dns: Sized, size: ClusterSize): Pick<Sized, 'replicas' | 'hasOwnBudget'> {
+function wantedOf(dns: Sized, view: View): Pick<Sized, 'replicas' | 'hasOwnBudget'> {
+  const size = sizeAfterPlan(view);
   if (dns.replicas === 0) return { replicas: 0, hasOwnBudget: false };
   return {
-    replicas: Math.max(dns.setByOthers, dnsReplicasFor(size)),
+    // In an adopted cluster the owner or an autoscaler decides.
+    replicas: isAdopted(view) ? dns.replicas : Math.max(dns.setByOthers, dnsReplicasFor(size)),
     hasOwnBudget: size.nodes > 1 && dns.otherBudgets.length === 0,
   };
 }
 
-function changesOf(dns: Sized, size: ClusterSize): Change[] {
-  const { replicas, hasOwnBudget } = wantedOf(dns, size);
+function changesOf(dns: Sized, view: View): Change[] {
+  const [{ replicas, hasOwnBudget }, size] = [wantedOf(dns, view), sizeAfterPlan(view)];
   const changes: Change[] = [];
   if (replicas !== dns.replicas) {
     const nodes = size.nodes === 1 ? '1 node' : `${size.nodes} nodes`;

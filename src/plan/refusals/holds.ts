@@ -1,0 +1,117 @@
+import { nodeKubeletSettings } from '../../desired/hardening.ts';
+import { ownTimer } from '../../desired/own-timers.ts';
+import { paths } from '../../desired/paths.ts';
+import { dutiesOf } from '../../desired/upkeep.ts';
+import type { View } from '../../facts/types.ts';
+import { finding } from '../../model/finding.ts';
+import { type HostId, OPERATOR } from '../../model/ids.ts';
+import { list } from '../../model/text.ts';
+import { isBootstrapped } from '../../ports/vault.ts';
+import { sameValue } from '../../render/fields.ts';
+import { isAdopted, textOn } from '../../state/adopted.ts';
+import { isAwaited } from '../../state/awaited-programs.ts';
+import { guardsOf, type Operation } from '../../state/holds.ts';
+import { lastApplied } from '../../state/last-applied.ts';
+import { isSilent } from '../../state/leaving-machine.ts';
+import { lossOf } from '../../state/lost-member.ts';
+import { isToJoin } from '../../state/new-member.ts';
+import { ownKubeletFiles } from '../../state/own-kubelet.ts';
+import { kubeletVersion, versionChangeOf, versionsOfManifests } from '../../state/upgrade.ts';
+import { workersBehind } from '../../state/workers-behind.ts';
+import { factProblem } from '../facts.ts';
+import { heldIn } from '../held.ts';
+import type { Intent } from '../types.ts';
+import type { PlanRefusal } from './types.ts';
+
+type Work = readonly [operation: Operation, hosts: readonly HostId[]];
+
+/** Refuses the operations that would lose or break a trait of an adopted cluster. */
+export const holds: PlanRefusal = (view, intent) => {
+  const work = isAdopted(view) ? workOf(view, intent).filter(([, hosts]) => hosts.length > 0) : [];
+  if (work.length === 0) return [];
+  // A machine whose traits are unknown may have any hold. No hold of a restore rests on this fact.
+  const unknown = [...view.facts.hosts].flatMap(([on, { machine }]) =>
+    machine.is === 'known' && work.some(([operation]) => operation !== 'restore')
+      ? (factProblem([{ on, fact: 'traits' }], view, on) ?? [])
+      : [],
+  );
+  if (unknown.length > 0) return unknown;
+  return guardsOf(view).flatMap(({ name, hosts, what, blocks, lift }) =>
+    work.flatMap(([operation, all]) => {
+      const refused = all.filter((on) => blocks[operation]?.(on));
+      if (refused.length === 0) return [];
+      const where = refused.includes(OPERATOR) ? hosts : refused;
+      const message = `the hold ${name} blocks ${operation} (${list(where)}). ${what.slice(0, -1)}`;
+      return [finding('adopt.hold', 'error', message, { action: lift })];
+    }),
+  );
+};
+
+/** Returns the operations that a run would begin, each with its machines. A rotation in progress is never stopped. */
+function workOf(view: View, intent: Intent): readonly Work[] {
+  const { members, rotation, keyRotation, cluster } = view.desired;
+  const restore: Work = ['restore', members.map(({ host }) => host)];
+  switch (intent.kind) {
+    case 'apply':
+      return [...(isBootstrapped(cluster.phase) ? [] : [restore]), ...ofMachines(view), ...ofSettings(view, intent)];
+    case 'restore':
+      // The apply that follows has to start the API servers again, so it must not be refused.
+      return [restore, ...ofMachines(view), ...ofSettings(view, { kind: 'apply' })];
+    case 'survivors':
+      return intent.work === 'begin' ? [restore] : [];
+    case 'rotate': {
+      const begins = intent.encryption !== true && intent.undo !== true && (rotation ?? keyRotation) === undefined;
+      const keys = begins ? (intent.keys ?? (['etcd-ca'] as const)) : [];
+      return [...keys.map((key): Work => [`rotate ${key}`, [OPERATOR]]), ...ofSettings(view, intent)];
+    }
+    default:
+      return [];
+  }
+}
+
+function ofMachines(view: View): readonly Work[] {
+  const { nodes, members, controlPlanes, leaving } = view.desired;
+  const joining = nodes.flatMap(({ host }) => {
+    const node = view.facts.hosts.get(host)?.node;
+    return node?.is === 'known' && node.value?.kubeletConfigured === false ? host : [];
+  });
+  const going = leaving.filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
+  return [
+    ['joining a node', joining],
+    ['joining a control plane', joining.filter((on) => controlPlanes.has(on))],
+    ['joining an etcd member', members.flatMap(({ host }) => (isToJoin(view, host) || lossOf(view, host) ? host : []))],
+    ['removing a control plane', going.map(({ host }) => host)],
+  ];
+}
+
+function ofSettings(view: View, intent: Intent): readonly Work[] {
+  const { config, machines, nodes, hosts } = view.desired;
+  const seen = machines.map(({ id }) => id).filter((on) => view.facts.hosts.get(on)?.files.is === 'known');
+  const getsTimer = (name: 'backup' | 'maintenance' | 'renewal'): readonly HostId[] =>
+    seen
+      .filter((on) => textOn(view, on, ownTimer(name).timerPath) === undefined)
+      .filter((on) =>
+        name === 'backup'
+          ? config.spec.backup !== undefined && hosts.has(on)
+          : dutiesOf(view.desired, on).includes(name),
+      );
+  const common = nodeKubeletSettings(config);
+  const getsSettings = (on: HostId): boolean =>
+    !sameValue(common, lastApplied(view)?.kubelet ?? common) ||
+    (lastApplied(view) !== null && ownKubeletFiles(view, on)[0]?.content !== textOn(view, on, paths.ownKubelet));
+  const held = heldIn(view, intent);
+  return [
+    ['upgrade', seen.filter((on) => !held.has(on) && isUpgraded(view, on))],
+    ['changing kubelet settings', nodes.flatMap(({ host }) => (seen.includes(host) && getsSettings(host) ? host : []))],
+    ['spec.backup', getsTimer('backup')],
+    ['spec.etcd.maintenance', getsTimer('maintenance')],
+    ['spec.pki.autoRenew', getsTimer('renewal')],
+  ];
+}
+
+/** Whether keelson would upgrade the machine. It would not if the user has done so by hand, or has yet to install a worker's new kubelet. */
+function isUpgraded(view: View, on: HostId): boolean {
+  const versions = [...versionsOfManifests(view, on), kubeletVersion(view, on)];
+  if (versions.every((version) => version === view.desired.config.spec.kubernetesVersion)) return false;
+  return versionChangeOf(view) !== null || (workersBehind(view).has(on) && !isAwaited(view, on, 'kubelet'));
+}

@@ -1,0 +1,30 @@
+#!/bin/sh
+# Prints what the owner of an adopted cluster has set up beside kubeadm (see traits.ts for the output).
+# Arguments: the endpoint's DNS name or nothing, the encryption configuration or nothing, and then files.
+. ./lib/but-absent.sh
+name=$1
+encryption=$2
+shift 2
+but_absent ls /etc/kubernetes >/dev/null || exit
+
+if [ -n "$name" ] && [ -f /etc/hosts ]; then
+  awk -v name="$name" '{ sub(/#.*/, ""); for (n = 2; n <= NF; n++) if (tolower($n) == name) print "hosts=" $1 }' /etc/hosts || exit 74
+fi
+
+# Only a machine that has yet to join asks DNS, because a lookup can take seconds.
+if [ ! -s /etc/kubernetes/kubelet.conf ]; then
+  if [ -n "$name" ] && timeout 10 getent hosts "$name" >/dev/null; then echo resolves=yes; fi
+  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "0A" { sub(/.*:/, "", $2); print "port=" $2 }'
+fi
+
+# Only the socket's path is printed, because the file contains keys. A container may see the socket in another directory, so its file name is looked for.
+if [ -f "$encryption" ]; then
+  sockets=$(sed -n "/^ *#/d; s#.*endpoint[\"']*: *[\"']*unix://\([^\"' ,}]*\).*#\1#p" -- "$encryption") || exit 74
+  for socket in $sockets; do
+    if grep -qF -e "${socket##*/}" /proc/net/unix; then echo "kms=$socket|listens"; else echo "kms=$socket|"; fi
+  done
+fi
+
+for file do
+  [ -e "$file" ] || echo "lacks=$file"
+done

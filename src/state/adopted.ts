@@ -1,0 +1,57 @@
+import { paths } from '../desired/paths.ts';
+import { KUBELET } from '../desired/units.ts';
+import { inventoryIn } from '../facts/inventory.ts';
+import type { TraitsFact, UnitFacts, View } from '../facts/types.ts';
+import type { HostId } from '../model/ids.ts';
+import { parsedFields } from '../render/fields.ts';
+import { flagsOf, flagValue } from '../render/flags.ts';
+import { isKnownMachine } from './known-machine.ts';
+
+// These functions say what the owner of an adopted cluster has set up. An unknown fact shows nothing.
+
+export function isAdopted({ desired }: View): boolean {
+  return desired.cluster.adoptedAt !== undefined;
+}
+
+/** Whether the machine already works in an adopted cluster, so that keelson need not prepare it. */
+export function standsInAdopted(view: View, on: HostId): boolean {
+  if (!isAdopted(view)) return false;
+  // The inventory is written at the end of the adoption.
+  return inventoryIn(view) === undefined ? view.desired.cluster.seed === null : isKnownMachine(view, on);
+}
+
+export function traitsOn({ facts }: View, on: HostId): TraitsFact | null {
+  const fact = facts.hosts.get(on)?.traits;
+  return fact?.is === 'known' ? fact.value : null;
+}
+
+export function unitOn({ facts }: View, on: HostId, name: string): UnitFacts | undefined {
+  const units = facts.hosts.get(on)?.units;
+  return units?.is === 'known' ? units.value.get(name) : undefined;
+}
+
+export function textOn({ facts }: View, on: HostId, path: string): string | undefined {
+  const files = facts.hosts.get(on)?.files;
+  return files?.is === 'known' ? files.value.text.get(path) : undefined;
+}
+
+/** Whether the kubelet of an adopted node ignores kubeadm's flags or kubeadm's configuration file. */
+export function hasForeignKubelet(view: View, on: HostId): boolean {
+  if (!isAdopted(view) || !view.desired.nodes.some(({ host }) => host === on)) return false;
+  const { execStart = '', argv = [] } = unitOn(view, on, KUBELET) ?? {};
+  const config = flagValue(flagsOf(argv), 'config') ?? paths.nodeKubeletConfig;
+  return config !== paths.nodeKubeletConfig || (execStart !== '' && !execStart.includes('KUBELET_KUBEADM_ARGS'));
+}
+
+/** Returns the container runtime's socket that a machine's kubelet names; undefined if it names none. */
+export function runtimeSocketOn(view: View, on: HostId): string | undefined {
+  const socket =
+    flagValue(flagsOf(unitOn(view, on, KUBELET)?.argv ?? []), 'container-runtime-endpoint') ||
+    parsedFields(textOn(view, on, paths.nodeKubeletConfig) ?? '')?.containerRuntimeEndpoint;
+  return typeof socket === 'string' && socket !== '' ? socket : undefined;
+}
+
+/** Whether a machine of an adopted cluster runs its pods with another runtime than containerd, so that `ctr` cannot reach them. */
+export function hasOtherRuntime(view: View, on: HostId): boolean {
+  return isAdopted(view) && !(runtimeSocketOn(view, on) ?? view.desired.criSocket).includes('containerd');
+}

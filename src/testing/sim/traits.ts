@@ -1,0 +1,18 @@
+import { text } from './handler.ts';
+import type { SimMachine } from './machine.ts';
+
+/** Returns what the command `traits` prints. A simulated machine has no DNS and no open ports of others, and a file stands for a plug-in's socket. */
+export function traitsOf(m: SimMachine, [name = '', encryption = '', ...files]: readonly string[]): string {
+  const content = (path: string): string => m.files.get(path)?.content ?? '';
+  const entries = content('/etc/hosts')
+    .split('\n')
+    .map((line) => line.split(/\s+/))
+    .filter((words) => name !== '' && words.includes(name));
+  const sockets = [...content(encryption).matchAll(/endpoint: unix:\/\/(\S+)/g)].map(([, socket = '']) => socket);
+  return text([
+    ...entries.map(([address]) => `hosts=${address}`),
+    ...(entries.length > 0 && !m.files.has('/etc/kubernetes/kubelet.conf') ? ['resolves=yes'] : []),
+    ...sockets.map((socket) => `kms=${socket}|${m.files.has(socket) ? 'listens' : ''}`),
+    ...files.filter((file) => !m.files.has(file)).map((file) => `lacks=${file}`),
+  ]);
+}
