@@ -150,6 +150,7 @@ export type {
   CheckedHost,
   CheckReport,
   EtcdReport,
+  Hold,
   MemberReport,
   QuorumReport,
   StatusReport,
