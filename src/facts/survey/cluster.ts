@@ -4,13 +4,14 @@ import { paths } from '../../desired/paths.ts';
 import { asKeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { EtcdAdmin, EtcdEndpoint } from '../../ports/etcd-admin.ts';
+import type { EtcdAdmin, EtcdAlarm, EtcdEndpoint } from '../../ports/etcd-admin.ts';
 import type { KubeApi } from '../../ports/kube-api.ts';
 import { listFacts } from '../../ports/kube-list.ts';
 import { at } from '../../render/fields.ts';
 import { flagsOf } from '../../render/flags.ts';
 import type { NameValue } from '../../render/kubeadm-config.ts';
 import { manifestCommand } from '../../render/manifest.ts';
+import { alarmsIn } from '../etcd-alarms.ts';
 import type { Fact } from '../types.ts';
 import type { ApiSurvey, SeenMachine, Survey, SurveyedMachine, SurveyedMember } from './types.ts';
 
@@ -118,14 +119,9 @@ export async function surveyMember(
   const status = await etcd.status(endpoint, signal);
   const member = { host, clientUrl: `https://${address.includes(':') ? `[${address}]` : address}:${port}`, status };
   if (status.is === 'failed') return { ...member, members: [], alarms: [] };
-  const [listed, alarms] = await Promise.all([
-    etcd.members(endpoint, signal, { linearizable: false }),
-    // A member without a leader would not answer this before the timeout.
-    status.value.leaderId === null ? null : etcd.alarms(endpoint, signal),
-  ]);
-  return {
-    ...member,
-    members: listed.is === 'ok' ? listed.value.members : [],
-    alarms: alarms?.is === 'ok' ? alarms.value : [],
-  };
+  const listed = await etcd.members(endpoint, signal, { linearizable: false });
+  // The alarms are taken from the status, because a request for them needs the quorum and adds an entry to etcd's log.
+  const { errors, memberId: own } = status.value;
+  const alarms = alarmsIn(errors).map(({ type, memberId }) => ({ type, memberId: memberId ?? own }) as EtcdAlarm);
+  return { ...member, members: listed.is === 'ok' ? listed.value.members : [], alarms };
 }
