@@ -64,6 +64,7 @@ it('runs without Node, npm and a network', async () => {
 /** By command: arguments with which it only reads, or writes a file of its own. Null: it changes machines or the vault, or asks a person. */
 const reading: Readonly<Record<string, readonly string[] | null>> = {
   init: ['--file', 'made.yaml', '--force', '--name', 'lab', '--host', 'etcd-0=10.77.0.10'],
+  inspect: ['no such host'],
   validate: [],
   'hosts trust': null,
   check: [],

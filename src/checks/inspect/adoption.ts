@@ -7,11 +7,13 @@ import { hostsOf } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
 /** Says what `keelson adopt` would do. Its refusals are only warnings here, because they do not harm the cluster. */
-export function adoption({ survey, managed }: InspectInput, login: string): Answer {
+export function adoption({ survey, managed, login }: InspectInput): Answer {
   const refusals = adoptionRefusals(survey).map((one) => ({ ...one, severity: 'warning' as const }));
   if (refusals.length > 0)
     return { summary: `it would refuse, for ${plural(refusals.length, 'reason')}`, findings: refusals, unchecked: [] };
   const holds = 'unread' in managed ? [] : holdsOf(managed.view);
+  const hosts = 'unread' in managed ? [] : [...managed.view.facts.hosts];
+  const unread = hosts.flatMap(([id, { traits, files }]) => (traits.is === 'known' && files.is === 'known' ? [] : id));
   const listed = new Set(listedIn(survey).map(({ id }) => id));
   const leftOut = Map.groupBy(
     survey.machines.filter(({ id }) => !listed.has(id)),
@@ -21,11 +23,12 @@ export function adoption({ survey, managed }: InspectInput, login: string): Answ
   return {
     summary: `no obstacle found; ${taken}${holds.length === 0 ? '' : `, with ${plural(holds.length, 'hold')}`}`,
     findings: [
-      ...holds.map(({ what, blocks, lift }) =>
-        finding('inspect.adoption', 'warning', `${what} keelson would keep that, and refuse: ${list(blocks, 10)}`, {
+      ...holds.map(({ name, hosts: on, what, blocks, lift }) => ({
+        ...finding('inspect.adoption', 'info', `hold ${name}${on.length === 0 ? '' : ` on ${list(on)}`}: ${what}`, {
           action: lift,
         }),
-      ),
+        details: [`keelson may refuse: ${blocks.join(', ')}`],
+      })),
       ...[...leftOut].map(([controller, machines]) =>
         finding(
           'inspect.adoption',
@@ -34,11 +37,20 @@ export function adoption({ survey, managed }: InspectInput, login: string): Answ
           { action: controller === null ? 'Make the login work first, if keelson is to manage them.' : 'Keep it so.' },
         ),
       ),
-      finding('inspect.adoption', 'info', `to try it, without a change to any machine: keelson adopt ${login}`, {
-        action:
-          'It lets kubeadm prove that cluster.yaml gives the running manifests, which may find further obstacles.',
-      }),
+      finding(
+        'inspect.adoption',
+        'info',
+        `to try it, without a change to any machine: keelson adopt ${[...login.hosts, ...login.flags].join(' ')}`,
+        {
+          action:
+            'It lets kubeadm prove that cluster.yaml gives the running manifests, which may find further obstacles.',
+        },
+      ),
     ],
-    unchecked: 'unread' in managed ? [`holds: ${managed.unread}`] : [],
+    unchecked: [
+      ...('unread' in managed ? [`holds: ${managed.unread}`] : []),
+      ...(unread.length === 0 ? [] : [`holds on ${list(unread)}: no answer`]),
+      ...(survey.api.is === 'unknown' ? ['which other machines the cluster has: name them all for keelson adopt'] : []),
+    ],
   };
 }

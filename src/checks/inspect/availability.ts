@@ -83,7 +83,7 @@ function copies(survey: Survey): readonly Finding[] {
     manifestCopies(machine).map(([pod, files]) => {
       const message = `${machine.id} has ${files.length} manifests of ${said(pod)}, and the kubelet may run any of them: ${said(files.map(fileName).join(', '))}`;
       const action = `Check which one runs, and move the others out of ${paths.manifestDirectory}. The pod may restart then.`;
-      return finding('inspect.fragile', 'warning', message, { host: machine.id, action });
+      return finding('status.manifest-copy', 'warning', message, { host: machine.id, action });
     }),
   );
 }

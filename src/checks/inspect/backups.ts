@@ -7,7 +7,7 @@ import type { Answer, InspectInput } from './types.ts';
 const TRY = 'Find its newest file, check that a copy is on another machine, and try a restore.';
 
 /** Lists the jobs that seem to save etcd's data. A job does not prove a backup, and keelson cannot see those that run elsewhere. */
-export function backups({ survey, cronJobs }: InspectInput, login: string): Answer {
+export function backups({ survey, cronJobs, login }: InspectInput): Answer {
   const onMachines = Map.groupBy(
     seenIn(survey).flatMap(({ id, seen }) => seen.jobs.flatMap((job) => (job.does === 'backup' ? { id, ...job } : []))),
     ({ name }) => said(name),
@@ -19,7 +19,7 @@ export function backups({ survey, cronJobs }: InspectInput, login: string): Answ
     'warning',
     'no cron job, timer or CronJob was found that saves etcd’s data',
     {
-      action: `Unless you know of a backup, make one now: keelson backup create --host ${login}`,
+      action: `Unless you know of a backup, make one now: keelson backup create --host ${[login.hosts[0], ...login.flags].join(' ')}`,
     },
   );
   return {

@@ -177,7 +177,9 @@ export function certificates(input: InspectInput): Answer {
     unchecked: [
       ...(first === undefined ? ['the certificates: none is at kubeadm’s paths'] : []),
       ...unseenIn(survey, 'control-plane', 'etcd', 'worker'),
-      ...(survey.api.is === 'unknown' ? ['the workers that you have not named: no API server lists them'] : []),
+      ...(survey.api.is === 'unknown'
+        ? ['other machines, because no API server lists them: add their addresses to the command']
+        : []),
       ...silent.map(
         ([server, on]) => `what ${server} presents on ${hostsOf(on.map(({ host }) => ({ id: host })))}: no connection`,
       ),

@@ -8,7 +8,7 @@ import type { Answer } from './types.ts';
 export const DAY_MS = 86_400_000;
 
 export function notChecked(why: string): Answer {
-  return { summary: 'not checked', findings: [], unchecked: [`all of this: ${why}`] };
+  return { summary: `not checked: ${why}`, findings: [], unchecked: [why] };
 }
 
 /** Returns an entry for `unchecked` if machines of these roles were not seen. */

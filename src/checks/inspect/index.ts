@@ -44,14 +44,16 @@ export interface Inspection {
   installer: string | null;
   topics: readonly Topic[];
   machines: readonly InspectedMachine[];
+  /** False if no API server has listed the Nodes, so that `machines` may lack some. */
+  hasAllMachines: boolean;
   certificates: readonly InspectedCertificate[];
   dropped: readonly DroppedSetting[];
   /** The client certificates that keelson has used. Their keys were only in its memory. */
   borrowed: Survey['borrowed'];
 }
 
-/** Judges a cluster that keelson does not manage. `login` has the arguments with which suggested commands reach it. */
-export function inspectionOf(input: InspectInput, login: string): Inspection {
+/** Judges a cluster that keelson does not manage. */
+export function inspectionOf(input: InspectInput): Inspection {
   const { survey } = input;
   const hosts = survey.machines.map(({ id }) => id);
   const topic = (id: TopicId, { summary, findings, unchecked }: Answer): Topic => {
@@ -71,13 +73,14 @@ export function inspectionOf(input: InspectInput, login: string): Inspection {
     installer: installerOf(survey),
     topics: [
       ...urgent,
-      topic('backups', backups(input, login)),
+      topic('backups', backups(input)),
       topic('dropped', dropped(survey)),
       topic('upgrade', upgrade(input)),
       topic('production', production(input)),
-      topic('adoption', adoption(input, login)),
+      topic('adoption', adoption(input)),
     ],
     machines: survey.machines.map(machineOf),
+    hasAllMachines: survey.api.is === 'known',
     certificates: certificatesIn(input),
     dropped: droppedSettings(survey),
     borrowed: survey.borrowed,

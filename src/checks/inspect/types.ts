@@ -9,6 +9,8 @@ import type { Finding } from '../../model/finding.ts';
 
 export interface InspectInput extends InspectionFacts {
   survey: Survey;
+  /** The arguments with which suggested commands reach the cluster, as words of a shell. */
+  login: { hosts: readonly string[]; flags: readonly string[] };
   /** The facts for the checks that managed clusters get too, or the reason why these checks cannot run. */
   managed: AsManaged | Unread;
 }

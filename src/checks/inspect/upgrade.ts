@@ -1,7 +1,7 @@
 import { kubeadmConfigIn } from '../../adoption/draft.ts';
 import { components } from '../../desired/components.ts';
 import { nodeFact } from '../../facts/kube.ts';
-import { flagsOn, seenIn } from '../../facts/survey/cluster.ts';
+import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
@@ -13,7 +13,7 @@ import { drainFindings } from '../drain/index.ts';
 import { diskSpace } from '../preflight/disk.ts';
 import { REFUSES_CGROUP_V1 } from '../preflight/platform.ts';
 import { list, plural } from '../text.ts';
-import { advice } from '../upgrade/advice.ts';
+import { upgradeNotes } from '../upgrade/advice.ts';
 import { deprecated } from '../upgrade/deprecated.ts';
 import { runtime } from '../upgrade/runtime.ts';
 import { type Place, refusedIn, settings } from '../upgrade/settings.ts';
@@ -44,6 +44,7 @@ export function upgrade({ survey, managed }: InspectInput): Answer {
     ...[kubeadmConfig, versions, cgroups].flatMap((check) => check(survey, next)),
     ...(isKnown ? [...refusedIn(placesOf(survey), change.to), ...etcdFlags(survey, change.to)] : []),
     ...('unread' in managed ? [] : ofManaged(survey, managed, change, isKnown)),
+    ...upgradeNotes(change, JSON.stringify(seenIn(survey).map(settingsOn))),
   ];
   const findings = all.filter(({ code }) => code !== 'check.unknown');
   const errors = findings.filter(({ severity }) => severity === 'error').length;
@@ -61,6 +62,10 @@ export function upgrade({ survey, managed }: InspectInput): Answer {
   };
 }
 
+function settingsOn({ seen }: Seen): unknown {
+  return [flagsOn(seen, 'kube-apiserver'), parsedFields(seen.kubeletConfig?.text ?? '')];
+}
+
 function isUnread(facts: Readonly<Record<string, { is: string }>>): boolean {
   return Object.values(facts).some(({ is }) => is === 'unknown');
 }
@@ -72,7 +77,8 @@ function ofManaged(
   isKnown: boolean,
 ): readonly Finding[] {
   const { config } = present.desired;
-  const spec = { ...config.spec, kubernetesVersion: change.to };
+  // The control plane's settings are left out, because the messages about them would name cluster.yaml.
+  const spec = { ...config.spec, kubernetesVersion: change.to, controlPlane: undefined };
   const view = { ...present, desired: { ...present.desired, config: { ...config, spec } } };
   const input = { view, change, facts, now: Date.parse(survey.at) };
   const nodes = new Map(survey.machines.flatMap(({ id, node }) => (node === undefined ? [] : [[id as string, id]])));
@@ -84,7 +90,6 @@ function ofManaged(
       ? []
       : drainFindings({ view, purpose: 'upgrade', nodes, hasBegun: false }, facts.workloads)),
     ...deprecated(input),
-    ...advice(input),
   ];
   return found.map((one) => ({
     ...one,

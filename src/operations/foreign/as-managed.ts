@@ -1,6 +1,7 @@
 import { draftOf, listedIn } from '../../adoption/draft.ts';
 import type { AsManaged } from '../../checks/inspect/types.ts';
 import { ClusterConfig } from '../../config/schema.ts';
+import { type Component, componentFields, componentManifests, components } from '../../desired/components.ts';
 import { desire } from '../../desired/desire.ts';
 import { ZONE } from '../../desired/nodes.ts';
 import { paths } from '../../desired/paths.ts';
@@ -13,17 +14,19 @@ import type { Survey } from '../../facts/survey/types.ts';
 import type { HostFactName, HostFacts, View } from '../../facts/types.ts';
 import { gatherUpgrade } from '../../facts/upgrade/gather.ts';
 import type { Unread } from '../../facts/upgrade/unread.ts';
+import type { Fields } from '../../model/fields.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { VaultState } from '../../ports/vault.ts';
 import { at } from '../../render/fields.ts';
+import { flagValue } from '../../render/flags.ts';
+import { manifestMounts } from '../../render/manifest.ts';
 import type { Surveyed } from './survey.ts';
 
 /** The facts that are read besides the survey's. `manifests` and `components` must never be among them, because kubeadm's dry run writes to /run. */
-const READ: readonly HostFactName[] = ['files', 'units', 'etcdData', 'etcdProcess'];
+const READ: readonly HostFactName[] = ['files', 'units', 'etcdData', 'traits'];
 const NOT_READ = { is: 'unknown', because: 'keelson inspect does not read it' } as const;
 /** The API servers' flags that the requirements for production ask for. */
-const OF_PRODUCTION =
-  /^(?:encryption-provider-config|audit-policy-file|admission-control-config-file|oidc-issuer-url|authentication-.*config.*)$/;
+const OF_PRODUCTION = /^(?:encryption-provider-config|audit-policy-file|oidc-issuer-url|authentication-.*config.*)$/;
 
 /** Reads the cluster as keelson would see it after an adoption, with a configuration and a vault that exist only in memory. It writes nothing. */
 export async function readAsManaged(
@@ -64,7 +67,8 @@ export async function readAsManaged(
 function configOf(survey: Survey): ClusterConfig | Unread {
   const { spec, ...draft } = draftOf(survey, { name: 'inspected' });
   const hosts = spec.hosts.map(({ address, roles, taints }, n) => ({ name: `host-${n}`, address, roles, taints }));
-  const controlPlane = { endpoint: at(spec, ['controlPlane', 'endpoint']) };
+  const { endpoint, apiServerPort } = spec.controlPlane as Fields;
+  const controlPlane = { endpoint, apiServerPort };
   const etcd = { topology: at(spec, ['etcd', 'topology']), dataDir: at(spec, ['etcd', 'dataDir']) };
   const network = { cni: { kind: 'none' }, withoutKubeProxy: at(spec, ['network', 'withoutKubeProxy']) };
   const { kubernetesVersion, software, runtime } = spec;
@@ -74,17 +78,17 @@ function configOf(survey: Survey): ClusterConfig | Unread {
   });
   if (data?.spec.controlPlane === undefined)
     return { unread: `keelson cannot describe this cluster’s ${String(error?.issues[0]?.path.at(-1))}` };
-  const [first = [], ...others] = seenIn(survey, 'control-plane').map(({ seen }) => flagsOn(seen, 'kube-apiserver'));
-  // A setting counts only if all API servers have it. Its value is left out, because a report would show it.
-  const extraArgs = first
-    .filter(({ name }) => OF_PRODUCTION.test(name) && others.every((flags) => flags.some((f) => f.name === name)))
-    .map(({ name }) => ({ name, value: 'a file' }));
+  const usual = data.spec.controlPlane;
+  const own = components.map((pod) => [
+    componentFields[pod],
+    { ...usual[componentFields[pod]], ...filesOf(survey, pod) },
+  ]);
   const listed = listedIn(survey);
   return {
     ...data,
     spec: {
       ...data.spec,
-      controlPlane: { ...data.spec.controlPlane, apiServer: { ...data.spec.controlPlane.apiServer, extraArgs } },
+      controlPlane: { ...usual, ...Object.fromEntries(own) },
       // The names are added after the validation, because a Node may have a name that cluster.yaml does not accept.
       hosts: data.spec.hosts.map((host, n) => ({
         ...host,
@@ -93,6 +97,17 @@ function configOf(survey: Survey): ClusterConfig | Unread {
       })),
     },
   };
+}
+
+/** Returns a component's volumes, and its flags that name files or meet a requirement on all control planes. Other values may be secrets, and are left out. */
+function filesOf(survey: Survey, pod: Component): Fields {
+  const [first, ...others] = seenIn(survey, 'control-plane').map(({ seen }) => seen);
+  const flags = first === undefined ? [] : flagsOn(first, pod);
+  const extraArgs = flags
+    .filter(({ name, value }) => OF_PRODUCTION.test(name) || value.startsWith('/'))
+    .filter(({ name }) => others.every((seen) => flagValue(flagsOn(seen, pod), name) !== undefined));
+  const mounts = flags.length === 0 ? [] : manifestMounts(first?.manifests.get(componentManifests[pod]) ?? '');
+  return { extraArgs, extraVolumes: mounts.map((mount, n) => ({ name: `volume-${n}`, ...mount })) };
 }
 
 function vaultOf(survey: Survey): VaultState {

@@ -19,26 +19,28 @@ export async function inspect(
   signal: AbortSignal,
   during: (whom: () => readonly string[], work: Promise<Inspection>) => Promise<Inspection> = (_whom, work) => work,
 ): Promise<Inspection> {
-  const { hosts, identityFile, proxyJump } = login;
-  const words = [
-    ...hosts.slice(0, 1),
-    ...(identityFile === undefined ? [] : ['--ssh-key', identityFile]),
-    ...(proxyJump === undefined ? [] : ['--jump', proxyJump]),
-  ].map((word) => (/^[\w./:@,=-]+$/.test(word) ? word : quote(word)));
   const reach = await openReach(login);
   try {
-    return await during(reach.asked, inspectThrough(reach, words.join(' '), signal));
+    return await during(reach.asked, inspectThrough(reach, login, signal));
   } finally {
     await reach[Symbol.asyncDispose]();
   }
 }
 
-/** `login` has the arguments with which the commands that the report suggests reach the cluster. */
-export async function inspectThrough(reach: Reach, login: string, signal: AbortSignal): Promise<Inspection> {
+export async function inspectThrough(
+  reach: Reach,
+  { hosts, identityFile, proxyJump }: Pick<Login, 'hosts' | 'identityFile' | 'proxyJump'>,
+  signal: AbortSignal,
+): Promise<Inspection> {
+  const word = (text: string): string => (/^[\w./:@,=-]+$/.test(text) ? text : quote(text));
+  const flags = [
+    ...(identityFile === undefined ? [] : ['--ssh-key', word(identityFile)]),
+    ...(proxyJump === undefined ? [] : ['--jump', word(proxyJump)]),
+  ];
   const surveyed = await surveyCluster(reach, signal);
   const [facts, managed] = await Promise.all([
     gatherInspection(surveyed.survey, surveyed, signal),
     readAsManaged(surveyed, reach.clock, signal),
   ]);
-  return inspectionOf({ survey: surveyed.survey, ...facts, managed }, login);
+  return inspectionOf({ survey: surveyed.survey, ...facts, managed, login: { hosts: hosts.map(word), flags } });
 }

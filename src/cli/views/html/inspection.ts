@@ -1,5 +1,5 @@
 import type { InspectedFinding, InspectedMachine, Inspection, Topic } from '../../../operations/foreign/inspect.ts';
-import { borrowedText, subjectOf, summaryOf, titles, verdictOf } from '../human/inspection.ts';
+import { borrowedText, gapsOf, subjectOf, summaryOf, titles, verdictOf } from '../human/inspection.ts';
 import { certificateRows, certificatesSection } from './certificates.ts';
 import { type Content, type Html, html } from './html.ts';
 import { machinesPicture, type Tile } from './machines.ts';
@@ -36,8 +36,9 @@ export function inspectionPage(report: Inspection): string {
   });
 }
 
-function topicSection({ id, findings, unchecked }: Topic): Content {
-  const gaps = unchecked.map((what) => entry('warn', html`<p><b>Not checked:</b> ${what}</p>`));
+function topicSection(topic: Topic): Content {
+  const { id, findings } = topic;
+  const gaps = gapsOf(topic).map((what) => entry('warn', html`<p><b>Not checked:</b> ${what}</p>`));
   const all = [...findings.map(findingEntry), ...gaps];
   return all.length > 0 && section(titles[id][1], entries(all));
 }

@@ -29,10 +29,10 @@ interface Screen {
   verbose: boolean;
 }
 
-export function subjectOf({ cluster, versions, machines, installer }: Inspection): string {
+export function subjectOf({ cluster, versions, machines, hasAllMachines, installer }: Inspection): string {
   const version = versions.length === 0 ? '' : `Kubernetes ${list(versions)} on `;
   const name = cluster === null || cluster === 'kubernetes' ? '' : `Cluster ${cluster}: `;
-  return `${name}${version}${count(machines.length, 'machine')}${installer === null ? '' : `, made by ${installer}`}`;
+  return `${name}${version}${hasAllMachines ? '' : 'at least '}${count(machines.length, 'machine')}${installer === null ? '' : `, made by ${installer}`}`;
 }
 
 export function verdictOf({ healthy, topics }: Inspection): string {
@@ -43,8 +43,13 @@ export function verdictOf({ healthy, topics }: Inspection): string {
   return isRisky ? `${seen} Do not run kubeadm upgrade before you have read on.` : seen;
 }
 
-export function summaryOf({ summary, unchecked }: Topic): string {
-  return unchecked.length === 0 || summary.includes('not checked') ? summary : `${summary} (not all checked)`;
+export function summaryOf(topic: Topic): string {
+  return gapsOf(topic).length === 0 ? topic.summary : `${topic.summary} (not all checked)`;
+}
+
+/** Returns what was not checked, unless the summary already says it. */
+export function gapsOf({ summary, unchecked }: Topic): readonly string[] {
+  return unchecked.filter((what) => !summary.includes(what));
 }
 
 export function borrowedText({ borrowed }: Inspection): string {
@@ -95,7 +100,8 @@ function block(title: string, lines: readonly string[], style: Style): string[] 
   return lines.length === 0 ? [] : [style.bold(title), ...lines, ''];
 }
 
-function topicLines({ id, findings, unchecked }: Topic, screen: Screen): string[] {
+function topicLines(topic: Topic, screen: Screen): string[] {
+  const { id, findings } = topic;
   const { style, columns, verbose } = screen;
   // Advice that several findings share is shown after the last of them.
   const hasAdvice = ({ severity, action }: InspectedFinding, n: number): boolean =>
@@ -105,7 +111,7 @@ function topicLines({ id, findings, unchecked }: Topic, screen: Screen): string[
     ...(one.details ?? []).flatMap((detail) => wrap(oneLine(detail), columns, '      ')),
     ...(hasAdvice(one, n) ? wrap(`next: ${oneLine(one.action)}`, columns, '    ').map((line) => style.dim(line)) : []),
   ]);
-  const gaps = unchecked.flatMap((what) => marked('unknown', `not checked: ${what}`, screen));
+  const gaps = gapsOf(topic).flatMap((what) => marked('unknown', `not checked: ${what}`, screen));
   return block(titles[id][1], [...lines, ...gaps], style);
 }
 
