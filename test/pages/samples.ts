@@ -7,7 +7,14 @@ import {
   runEvents,
   statusReport,
 } from '../../src/cli/testing/reports.ts';
-import { planPage, productionPage, runPage, setStatusPage, statusPage } from '../../src/cli/views/html/index.ts';
+import {
+  inspectionPage,
+  planPage,
+  productionPage,
+  runPage,
+  setStatusPage,
+  statusPage,
+} from '../../src/cli/views/html/index.ts';
 import { type HostId, hostId, type StepId } from '../../src/model/ids.ts';
 import type { EtcdClusterStatus } from '../../src/operations/etcd-cluster/status.ts';
 import type { StatusReport } from '../../src/operations/report-types.ts';
@@ -16,6 +23,7 @@ import type { PlanReport } from '../../src/operations/reports/plan-report.ts';
 import { type RunReport, reportOf } from '../../src/operations/reports/run-report.ts';
 import type { ProductionReport } from '../../src/operations/status/production.ts';
 import type { PlannedStep } from '../../src/plan/types.ts';
+import { inheritedCluster, reportOf as inspected } from '../scenarios/inspection/surveys.ts';
 
 // Reports for the tests of the pages, made from the samples of the terminal's views.
 
@@ -154,6 +162,8 @@ export const production: ProductionReport = {
   ],
 };
 
+const inspection = inspected(await inheritedCluster());
+
 export const failedRun: RunReport = reportOf(runEvents());
 
 /** The keys whose values keelson chooses from a fixed set, or never takes from a machine. */
@@ -179,6 +189,10 @@ export function samplePages(hostile = ''): Readonly<Record<string, string>> {
     cluster: statusPage(as({ ...clusterStatusReport, backup }), as(layoutWith(6))),
     pods: setStatusPage(as(setStatus), AT),
     production: productionPage(as(production), as(layoutWith(6))),
+    inspection: inspectionPage({
+      ...as(inspection),
+      topics: inspection.topics.map((one) => ({ ...as(one), id: one.id })),
+    }),
     run: runPage(as(failedRun), { damage: [], verbose: hostile !== '', at: AT }),
   };
 }

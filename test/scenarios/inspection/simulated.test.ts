@@ -1,0 +1,115 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { run } from '../../../src/cli/testing/run.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import type { Inspection } from '../../../src/operations/foreign/inspect.ts';
+import type { Reach } from '../../../src/operations/foreign/survey.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { editAsUsual, editManifest, madeByHand, reachOf } from '../adoption/by-hand.ts';
+import { age } from '../sim/ageing.ts';
+import { shapeOf } from '../sim/world.ts';
+
+const fake = vi.hoisted(() => ({ reach: null as object | null }));
+vi.mock('../../../src/operations/foreign/reach.ts', () => ({
+  openReach: async () => ({ ...fake.reach, asked: () => [], [Symbol.asyncDispose]: async () => {} }),
+}));
+// The command is loaded now, because the simulated clock does not wait for an import.
+await import('../../../src/cli/commands/inspect.ts');
+
+const byHand = (shape: string) => madeByHand(shapeOf(shape, 'preinstalled'));
+
+/** The names of the commands that machines have got, and of the calls of the API's and etcd's clients. */
+const used = new Set<string>();
+afterEach(() => used.clear());
+
+function watched(reach: Reach): Reach {
+  const recording = <T extends object>(client: T): T =>
+    new Proxy(client, { get: (target, name) => used.add(String(name)) && Reflect.get(target, name) });
+  return {
+    ...reach,
+    kube: (...args) => recording(reach.kube(...args)),
+    etcd: (...args) => recording(reach.etcd(...args)),
+    logIn: async (...args) =>
+      new Map(
+        [...(await reach.logIn(...args))].map(([address, host]) => [
+          address,
+          {
+            ...host,
+            runAll: (commands, signal) =>
+              host.runAll(
+                commands.filter(({ name }) => used.add(name)),
+                signal,
+              ),
+          },
+        ]),
+      ),
+  };
+}
+
+function keelson(sim: SimCluster, ...flags: readonly string[]) {
+  fake.reach = watched(reachOf(sim));
+  return sim.clock.drive(run(['inspect', 'admin@10.0.0.11', ...flags]));
+}
+
+async function inspected(sim: SimCluster): Promise<Inspection & { code: number; verdicts: string[] }> {
+  const { code, out } = await keelson(sim, '-o', 'json');
+  const report = JSON.parse(out);
+  expect(report.kind).toBe('Inspection');
+  return { ...report, code, verdicts: (report as Inspection).topics.map(({ id, is }) => `${id} ${is}`) };
+}
+
+describe('keelson inspect', () => {
+  it('reports on a cluster that people have edited, and only reads', async () => {
+    const sim = await byHand('stacked-3+1');
+    await editAsUsual(sim);
+    await editManifest(sim, 'cp-1', 'kube-apiserver', (own) => {
+      own.env = [{ name: 'PIN', value: 's3cr3t' }];
+    });
+    const before = sim.fingerprint();
+    const { code, out } = await keelson(sim, '--ssh-key', 'my key');
+    expect([code, sim.fingerprint()]).toEqual([0, before]);
+    await expect(out).toMatchFileSnapshot('__golden__/simulated.txt');
+    expect([...used].sort()).toMatchInlineSnapshot(`
+      [
+        "deprecatedUses",
+        "get",
+        "list",
+        "members",
+        "readyz",
+        "servedCertificate",
+        "status",
+        "version",
+        undefined,
+      ]
+    `);
+    expect(JSON.stringify(await inspected(sim))).not.toContain('s3cr3t');
+  });
+
+  it.each(['stacked-1+1', 'external-3+2+1'])('checks everything of %s, and names no cluster.yaml', async (shape) => {
+    const { code, topics, dropped } = await inspected(await byHand(shape));
+    expect([code, dropped, topics.flatMap(({ unchecked }) => unchecked)]).toEqual([0, [], []]);
+    expect(JSON.stringify(topics.slice(0, -1))).not.toMatch(/cluster\.yaml|spec\.|keelson apply/);
+  });
+
+  it('exits with 3 when a control plane is down, and still checks the rest', async () => {
+    const sim = await byHand('stacked-3+1');
+    sim.powerOff(hostId('cp-2'));
+    await sim.clock.advance(10_000);
+    sim.etcd.settle();
+    await sim.clock.advance(10_000);
+    const { code, verdicts, topics } = await inspected(sim);
+    expect([code, ...verdicts.slice(0, 2)]).toEqual([3, 'certificates unknown', 'availability error']);
+    expect(topics[1]?.summary).toBe('2 of 3 etcd members work, none may fail; 2 of 3 API servers ready');
+    expect(topics[5]?.summary).toContain('requirements not met');
+  });
+
+  it('exits with 3 before the certificates expire, and reports from files afterwards', async () => {
+    const sim = await byHand('stacked-1+1');
+    await age(sim, 340);
+    expect(await inspected(sim)).toMatchObject({ code: 3, hasAllMachines: true });
+    await age(sim, 60);
+    sim.stopClients();
+    const { code, topics, borrowed, verdicts } = await inspected(sim);
+    expect([code, borrowed, verdicts.filter((one) => one.endsWith('good'))]).toEqual([3, [], []]);
+    expect(topics[0]?.summary).toContain('the first expired 35 days ago');
+  });
+});
