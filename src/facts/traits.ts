@@ -42,6 +42,7 @@ export const traitsProbe = defineProbe<TraitsFact | null>({
       resolvesEndpoint: found.has('resolves'),
       ports: all('port').map((hex) => Number.parseInt(hex, 16)),
       kmsSockets: new Map(pairs('kms').map(([socket, state]) => [socket, state === 'listens'])),
+      kubeletConfig: Buffer.from(all('kubelet').join(''), 'base64').toString(),
       lacking: all('lacks'),
     };
   },

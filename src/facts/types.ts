@@ -293,6 +293,8 @@ export interface TraitsFact {
   ports: readonly number[];
   /** The sockets of the KMS plug-ins in the encryption configuration, and whether each plug-in listens. */
   kmsSockets: ReadonlyMap<string, boolean>;
+  /** The text of the configuration file that the running kubelet names; empty if there is none. */
+  kubeletConfig: string;
   /** The files that the control plane's flags and volumes need, and that the machine lacks. */
   lacking: readonly string[];
 }

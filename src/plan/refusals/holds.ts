@@ -1,21 +1,23 @@
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import { ownTimer } from '../../desired/own-timers.ts';
-import { paths } from '../../desired/paths.ts';
+import { KUBELET } from '../../desired/units.ts';
+import { kubeletFlagsOf, kubeletOf } from '../../desired/kubelet.ts';
+import { ownKubeletFields } from '../../config/node-layers.ts';
+import { flagsOf, flagValue } from '../../render/flags.ts';
 import { dutiesOf } from '../../desired/upkeep.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { sameValue } from '../../render/fields.ts';
-import { isAdopted, textOn } from '../../state/adopted.ts';
+import { fieldDifferences, sameValue } from '../../render/fields.ts';
+import { hasForeignKubelet, isAdopted, textOn, traitsOn, unitOn } from '../../state/adopted.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { guardsOf, type Operation } from '../../state/holds.ts';
 import { lastApplied } from '../../state/last-applied.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { lossOf } from '../../state/lost-member.ts';
 import { isToJoin } from '../../state/new-member.ts';
-import { ownKubeletFiles } from '../../state/own-kubelet.ts';
 import { kubeletVersion, versionChangeOf, versionsOfManifests } from '../../state/upgrade.ts';
 import { workersBehind } from '../../state/workers-behind.ts';
 import { factProblem } from '../facts.ts';
@@ -95,14 +97,10 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
           ? config.spec.backup !== undefined && hosts.has(on)
           : dutiesOf(view.desired, on).includes(name),
       );
-  const common = nodeKubeletSettings(config);
-  const getsSettings = (on: HostId): boolean =>
-    !sameValue(common, lastApplied(view)?.kubelet ?? common) ||
-    (lastApplied(view) !== null && ownKubeletFiles(view, on)[0]?.content !== textOn(view, on, paths.ownKubelet));
   const held = heldIn(view, intent);
   return [
     ['upgrade', seen.filter((on) => !held.has(on) && isUpgraded(view, on))],
-    ['changing kubelet settings', nodes.flatMap(({ host }) => (seen.includes(host) && getsSettings(host) ? host : []))],
+    ['changing kubelet settings', nodes.flatMap(({ host }) => (seen.includes(host) && getsSettings(view, host) ? host : []))],
     ['spec.backup', getsTimer('backup')],
     ['spec.etcd.maintenance', getsTimer('maintenance')],
     ['spec.pki.autoRenew', getsTimer('renewal')],
@@ -114,4 +112,18 @@ function isUpgraded(view: View, on: HostId): boolean {
   const versions = [...versionsOfManifests(view, on), kubeletVersion(view, on)];
   if (versions.every((version) => version === view.desired.config.spec.kubernetesVersion)) return false;
   return versionChangeOf(view) !== null || (workersBehind(view).has(on) && !isAwaited(view, on, 'kubelet'));
+}
+
+/** Whether cluster.yaml gives a running kubelet settings that it lacks. Common settings count only if they have changed, because the owner may edit the file. */
+function getsSettings(view: View, on: HostId): boolean {
+  const { config } = view.desired;
+  const { argv = [] } = unitOn(view, on, KUBELET) ?? {};
+  if (!hasForeignKubelet(view, on) || argv.length === 0) return false;
+  const common = nodeKubeletSettings(config);
+  const isChanged = !sameValue(common, lastApplied(view)?.kubelet ?? common);
+  const wanted = isChanged ? kubeletOf(view.desired, on) : ownKubeletFields(config, on);
+  return (
+    fieldDifferences(traitsOn(view, on)?.kubeletConfig || '{}', wanted, {}, () => false).length > 0 ||
+    [...kubeletFlagsOf(view.desired, on)].some(([name, value]) => flagValue(flagsOf(argv), name) !== value)
+  );
 }

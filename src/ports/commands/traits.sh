@@ -25,6 +25,13 @@ if [ -f "$encryption" ]; then
   done
 fi
 
+pid=$(systemctl show -p MainPID --value kubelet.service 2>/dev/null)
+config=$(tr '\0' ' ' 2>/dev/null <"/proc/${pid:-0}/cmdline" | sed -n 's/.* --config[= ]\([^ ]*\).*/\1/p')
+if [ -f "$config" ]; then
+  text=$(base64 -w0 -- "$config") || exit 74
+  echo "kubelet=$text"
+fi
+
 for file do
   [ -e "$file" ] || echo "lacks=$file"
 done

@@ -1,4 +1,5 @@
-import { text } from './handler.ts';
+import { base64, text } from './handler.ts';
+import { unitOf } from './systemd.ts';
 import type { SimMachine } from './machine.ts';
 
 /** Returns what the command `traits` prints. A simulated machine has no DNS and no open ports of others, and a file stands for a plug-in's socket. */
@@ -9,7 +10,9 @@ export function traitsOf(m: SimMachine, [name = '', encryption = '', ...files]: 
     .map((line) => line.split(/\s+/))
     .filter((words) => name !== '' && words.includes(name));
   const sockets = [...content(encryption).matchAll(/endpoint: unix:\/\/(\S+)/g)].map(([, socket = '']) => socket);
+  const config = unitOf(m, 'kubelet.service').argv.find((arg) => arg.startsWith('--config='));
   return text([
+    ...(config === undefined ? [] : [`kubelet=${base64(content(config.slice('--config='.length)))}`]),
     ...entries.map(([address]) => `hosts=${address}`),
     ...(entries.length > 0 && !m.files.has('/etc/kubernetes/kubelet.conf') ? ['resolves=yes'] : []),
     ...sockets.map((socket) => `kms=${socket}|${m.files.has(socket) ? 'listens' : ''}`),
