@@ -6,6 +6,7 @@ import { paths } from '../../../src/desired/paths.ts';
 import { readStatus } from '../../../src/operations/status/status.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { installPackage } from '../../../src/testing/sim/write-handlers.ts';
+import { age } from '../sim/ageing.ts';
 import { founded } from '../sim/founded.ts';
 import { named } from '../sim/reboot.ts';
 import { editFile, fileOn, NEW, OLD, storeOf } from '../sim/tuned.ts';
@@ -211,6 +212,7 @@ describe('holds', () => {
     const inodes = () => SERVERS.map((host) => machineIn(sim, host).files.get(paths.kubeVipManifest)?.inode);
     const superAdmin = () => fileOn(sim, 'cp-0', '/etc/kubernetes/super-admin.conf');
     const renewal = { issuedBefore: sim.clock.now().toISOString(), hosts: [] };
+    await age(sim, 1);
     const subject = { ...(await subjectIn(sim, file)), renewal };
     for (const replace of [() => applyIn(sim, file, { subject }), () => rotateIn(sim, file)]) {
       const [[first, second], old] = [inodes(), superAdmin()];
@@ -247,7 +249,10 @@ describe('holds', () => {
     for (const host of [...SERVERS, 'worker-0']) await editKubelet(sim, host, { serverTLSBootstrap: true });
     for (const host of SERVERS)
       await editManifest(sim, host, 'kube-apiserver', ({ command }) => command.push(`--kubelet-certificate-authority=${paths.kubernetesCa}`));
-    const file = await adoptedWith(sim, { 'static-pod-kubeconfig': ['cp-1'], 'kubelet-certificates': SERVERS });
+    // Nobody approves the kubelets' requests in the simulation, so the cluster is not healthy.
+    const file = await adopted(sim);
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(fileOn(sim, 'worker-0', paths.nodeKubeletConfig)).toContain('serverTLSBootstrap: true');
     expect(await refusalsOf(sim, file, rotateCa)).toEqual([
       blocks('static-pod-kubeconfig', 'rotate kubernetes-ca (cp-1)'),
       blocks('kubelet-certificates', 'rotate kubernetes-ca (cp-0, cp-1 and cp-2)'),
@@ -259,8 +264,8 @@ describe('holds', () => {
     const sim = await byHand();
     const file = await adoptedWith(sim, { 'no-endpoint': [] });
     const endpoint = (to: string) => (spec: Edited) => Object.assign(spec, { controlPlane: { endpoint: to } });
-    expect(await refusedWith(sim, file, endpoint('10.77.0.100:6443'))).toEqual([
-      'change.endpoint: the endpoint of this cluster is 10.77.0.20:6443; spec.controlPlane.endpoint says 10.77.0.100:6443',
+    expect(await refusedWith(sim, file, endpoint('api.example.com'))).toEqual([
+      'change.endpoint: the endpoint of this cluster is 10.77.0.20:6443; spec.controlPlane.endpoint says api.example.com:6443',
     ]);
     expect(await refusedWith(sim, file, addWorker)).toEqual([]);
     editSpec(file, (spec) => [endpoint('10.77.0.20:6443')(spec), addServer(spec), allowEven(spec)]);

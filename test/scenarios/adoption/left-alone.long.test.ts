@@ -88,10 +88,10 @@ describe('apply on an adopted cluster', () => {
 
   it('certificates for 100 years, with other subjects, keys and SANs, stay until one lacks a name', async () => {
     const sim = await byHand();
-    const base = `${paths.etcdPkiDirectory}/server`;
+    const base = `${paths.etcdPkiDirectory}/peer`;
     const [certificate = '', key = ''] = ['crt', 'key'].map((end) => fileOn(sim, 'cp-0', `${paths.etcdPkiDirectory}/ca.${end}`));
     const spec = {
-      commonName: 'etcd-server',
+      commonName: 'etcd-peer',
       organizations: ['system:masters'],
       ekus: ['serverAuth', 'clientAuth'],
       dns: ['etcd.example.com'],
@@ -105,8 +105,8 @@ describe('apply on an adopted cluster', () => {
     putByHand(sim, 'cp-0', `${base}.key`, Secret.valueOf(leaf.key));
     const file = await adopted(sim);
     expect([await applyIn(sim, file), fileOn(sim, 'cp-0', `${base}.crt`)]).toEqual(['done', leaf.certificate]);
-    editSpec(file, ({ etcd }) => etcd.serverCertSANs.push('new.example.com'));
-    expect(JSON.stringify(await planIn(sim, file))).toContain('server.crt: it is not valid for new.example.com');
+    editSpec(file, ({ etcd }) => etcd.peerCertSANs.push('new.example.com'));
+    expect(JSON.stringify(await planIn(sim, file))).toContain('peer.crt: it is not valid for new.example.com');
   });
 
   it.each(['stacked-1+1', 'external-3+2+1'])('the owner of %s changes to packages and upgrades, and containerd keeps its defaults', async (shape) => {
