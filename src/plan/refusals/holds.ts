@@ -1,9 +1,8 @@
+import { ownKubeletFields } from '../../config/node-layers.ts';
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
+import { kubeletFlagsOf, kubeletOf } from '../../desired/kubelet.ts';
 import { ownTimer } from '../../desired/own-timers.ts';
 import { KUBELET } from '../../desired/units.ts';
-import { kubeletFlagsOf, kubeletOf } from '../../desired/kubelet.ts';
-import { ownKubeletFields } from '../../config/node-layers.ts';
-import { flagsOf, flagValue } from '../../render/flags.ts';
 import { dutiesOf } from '../../desired/upkeep.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
@@ -11,6 +10,7 @@ import { type HostId, OPERATOR } from '../../model/ids.ts';
 import { list } from '../../model/text.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { fieldDifferences, sameValue } from '../../render/fields.ts';
+import { flagsOf, flagValue } from '../../render/flags.ts';
 import { hasForeignKubelet, isAdopted, textOn, traitsOn, unitOn } from '../../state/adopted.ts';
 import { isAwaited } from '../../state/awaited-programs.ts';
 import { guardsOf, type Operation } from '../../state/holds.ts';
@@ -100,7 +100,10 @@ function ofSettings(view: View, intent: Intent): readonly Work[] {
   const held = heldIn(view, intent);
   return [
     ['upgrade', seen.filter((on) => !held.has(on) && isUpgraded(view, on))],
-    ['changing kubelet settings', nodes.flatMap(({ host }) => (seen.includes(host) && getsSettings(view, host) ? host : []))],
+    [
+      'changing kubelet settings',
+      nodes.flatMap(({ host }) => (seen.includes(host) && getsSettings(view, host) ? host : [])),
+    ],
     ['spec.backup', getsTimer('backup')],
     ['spec.etcd.maintenance', getsTimer('maintenance')],
     ['spec.pki.autoRenew', getsTimer('renewal')],

@@ -1,6 +1,6 @@
 import { base64, text } from './handler.ts';
-import { unitOf } from './systemd.ts';
 import type { SimMachine } from './machine.ts';
+import { unitOf } from './systemd.ts';
 
 /** Returns what the command `traits` prints. A simulated machine has no DNS and no open ports of others, and a file stands for a plug-in's socket. */
 export function traitsOf(m: SimMachine, [name = '', encryption = '', ...files]: readonly string[]): string {

@@ -11,9 +11,19 @@ import { founded } from '../sim/founded.ts';
 import { named } from '../sim/reboot.ts';
 import { editFile, fileOn, NEW, OLD, storeOf } from '../sim/tuned.ts';
 import { shapeOf, subjectOf } from '../sim/world.ts';
-import { adopted, applyIn, subjectIn } from './adopting.ts';
+import { adopted, applyIn } from './adopting.ts';
 import { editAsUsual, editKubelet, editManifest, machineIn, putByHand, usualEdits } from './by-hand.ts';
-import { byHand, type Edited, editObject, editSpec, refusalsOf, restart, rotateCa, rotateIn, statusOf } from './owner.ts';
+import {
+  byHand,
+  type Edited,
+  editObject,
+  editSpec,
+  refusalsOf,
+  restart,
+  rotateCa,
+  rotateIn,
+  statusOf,
+} from './owner.ts';
 
 const KUBELET_CONF = '/etc/kubernetes/kubelet.conf';
 const SERVERS = ['cp-0', 'cp-1', 'cp-2'];
@@ -39,7 +49,11 @@ async function adoptedWith(sim: SimCluster, holds: Record<string, readonly strin
   return file;
 }
 
-async function refusedWith(sim: SimCluster, file: string, ...changes: ((spec: Edited) => unknown)[]): Promise<string[]> {
+async function refusedWith(
+  sim: SimCluster,
+  file: string,
+  ...changes: ((spec: Edited) => unknown)[]
+): Promise<string[]> {
   const undo = editSpec(file, (spec) => changes.map((change) => change(spec)));
   return refusalsOf(sim, file).finally(undo);
 }
@@ -71,18 +85,32 @@ describe('holds', () => {
     expect(await refusedWith(sim, file, (spec) => Object.assign(spec, { kubernetesVersion: NEW }))).toContain(
       blocks('other-runtime', 'upgrade (cp-0, cp-1, cp-2 and worker-0)'),
     );
-    expect(await refusedWith(sim, file, addServer, allowEven)).toEqual([blocks('other-runtime', 'joining an etcd member (cp-3)')]);
-    expect(await refusedWith(sim, file, addWorker)).toEqual([]);
-    expect(await refusedWith(sim, file, (spec) => Object.assign(spec, { pki: { ...spec.pki, autoRenew: true } }))).toEqual([
-      blocks('other-runtime', `spec.pki.autoRenew ${servers}`),
+    expect(await refusedWith(sim, file, addServer, allowEven)).toEqual([
+      blocks('other-runtime', 'joining an etcd member (cp-3)'),
     ]);
-    const backup = { file: 'b', sha256: '', bytes: 1, cluster: 'lab', clusterUid: '', createdAt: '', revision: '1', etcdVersion: '3.6.6' };
-    expect(await refusalsOf(sim, file, { kind: 'restore', backup, destroyed: [] })).toContain(blocks('other-runtime', `restore ${servers}`));
+    expect(await refusedWith(sim, file, addWorker)).toEqual([]);
+    expect(
+      await refusedWith(sim, file, (spec) => Object.assign(spec, { pki: { ...spec.pki, autoRenew: true } })),
+    ).toEqual([blocks('other-runtime', `spec.pki.autoRenew ${servers}`)]);
+    const backup = {
+      file: 'b',
+      sha256: '',
+      bytes: 1,
+      cluster: 'lab',
+      clusterUid: '',
+      createdAt: '',
+      revision: '1',
+      etcdVersion: '3.6.6',
+    };
+    expect(await refusalsOf(sim, file, { kind: 'restore', backup, destroyed: [] })).toContain(
+      blocks('other-runtime', `restore ${servers}`),
+    );
     expect(await applyIn(sim, file, { intent: named('worker-0') })).toBe('done');
 
     editSpec(file, (spec) => Object.assign(spec, { runtime: undefined }));
     expect((await refusalsOf(sim, file)).join()).toMatch(/^change.setting: .*runtime.criSocket/);
-    for (const host of all) await editKubelet(sim, host, { containerRuntimeEndpoint: 'unix:///run/containerd/containerd.sock' });
+    for (const host of all)
+      await editKubelet(sim, host, { containerRuntimeEndpoint: 'unix:///run/containerd/containerd.sock' });
     expect(await applyIn(sim, file)).toBe('done');
     expect((await statusOf(sim, file)).holds).toEqual([]);
   });
@@ -97,13 +125,19 @@ describe('holds', () => {
     expect(await rotateIn(sim, file)).toBe('done');
     expect(fileOn(sim, 'worker-0', KUBELET_CONF)).toContain('server: https://localhost:6443');
 
-    expect(await refusedWith(sim, file, without('cp-2'), allowEven)).toEqual([blocks('node-load-balancer', 'removing a control plane (cp-2)')]);
+    expect(await refusedWith(sim, file, without('cp-2'), allowEven)).toEqual([
+      blocks('node-load-balancer', 'removing a control plane (cp-2)'),
+    ]);
     putByHand(sim, 'worker-0', '/etc/nginx/nginx.conf', `${backends(20, 21)}# ${backends(22)}`);
     expect(await refusedWith(sim, file, without('cp-2'), allowEven)).toEqual([]);
 
     expect(await refusedWith(sim, file, addWorker)).toEqual([]);
-    editObject(sim, 'ConfigMap', 'kube-proxy', ({ data }) => Object.assign(data, { 'kubeconfig.conf': '    server: https://127.0.0.1:6443\n' }));
-    expect(await refusedWith(sim, file, addWorker)).toEqual([blocks('node-load-balancer', 'joining a node (worker-1)')]);
+    editObject(sim, 'ConfigMap', 'kube-proxy', ({ data }) =>
+      Object.assign(data, { 'kubeconfig.conf': '    server: https://127.0.0.1:6443\n' }),
+    );
+    expect(await refusedWith(sim, file, addWorker)).toEqual([
+      blocks('node-load-balancer', 'joining a node (worker-1)'),
+    ]);
   });
 
   it('an endpoint in /etc/hosts: a new machine needs the line, and its control plane stays', async () => {
@@ -118,7 +152,9 @@ describe('holds', () => {
       editFile(sim, host, KUBELET_CONF, (text) => text.replace('10.77.0.100', 'lb.cluster.test'));
     }
     const file = await adoptedWith(sim, { 'hosts-file': all });
-    expect(await refusedWith(sim, file, without('cp-2'), allowEven)).toEqual([blocks('hosts-file', 'removing a control plane (cp-2)')]);
+    expect(await refusedWith(sim, file, without('cp-2'), allowEven)).toEqual([
+      blocks('hosts-file', 'removing a control plane (cp-2)'),
+    ]);
     expect(await refusedWith(sim, file, without('cp-1'), allowEven)).toEqual([]);
     expect(await refusedWith(sim, file, addWorker)).toEqual([blocks('hosts-file', 'joining a node (worker-1)')]);
     putByHand(sim, 'worker-1', '/etc/hosts', line);
@@ -138,7 +174,9 @@ describe('holds', () => {
       );
     }
     const file = await adoptedWith(sim, { 'host-files': SERVERS, 'kms-plugin': SERVERS });
-    const [lacksFile, lacksKms] = ['host-files', 'kms-plugin'].map((hold) => blocks(hold, 'joining a control plane (cp-3)'));
+    const [lacksFile, lacksKms] = ['host-files', 'kms-plugin'].map((hold) =>
+      blocks(hold, 'joining a control plane (cp-3)'),
+    );
     expect(await refusedWith(sim, file, addWorker)).toEqual([]);
     editSpec(file, (spec) => [addServer(spec), allowEven(spec)]);
     expect(await refusalsOf(sim, file)).toEqual([lacksFile, lacksKms]);
@@ -161,9 +199,15 @@ describe('holds', () => {
     const file = await adoptedWith(sim, { 'foreign-kubelet': ['worker-0'] });
     expect(state()).toEqual(before);
     const refusal = [blocks('foreign-kubelet', 'changing kubelet settings (worker-0)')];
-    expect(await refusedWith(sim, file, (spec) => Object.assign(spec, { kubelet: { podPidsLimit: 4096 } }))).toEqual(refusal);
-    expect(await refusedWith(sim, file, (spec) => Object.assign(spec.hosts[3].kubelet, { maxPods: 50 }))).toEqual(refusal);
-    expect(await refusedWith(sim, file, (spec) => Object.assign(spec.hosts[0], { kubelet: { maxPods: 50 } }))).toEqual([]);
+    expect(await refusedWith(sim, file, (spec) => Object.assign(spec, { kubelet: { podPidsLimit: 4096 } }))).toEqual(
+      refusal,
+    );
+    expect(await refusedWith(sim, file, (spec) => Object.assign(spec.hosts[3].kubelet, { maxPods: 50 }))).toEqual(
+      refusal,
+    );
+    expect(await refusedWith(sim, file, (spec) => Object.assign(spec.hosts[0], { kubelet: { maxPods: 50 } }))).toEqual(
+      [],
+    );
 
     editSpec(file, (spec) => Object.assign(spec, { kubernetesVersion: NEW }));
     for (const machine of sim.machines.values()) installPackage(machine, 'kubeadm', NEW.slice(1), sim.clock.wallMs());
@@ -211,13 +255,15 @@ describe('holds', () => {
     const file = await adoptedWith(sim, { 'foreign-load-balancer': ['cp-0', 'cp-1'] });
     const inodes = () => SERVERS.map((host) => machineIn(sim, host).files.get(paths.kubeVipManifest)?.inode);
     const superAdmin = () => fileOn(sim, 'cp-0', '/etc/kubernetes/super-admin.conf');
-    const renewal = { issuedBefore: sim.clock.now().toISOString(), hosts: [] };
-    await age(sim, 1);
-    const subject = { ...(await subjectIn(sim, file)), renewal };
-    for (const replace of [() => applyIn(sim, file, { subject }), () => rotateIn(sim, file)]) {
+    await age(sim, 320);
+    for (const replace of [() => applyIn(sim, file), () => rotateIn(sim, file)]) {
       const [[first, second], old] = [inodes(), superAdmin()];
       expect(await replace()).toBe('done');
-      expect([inodes()[0] === first, inodes()[1] === second, [old, ''].includes(superAdmin())]).toEqual([false, false, false]);
+      expect([inodes()[0] === first, inodes()[1] === second, [old, ''].includes(superAdmin())]).toEqual([
+        false,
+        false,
+        false,
+      ]);
     }
     expect(['cp-0', 'cp-1'].map((host) => fileOn(sim, host, paths.kubeVipManifest))).toEqual(manifests);
 
@@ -226,7 +272,9 @@ describe('holds', () => {
 
     expect(await refusedWith(sim, file, without('cp-1'), allowEven)).toEqual([]);
     machineIn(sim, 'cp-0').remove(paths.kubeVipManifest);
-    expect(await refusedWith(sim, file, without('cp-1'), allowEven)).toEqual([blocks('foreign-load-balancer', 'removing a control plane (cp-1)')]);
+    expect(await refusedWith(sim, file, without('cp-1'), allowEven)).toEqual([
+      blocks('foreign-load-balancer', 'removing a control plane (cp-1)'),
+    ]);
   });
 
   it('a foreign haproxy and keepalived: a control plane leaves after they have let it go', async () => {
@@ -238,7 +286,9 @@ describe('holds', () => {
     }
     const file = await adoptedWith(sim, { 'foreign-load-balancer': ['cp-0', 'cp-2'] });
     for (const host of ['cp-1', 'cp-2'])
-      expect(await refusedWith(sim, file, without(host), allowEven)).toEqual([blocks('foreign-load-balancer', `removing a control plane (${host})`)]);
+      expect(await refusedWith(sim, file, without(host), allowEven)).toEqual([
+        blocks('foreign-load-balancer', `removing a control plane (${host})`),
+      ]);
     for (const host of ['cp-0', 'cp-2']) editFile(sim, host, paths.haproxyConfig, (text) => text.replace('.21', '.20'));
     expect(await refusedWith(sim, file, without('cp-1'), allowEven)).toEqual([]);
   });
@@ -248,7 +298,9 @@ describe('holds', () => {
     putByHand(sim, 'cp-1', `${paths.manifestDirectory}/agent.yaml`, pod('agent', '/etc/kubernetes/admin.conf'));
     for (const host of [...SERVERS, 'worker-0']) await editKubelet(sim, host, { serverTLSBootstrap: true });
     for (const host of SERVERS)
-      await editManifest(sim, host, 'kube-apiserver', ({ command }) => command.push(`--kubelet-certificate-authority=${paths.kubernetesCa}`));
+      await editManifest(sim, host, 'kube-apiserver', ({ command }) =>
+        command.push(`--kubelet-certificate-authority=${paths.kubernetesCa}`),
+      );
     // Nobody approves the kubelets' requests in the simulation, so the cluster is not healthy.
     const file = await adopted(sim);
     expect(await applyIn(sim, file)).toBe('done');
@@ -281,8 +333,13 @@ describe('holds', () => {
     const file = await adoptedWith(sim, {});
     const status = { nodeInfo: { kubeletVersion: 'v1.32.2' }, conditions: [{ type: 'Ready', status: 'True' }] };
     storeOf(sim).put({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'windows-0' }, status }, 'kubelet');
-    expect(await statusOf(sim, file)).toMatchObject({ healthy: true, holds: [{ name: 'unlisted-nodes', hosts: ['windows-0'] }] });
-    expect(await refusalsOf(sim, file, rotateCa)).toEqual([blocks('unlisted-nodes', 'rotate kubernetes-ca (windows-0)')]);
+    expect(await statusOf(sim, file)).toMatchObject({
+      healthy: true,
+      holds: [{ name: 'unlisted-nodes', hosts: ['windows-0'] }],
+    });
+    expect(await refusalsOf(sim, file, rotateCa)).toEqual([
+      blocks('unlisted-nodes', 'rotate kubernetes-ca (windows-0)'),
+    ]);
     expect((await refusedWith(sim, file, (spec) => Object.assign(spec, { kubernetesVersion: NEW }))).join()).toMatch(
       /^change.kubernetes-version: .*windows-0 has v1.32.2/,
     );

@@ -42,8 +42,15 @@ describe('apply on an adopted cluster', () => {
     putByHand(sim, 'worker-0', '/etc/cni/net.d/05-cilium.conflist', '{}\n');
     editObject(sim, 'Deployment', 'coredns', ({ spec }) => Object.assign(spec, { replicas: 1 }));
     const taints = [{ key: MASTER, effect: 'NoSchedule' }];
-    editObject(sim, 'Node', 'cp-0', ({ metadata, spec }) => [Object.assign(metadata.labels, { [MASTER]: '' }), Object.assign(spec, { taints })]);
-    const token = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bootstrap-token-abcdef', namespace: 'kube-system' } };
+    editObject(sim, 'Node', 'cp-0', ({ metadata, spec }) => [
+      Object.assign(metadata.labels, { [MASTER]: '' }),
+      Object.assign(spec, { taints }),
+    ]);
+    const token = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'bootstrap-token-abcdef', namespace: 'kube-system' },
+    };
     storeOf(sim).put(token, 'kubeadm');
     const kubelets = () => [...sim.machines.values()].map((machine) => unitOf(machine, 'kubelet.service').pid);
     const [files, pids, labels] = [filesOf(sim), kubelets(), objectIn(sim, 'Node', 'cp-0').metadata.labels];
@@ -77,7 +84,11 @@ describe('apply on an adopted cluster', () => {
 
   it('missing objects of kubeadm init are not created again', async () => {
     const sim = await byHand('external-3+2+1');
-    const gone = [['Deployment', 'coredns'], ['DaemonSet', 'kube-proxy'], ['ConfigMap', 'cluster-info']] as const;
+    const gone = [
+      ['Deployment', 'coredns'],
+      ['DaemonSet', 'kube-proxy'],
+      ['ConfigMap', 'cluster-info'],
+    ] as const;
     for (const [kind, name] of gone) {
       const { apiVersion, metadata } = objectIn(sim, kind, name);
       storeOf(sim).remove({ apiVersion, kind, name, namespace: metadata.namespace });
@@ -89,7 +100,9 @@ describe('apply on an adopted cluster', () => {
   it('certificates for 100 years, with other subjects, keys and SANs, stay until one lacks a name', async () => {
     const sim = await byHand();
     const base = `${paths.etcdPkiDirectory}/peer`;
-    const [certificate = '', key = ''] = ['crt', 'key'].map((end) => fileOn(sim, 'cp-0', `${paths.etcdPkiDirectory}/ca.${end}`));
+    const [certificate = '', key = ''] = ['crt', 'key'].map((end) =>
+      fileOn(sim, 'cp-0', `${paths.etcdPkiDirectory}/ca.${end}`),
+    );
     const spec = {
       commonName: 'etcd-peer',
       organizations: ['system:masters'],
@@ -109,20 +122,23 @@ describe('apply on an adopted cluster', () => {
     expect(JSON.stringify(await planIn(sim, file))).toContain('peer.crt: it is not valid for new.example.com');
   });
 
-  it.each(['stacked-1+1', 'external-3+2+1'])('the owner of %s changes to packages and upgrades, and containerd keeps its defaults', async (shape) => {
-    const sim = await byHand(shape, OLD);
-    const file = await adopted(sim);
-    expect(await applyIn(sim, file)).toBe('done');
-    machineIn(sim, 'worker-0').remove(paths.containerdConfig);
-    const { software } = subjectOf(shapeOf(shape, 'packages'));
-    editSpec(file, (spec) => Object.assign(spec, { software: { source: 'packages' }, kubernetesVersion: NEW }));
-    const subject = { ...(await subjectIn(sim, file)), software };
-    expect(await applyIn(sim, file, { subject })).toBe('done');
-    expect(objectIn(sim, 'Node', 'worker-0').status.nodeInfo.kubeletVersion).toBe(NEW);
-    expect(fileOn(sim, 'worker-0', paths.containerdConfig)).toBe('');
-    await sim.clock.advance(20_000);
-    expect(await applyIn(sim, file, { subject })).toBe('nothing-to-do');
-  });
+  it.each(['stacked-1+1', 'external-3+2+1'])(
+    'the owner of %s changes to packages and upgrades, and containerd keeps its defaults',
+    async (shape) => {
+      const sim = await byHand(shape, OLD);
+      const file = await adopted(sim);
+      expect(await applyIn(sim, file)).toBe('done');
+      machineIn(sim, 'worker-0').remove(paths.containerdConfig);
+      const { software } = subjectOf(shapeOf(shape, 'packages'));
+      editSpec(file, (spec) => Object.assign(spec, { software: { source: 'packages' }, kubernetesVersion: NEW }));
+      const subject = { ...(await subjectIn(sim, file)), software };
+      expect(await applyIn(sim, file, { subject })).toBe('done');
+      expect(objectIn(sim, 'Node', 'worker-0').status.nodeInfo.kubeletVersion).toBe(NEW);
+      expect(fileOn(sim, 'worker-0', paths.containerdConfig)).toBe('');
+      await sim.clock.advance(20_000);
+      expect(await applyIn(sim, file, { subject })).toBe('nothing-to-do');
+    },
+  );
 
   it('neither packages nor a bundle are installed beside the owner’s software', async () => {
     const sim = await byHand('stacked-1+1', OLD);
@@ -155,6 +171,10 @@ it('a copy of a manifest is a warning of status, in every cluster', async () => 
   const { signal } = new AbortController();
   const report = await sim.clock.drive(readStatus({ subject: subjectOf(shape), ports: sim.process().ports }, signal));
   expect(report.findings.filter(({ code }) => code === 'status.manifest-copy')).toMatchObject([
-    { severity: 'warning', host: 'cp-0', message: expect.stringContaining('has etcd.yaml.backup and kube-scheduler-old.yaml:') },
+    {
+      severity: 'warning',
+      host: 'cp-0',
+      message: expect.stringContaining('has etcd.yaml.backup and kube-scheduler-old.yaml:'),
+    },
   ]);
 });

@@ -33,7 +33,11 @@ export function editSpec(file: string, change: (spec: Edited) => unknown): () =>
 }
 
 export function editObject(sim: SimCluster, kind: string, name: string, change: (object: Edited) => unknown): void {
-  const object = structuredClone(storeOf(sim).all(kind).find(({ metadata }) => metadata.name === name));
+  const object = structuredClone(
+    storeOf(sim)
+      .all(kind)
+      .find(({ metadata }) => metadata.name === name),
+  );
   if (object === undefined) throw new Error(`there is no ${kind} ${name}`);
   change(object);
   storeOf(sim).put(object, 'kubectl');
@@ -45,7 +49,12 @@ export async function restart(sim: SimCluster, host: string, unit = 'kubelet.ser
   await sim.clock.advance(20_000);
 }
 
-export async function planWith(sim: SimCluster, file: string, intent: Intent, software?: Software): Promise<PlanResult> {
+export async function planWith(
+  sim: SimCluster,
+  file: string,
+  intent: Intent,
+  software?: Software,
+): Promise<PlanResult> {
   const subject = { ...(await subjectIn(sim, file)), ...(software && { software }) };
   const { ports, exit } = sim.process();
   return (await sim.clock.drive(makePlan(subject, ports, intent, never)).finally(exit)).result;
