@@ -73,7 +73,7 @@ export function manifestVersion(text: string): string | null {
 }
 
 /** Returns the hostPath mounts of the component's container. */
-export function manifestMounts(text: string): readonly ManifestMount[] {
+export const manifestMounts = remembered((text): readonly ManifestMount[] => {
   const { spec } = parse(text) as PodManifest;
   return (ownContainer(text)?.volumeMounts ?? []).flatMap(({ name, mountPath, readOnly }) => {
     const hostPath = spec?.volumes?.find((volume) => volume.name === name)?.hostPath?.path;
@@ -81,7 +81,7 @@ export function manifestMounts(text: string): readonly ManifestMount[] {
       ? [{ hostPath, mountPath, readOnly: readOnly === true }]
       : [];
   });
-}
+});
 
 /** Returns where a path inside the component's container is on the machine; null if no hostPath volume has it. */
 export function hostPathIn(text: string, path: string): string | null {
