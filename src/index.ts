@@ -89,6 +89,16 @@ export { type AdoptRequest, adopt } from './operations/foreign/adopt.ts';
 export type { AdoptionProposal, AdoptionReport } from './operations/foreign/adoption-report.ts';
 export { type FinishRequest, finishAdoption, undoAdoption } from './operations/foreign/end-adoption.ts';
 export {
+  type DroppedSetting,
+  type InspectedCertificate,
+  type InspectedFinding,
+  type InspectedMachine,
+  type Inspection,
+  inspect,
+  type Topic,
+} from './operations/foreign/inspect.ts';
+export type { Login, NewMachine } from './operations/foreign/reach.ts';
+export {
   type ClusterAnswers,
   clusterFile,
   type EtcdClusterAnswers,
@@ -140,6 +150,7 @@ export type {
   CheckedHost,
   CheckReport,
   EtcdReport,
+  Hold,
   MemberReport,
   QuorumReport,
   StatusReport,

@@ -1312,6 +1312,11 @@ export const errorCodes = {
     when: 'A control plane lacks the manifest of one of its static pods.',
     action: 'Run keelson apply: it creates the manifest again with kubeadm. Then find out who removed the file.',
   },
+  'status.manifest-copy': {
+    exit: 3,
+    when: 'The directory of static pods has a copy of a manifest, such as etcd.yaml.backup. The kubelet reads every file there whose name does not begin with a dot, and may run the copy.',
+    action: 'Move the copy out of /etc/kubernetes/manifests. If the kubelet has run the copy, the pod restarts.',
+  },
   'status.kubeconfig-missing': {
     exit: 3,
     when: 'A machine lacks the kubeconfig with which one of its components logs in to the API server.',
@@ -1984,6 +1989,38 @@ export const errorCodes = {
       'Make SSH to these machines work again, so that keelson can stop them. Or switch them off permanently, and name each with --destroyed NAME.',
   },
 
+  // --- inspection
+  'inspect.fragile': {
+    exit: 0,
+    when: 'An inspected cluster works, but one loss or restart could stop it.',
+    action: 'Follow the advice of the finding.',
+  },
+  'inspect.job': {
+    exit: 0,
+    when: 'A cron job, a timer or a CronJob seems to save etcd’s data or to renew certificates. keelson has not tested it.',
+    action: 'Check that the job succeeds.',
+  },
+  'inspect.no-backup': {
+    exit: 0,
+    when: 'keelson has found no job that saves etcd’s data. It cannot see jobs on other computers, or snapshots of disks.',
+    action: 'Make a backup with keelson backup create --host.',
+  },
+  'inspect.dropped': {
+    exit: 0,
+    when: 'A manifest, a kubelet or a certificate has a setting that kubeadm’s ConfigMaps lack, so kubeadm would not write it again.',
+    action: 'Put the setting into kubeadm-config, into kubelet-config, or into a patch.',
+  },
+  'inspect.production': {
+    exit: 0,
+    when: 'An inspected cluster does not meet a requirement of the Kubernetes page “Production environment”, or only you can judge it.',
+    action: 'Decide whether the requirement matters for this cluster.',
+  },
+  'inspect.adoption': {
+    exit: 0,
+    when: 'keelson adopt would accept the cluster. The message names a hold, a machine that it would leave out, or the command.',
+    action: 'Run keelson adopt. It changes no machine before --finish.',
+  },
+
   // --- adoption
   'adopt.no-cluster': {
     exit: 1,
@@ -2001,6 +2038,12 @@ export const errorCodes = {
     when: 'The cluster is being adopted. keelson changes nothing on its machines before keelson adopt --finish.',
     action:
       'Read cluster.yaml and the output of keelson plan. Then run keelson adopt --finish, or keelson adopt --undo.',
+  },
+  'adopt.hold': {
+    exit: 5,
+    when: 'The adopted cluster has a trait that cluster.yaml cannot express, and the operation would lose or break it. Nothing was changed.',
+    action:
+      'Lift the hold as the message says, or take the change out of cluster.yaml. keelson status lists all holds.',
   },
   'adopt.changed': {
     exit: 5,

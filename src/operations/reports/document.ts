@@ -19,6 +19,7 @@ export const documentKinds = [
   'FieldExplanation',
   'HostKeys',
   'Init',
+  'Inspection',
   'Kubeconfig',
   'LockState',
   'Login',

@@ -1,0 +1,56 @@
+import { controllerOf, listedIn } from '../../adoption/draft.ts';
+import { adoptionRefusals } from '../../adoption/refusals.ts';
+import { finding } from '../../model/finding.ts';
+import { holdsOf } from '../../state/holds.ts';
+import { list, plural } from '../text.ts';
+import { hostsOf } from './common.ts';
+import type { Answer, InspectInput } from './types.ts';
+
+/** Says what `keelson adopt` would do. Its refusals are only warnings here, because they do not harm the cluster. */
+export function adoption({ survey, managed, login }: InspectInput): Answer {
+  const refusals = adoptionRefusals(survey).map((one) => ({ ...one, severity: 'warning' as const }));
+  if (refusals.length > 0)
+    return { summary: `it would refuse, for ${plural(refusals.length, 'reason')}`, findings: refusals, unchecked: [] };
+  const holds = 'unread' in managed ? [] : holdsOf(managed.view);
+  const hosts = 'unread' in managed ? [] : [...managed.view.facts.hosts];
+  const unread = hosts.flatMap(([id, { traits, files }]) => (traits.is === 'known' && files.is === 'known' ? [] : id));
+  const listed = new Set(listedIn(survey).map(({ id }) => id));
+  const leftOut = Map.groupBy(
+    survey.machines.filter(({ id }) => !listed.has(id)),
+    (machine) => controllerOf(machine),
+  );
+  const taken = `it would take over ${plural(listed.size, 'machine')}`;
+  return {
+    summary: `no obstacle found; ${taken}${holds.length === 0 ? '' : `, with ${plural(holds.length, 'hold')}`}`,
+    findings: [
+      ...holds.map(({ name, hosts: on, what, blocks, lift }) => ({
+        ...finding('inspect.adoption', 'info', `hold ${name}${on.length === 0 ? '' : ` on ${list(on)}`}: ${what}`, {
+          action: lift,
+        }),
+        details: [`keelson may refuse: ${blocks.join(', ')}`],
+      })),
+      ...[...leftOut].map(([controller, machines]) =>
+        finding(
+          'inspect.adoption',
+          controller === null ? 'warning' : 'info',
+          `it would leave out ${hostsOf(machines)}: ${controller === null ? 'not seen' : `managed by ${controller}`}`,
+          { action: controller === null ? 'Make the login work first, if keelson is to manage them.' : 'Keep it so.' },
+        ),
+      ),
+      finding(
+        'inspect.adoption',
+        'info',
+        `to try it, without a change to any machine: keelson adopt ${[...login.hosts, ...login.flags].join(' ')}`,
+        {
+          action:
+            'It lets kubeadm prove that cluster.yaml gives the running manifests, which may find further obstacles.',
+        },
+      ),
+    ],
+    unchecked: [
+      ...('unread' in managed ? [`holds: ${managed.unread}`] : []),
+      ...(unread.length === 0 ? [] : [`holds on ${list(unread)}: no answer`]),
+      ...(survey.api.is === 'unknown' ? ['which other machines the cluster has: name them all for keelson adopt'] : []),
+    ],
+  };
+}

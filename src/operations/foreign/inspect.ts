@@ -1,0 +1,46 @@
+import { type Inspection, inspectionOf } from '../../checks/inspect/index.ts';
+import { gatherInspection } from '../../facts/inspection.ts';
+import { quote } from '../../model/shell-word.ts';
+import { readAsManaged } from './as-managed.ts';
+import { type Login, openReach } from './reach.ts';
+import { type Reach, surveyCluster } from './survey.ts';
+
+export type { InspectedCertificate } from '../../checks/inspect/certificates.ts';
+export type { DroppedSetting } from '../../checks/inspect/dropped.ts';
+export type { InspectedMachine, Inspection } from '../../checks/inspect/index.ts';
+export type { InspectedFinding, Topic } from '../../checks/inspect/types.ts';
+
+/**
+ * Reports on a kubeadm cluster of any version, without cluster.yaml and without a vault. It changes nothing. Rejects only if none of `login.hosts` answers as a
+ * control plane. `during` gets the running work, and a function that returns the machines that have not answered yet.
+ */
+export async function inspect(
+  login: Login,
+  signal: AbortSignal,
+  during: (whom: () => readonly string[], work: Promise<Inspection>) => Promise<Inspection> = (_whom, work) => work,
+): Promise<Inspection> {
+  const reach = await openReach(login);
+  try {
+    return await during(reach.asked, inspectThrough(reach, login, signal));
+  } finally {
+    await reach[Symbol.asyncDispose]();
+  }
+}
+
+export async function inspectThrough(
+  reach: Reach,
+  { hosts, identityFile, proxyJump }: Pick<Login, 'hosts' | 'identityFile' | 'proxyJump'>,
+  signal: AbortSignal,
+): Promise<Inspection> {
+  const word = (text: string): string => (/^[\w./:@,=-]+$/.test(text) ? text : quote(text));
+  const flags = [
+    ...(identityFile === undefined ? [] : ['--ssh-key', word(identityFile)]),
+    ...(proxyJump === undefined ? [] : ['--jump', word(proxyJump)]),
+  ];
+  const surveyed = await surveyCluster(reach, signal);
+  const [facts, managed] = await Promise.all([
+    gatherInspection(surveyed.survey, surveyed, signal),
+    readAsManaged(surveyed, reach.clock, signal),
+  ]);
+  return inspectionOf({ survey: surveyed.survey, ...facts, managed, login: { hosts: hosts.map(word), flags } });
+}
