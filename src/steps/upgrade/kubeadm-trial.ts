@@ -8,6 +8,7 @@ import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { clusterOf, nodeFactOf } from '../../state/cluster-view.ts';
 import { notAtWork } from '../../state/components-at-work.ts';
 import { hasReached, standingControlPlanes, type VersionChange, versionsOfManifests } from '../../state/upgrade.ts';
+import { skipsDns } from './dns-settings-kept.ts';
 import { runKubeadm } from './run-kubeadm.ts';
 
 // The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So keelson runs their preflight checks
@@ -31,7 +32,7 @@ export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop
  */
 export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
   if (!triesCluster(view, hop)) return;
-  const ownDns = view.desired.config.spec.upgrade?.skipCoreDNS === true;
+  const ownDns = skipsDns(view);
   // kubeadm's check `ControlPlaneNodesReady` is ignored, because keelson's own safety rules decide whether the control planes are healthy enough.
   const ignored = ['ControlPlaneNodesReady', ...(ownDns ? ['CoreDNSUnsupportedPlugins', 'CoreDNSMigration'] : [])];
   world.note('running kubeadm’s preflight checks');

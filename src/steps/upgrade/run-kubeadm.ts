@@ -17,6 +17,7 @@ import { ownKubeletFiles } from '../../state/own-kubelet.ts';
 import { annotateSocket, SOCKET_ANNOTATION } from '../kubernetes/kubeadm/socket-annotation.ts';
 import { must } from '../lib/must.ts';
 import type { Change } from '../lib/types.ts';
+import { skipsDns } from './dns-settings-kept.ts';
 import { folderOf } from './new-manifests.ts';
 import { presentKubeletConfig } from './next-kubelet-config.ts';
 
@@ -43,7 +44,7 @@ export async function upgradeWithKubeadm(
   }
   const skipped = [
     ...(rewrites ? [] : ['kubelet-config']),
-    ...(part === 'apply' && view.desired.config.spec.upgrade?.skipCoreDNS === true ? ['addon/coredns'] : []),
+    ...(part === 'apply' && skipsDns(view) ? ['addon/coredns'] : []),
   ];
   await runKubeadm(world, view, on, { part, version, patches: all.length > 0 ? folder : null, skipped });
 }

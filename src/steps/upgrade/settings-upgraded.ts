@@ -8,7 +8,7 @@ import { hasReached } from '../../state/upgrade.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
 import { type Change, defineStep } from '../lib/types.ts';
 import { dnsRolledOut } from './dns-rolled-out.ts';
-import { dnsChanges, dnsDeployment, dnsPatches, restoreDnsService } from './dns-settings-kept.ts';
+import { dnsChanges, dnsDeployment, dnsPatches, restoreDnsService, skipsDns } from './dns-settings-kept.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { isRecordedVersion } from './joins-with-version.ts';
 import { disableProxy, proxyChanges, upgradeProxy } from './proxy-upgraded.ts';
@@ -68,10 +68,6 @@ function clusterChanges(view: View, on: HostId, to: string): readonly Change[] {
     ...proxyChanges(view, to),
     ...kubeletFileChanges(view, on, to),
   ];
-}
-
-function skipsDns({ desired }: View): boolean {
-  return desired.config.spec.upgrade?.skipCoreDNS === true;
 }
 
 /** Updates a control plane's kubelet settings with the new kubeadm. */

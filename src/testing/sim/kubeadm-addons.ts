@@ -61,10 +61,9 @@ export function upgradeProxy(store: KubeStore, version: string): void {
   store.put({ apiVersion: 'v1', kind: 'ConfigMap', metadata: PROXY, data }, 'kubeadm');
 }
 
-/** Replaces the whole Deployment except its replicas, with the JSON patch in `folder`. Then replaces the Service. */
+/** Creates or replaces the whole Deployment except its replicas, with the JSON patch in `folder`. Then replaces the Service. */
 export function upgradeDns(store: KubeStore, m: SimMachine, folder: string | undefined): void {
-  const old = dnsIn(store);
-  if (old === undefined) return;
+  const old = dnsIn(store) ?? { apiVersion: 'apps/v1', kind: 'Deployment', metadata: DNS, spec: { replicas: 2 } };
   const { replicas } = old.spec as { replicas?: number };
   const template = { metadata: {}, spec: { containers: [{ name: 'coredns' }] } };
   const made = { ...old, metadata: { ...DNS, annotations: {} }, spec: { replicas, template } };
