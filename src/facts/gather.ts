@@ -1,3 +1,4 @@
+import { configDigest } from '../config/digest.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { desire } from '../desired/desire.ts';
 import type { OperatorFiles } from '../desired/operator-files.ts';
@@ -22,7 +23,7 @@ export interface FactSources extends HostSources {
   files: OperatorFiles;
   etcd: EtcdAdmin;
   kube: KubeApi;
-  vault: Pick<Vault, 'read'>;
+  vault: Pick<Vault, 'read' | 'appliedConfig'>;
   desire: typeof desire;
 }
 
@@ -69,7 +70,11 @@ function wants(refs: readonly FactRef[] | 'all', what: 'etcd' | 'kube' | 'vault'
 
 async function readVault(sources: FactSources): Promise<Fact<VaultState>> {
   try {
-    return known(await sources.vault.read(), sources.clock);
+    const state = await sources.vault.read();
+    const digest = state.is === 'open' ? state.inventory?.configDigest : undefined;
+    const applied =
+      digest === undefined || digest === configDigest(sources.config) ? null : await sources.vault.appliedConfig();
+    return known(applied === null ? state : { ...state, applied }, sources.clock);
   } catch (error) {
     const { message, code } = asKeelsonError(error);
     return { is: 'unknown', because: message, code };

@@ -1677,6 +1677,12 @@ export const errorCodes = {
     action:
       'Keep your file. Or first decrypt all objects, as the Kubernetes page “Decrypt Confidential Data that is Already Encrypted at Rest” says, and run keelson apply without the argument. Add spec.encryption afterwards.',
   },
+  'change.security-flag': {
+    exit: 5,
+    when: 'A static pod has a flag for encryption, authentication, authorization or audit that keelson has not applied. A new manifest would remove or change it.',
+    action:
+      'Add the flag to extraArgs in cluster.yaml. To drop it, remove it from the manifest, or add it to extraArgs with omit: true.',
+  },
   'change.setting': {
     exit: 5,
     when: 'cluster.yaml has a new value for a setting that keelson cannot change in an existing cluster.',

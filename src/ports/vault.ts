@@ -125,7 +125,10 @@ export interface RebootRequest {
 }
 
 /** The settings that nodes may have received since the inventory was written, including those of an interrupted apply. */
-export type AppliedSettings = Pick<InventorySettings, 'kubelet' | 'kubeProxy'>;
+export interface AppliedSettings extends Pick<InventorySettings, 'kubelet' | 'kubeProxy'> {
+  /** The security flags that keelson is adding or removing, each as `HOST POD --NAME=VALUE`. Absent when there are none. */
+  flags?: readonly string[] | undefined;
+}
 
 /**
  * The last apply's settings, unencrypted and without secrets. keelson compares the configuration with them to recognise changes that it does not support yet.
@@ -196,6 +199,8 @@ export type VaultState =
       /** The public parts of the cluster's keys. A key is listed only if its private part exists too. */
       clusterKeys: ReadonlyMap<ClusterKeyName, string>;
       told?: AppliedSettings;
+      /** The result of {@link Vault.appliedConfig}. It is read only for a view, and only if cluster.yaml has changed since the last apply. */
+      applied?: unknown;
       /** All recipients who can decrypt the vault and backups at present. */
       recipients?: readonly string[];
       /** A digest of each key or password that {@link Vault.backupAccess} returns, by name. */
@@ -302,7 +307,7 @@ export interface Vault {
   readonly storeEncryption: (state: EncryptionState, added: ReadonlyMap<string, Secret>) => Promise<void>;
   /** `config` is the configuration that was applied, which {@link appliedConfig} returns from then on. */
   readonly saveInventory: (inventory: Inventory, config?: object) => Promise<void>;
-  /** Returns the configuration of the last apply. Returns null if it is missing or unreadable, because only the summary of a plan needs it. */
+  /** Returns the configuration of the last apply. Returns null if it is missing or unreadable, because a plan can be made without it. */
   readonly appliedConfig: () => Promise<unknown>;
   /** Replaces the list of machines that are joining. */
   readonly saveJoining: (hosts: readonly InventoryHost[]) => Promise<void>;

@@ -30,7 +30,7 @@ export function possiblyApplied(view: View): AppliedSettings {
  * Whether the last finished apply used this value. Also true when that apply's settings were not recorded. If a value was applied but a node lacks the field,
  * kubeadm has omitted the field.
  */
-export function wasApplied(view: View, of: keyof AppliedSettings, path: FieldPath, value: unknown): boolean {
+export function wasApplied(view: View, of: 'kubelet' | 'kubeProxy', path: FieldPath, value: unknown): boolean {
   const before = lastApplied(view);
   return before === null || sameValue(at(before[of], path), value);
 }

@@ -99,6 +99,7 @@ const loginSchema = z.strictObject({
 const appliedSettingsSchema = z.strictObject({
   kubelet: z.record(z.string(), z.unknown()),
   kubeProxy: z.record(z.string(), z.unknown()),
+  flags: z.array(z.string()).optional(),
 });
 
 const hostSchema = z.strictObject({

@@ -19,6 +19,7 @@ import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
 import { awayWorkers, withoutUnreachable } from '../../plan/unreachable.ts';
 import { isSilent } from '../../state/leaving-machine.ts';
 import { recordJoining } from '../../steps/vault/joining.ts';
+import { recordSecurityFlags } from '../../steps/vault/last-applied-settings.ts';
 import { readWhole } from '../open/whole-view.ts';
 import { planWithMembersBack } from './await-members.ts';
 import { withoutTimers } from './hold-off-timers.ts';
@@ -185,10 +186,11 @@ export async function runPlan(
   });
 }
 
-/** Records joining machines in the vault. If there is no vault yet, the step that creates the vault records them instead. */
+/** Records joining machines and changing security flags in the vault. If there is no vault yet, the step that creates it records the machines. */
 async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise<View> {
   const isOpen = view.facts.vault.is === 'known' && view.facts.vault.value.is === 'open';
-  return kind === 'apply' && isOpen ? recordJoining(vault, view) : view;
+  if (!isOpen || (kind !== 'apply' && kind !== 'rotate' && kind !== 'restore')) return view;
+  return recordSecurityFlags(vault, kind === 'apply' ? await recordJoining(vault, view) : view);
 }
 
 /**

@@ -11,6 +11,7 @@ import { parseCertificate } from '../../model/x509.ts';
 import type { AppliedSettings, Inventory, InventoryHost, InventorySettings } from '../../ports/vault.ts';
 import { appliedSince, lastApplied } from '../../state/last-applied.ts';
 import { hasLeft } from '../../state/leaving-machine.ts';
+import { securityFlags, unrecordedFlags } from '../../state/security-flags.ts';
 import { workersBehind } from '../../state/workers-behind.ts';
 import { needed } from '../lib/compare.ts';
 import { optionalHosts, wordParam } from '../lib/params.ts';
@@ -72,7 +73,8 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
     await world.vault.saveInventory({ ...wanted, ...settings }, view.desired.config);
     const joining = joiningBefore(view);
     if (joining.length > 0) await world.vault.saveJoining(stillJoining(joining, wanted, gone));
-    if (!keep && !skipsWorkers(view) && appliedSince(view) !== null) await world.vault.saveTold(null);
+    if (!keep && canonicalJson(stillTold(view)) !== canonicalJson(appliedSince(view)))
+      await world.vault.saveTold(stillTold(view));
     // The host keys are removed last, because keelson needs them to connect to machines that are still leaving.
     const recordedNow = addressesOf(wanted.hosts);
     const former = addressesOf(beforeOf(view)).filter((address) => !recordedNow.includes(address));
@@ -200,6 +202,18 @@ function leavingOf({ desired }: View, forget: readonly HostId[]): readonly Leavi
   return desired.leaving.filter(({ host }) => forget.includes(host));
 }
 
+/** Returns what `told.json` must keep after an apply: the settings of skipped workers, and the security flags that have yet to be removed. */
+function stillTold(view: View): AppliedSettings | null {
+  const { retired } = securityFlags(view);
+  const since = skipsWorkers(view) ? appliedSince(view) : null;
+  if (since === null && retired.length === 0) return null;
+  return {
+    kubelet: since?.kubelet ?? {},
+    kubeProxy: since?.kubeProxy ?? {},
+    ...(retired.length > 0 && { flags: retired }),
+  };
+}
+
 function isRecorded(
   { inventory, told }: { inventory?: Inventory; told?: AppliedSettings },
   view: View,
@@ -207,7 +221,7 @@ function isRecorded(
 ): boolean {
   if (keep) return true;
   const settings = inventory?.settings;
-  const isTold = told === undefined || skipsWorkers(view);
+  const isTold = (told === undefined || stillTold(view) !== null) && unrecordedFlags(view).length === 0;
   return isTold && settings !== undefined && canonicalJson(settings) === canonicalJson(wantedSettings(view, keep));
 }
 

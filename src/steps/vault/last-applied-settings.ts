@@ -1,10 +1,12 @@
 import { nodeKubeletSettings } from '../../desired/hardening.ts';
 import type { View } from '../../facts/types.ts';
 import type { Fields } from '../../model/fields.ts';
+import type { Vault } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { at, leavesOf } from '../../render/fields.ts';
 import { merge } from '../../render/merge.ts';
 import { appliedSince, possiblyApplied } from '../../state/last-applied.ts';
+import { unrecordedFlags } from '../../state/security-flags.ts';
 
 /**
  * Records the kubelet and kube-proxy settings in the vault before any node gets them. cluster.yaml may change before the next apply, so only this record shows
@@ -17,9 +19,21 @@ export async function recordLastApplied(world: World, view: View): Promise<void>
   if (namesAll(known.kubelet, kubelet) && namesAll(known.kubeProxy, kubeProxy)) return;
   const since = appliedSince(view);
   await world.vault.saveTold({
+    ...since,
     kubelet: merge(since?.kubelet ?? {}, kubelet),
     kubeProxy: merge(since?.kubeProxy ?? {}, kubeProxy),
   });
+}
+
+/** Records the security flags that a run adds or removes, so that the next run knows them as keelson's own. Returns the view with the updated vault. */
+export async function recordSecurityFlags(vault: Pick<Vault, 'saveTold'>, view: View): Promise<View> {
+  const { facts } = view;
+  const flags = unrecordedFlags(view);
+  if (flags.length === 0 || facts.vault.is !== 'known' || facts.vault.value.is !== 'open') return view;
+  const since = appliedSince(view) ?? { kubelet: {}, kubeProxy: {} };
+  const told = { ...since, flags: [...(since.flags ?? []), ...flags] };
+  await vault.saveTold(told);
+  return { ...view, facts: { ...facts, vault: { ...facts.vault, value: { ...facts.vault.value, told } } } };
 }
 
 function namesAll(known: Fields, fields: Fields): boolean {

@@ -44,7 +44,11 @@ const unit =
 export const drifts = {
   'edit kubelet.yaml': edit('/etc/keelson/kubelet.yaml'),
   'edit kubelet drop-in': edit('/etc/systemd/system/kubelet.service.d/99-etcd-service-manager.conf'),
-  'edit manifest': edit('/etc/kubernetes/manifests/etcd.yaml'),
+  'edit manifest': (m, wallMs) => {
+    const path = '/etc/kubernetes/manifests/etcd.yaml';
+    const content = (m.files.get(path)?.content ?? '').replace(/tier: control-plane/, '$&-by-hand');
+    m.alter(path, { content, mtime: wallMs / 1000 });
+  },
   'edit kubeadmcfg': edit('/etc/keelson/kubeadmcfg.yaml'),
   'edit ca.crt': edit(`${PKI}/etcd/ca.crt`),
   'spoil server.crt': (m) => m.alter(`${PKI}/etcd/server.crt`, { content: 'spoilt\n' }),

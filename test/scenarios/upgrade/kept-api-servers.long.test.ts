@@ -14,13 +14,13 @@ const SERVERS = ['cp-0', 'cp-1', 'cp-2'].map(hostId);
 
 it('the plan of an upgrade shows what the manifests lose and get', async () => {
   const sim = await runningCluster(clusterFile(OLD).shape, 1);
-  editFile(sim, 'cp-0', SERVER, (text) => text.replace(/^( *- )kube-apiserver\n/m, '$&$1--audit-log-maxage=7\n'));
+  editFile(sim, 'cp-0', SERVER, (text) => text.replace(/^( *- )kube-apiserver\n/m, '$&$1--event-ttl=7h\n'));
   editFile(sim, 'cp-0', paths.manifest, (text) => text.replace(/^( *- )etcd\n/m, '$&$1--log-level=warn\n'));
   await sim.clock.advance(60_000);
   const { lines } = await planFile(sim, clusterFile(NEW, { changed: ['an argument of the API server'] }));
   expect(lines).toEqual(expect.arrayContaining([`replace ${SERVER}`, `replace ${paths.manifest}`]));
   const changed = lines.filter((line) => /^[-+]/.test(line)).map((line) => line.replace(/ +- /, ' '));
-  expect(changed.toSorted()).toEqual(['+ --profiling=false', '- --audit-log-maxage=7', '- --log-level=warn']);
+  expect(changed.toSorted()).toEqual(['+ --profiling=false', '- --event-ttl=7h', '- --log-level=warn']);
 });
 
 it('an API server keeps the etcd members that exist when etcd is moved during an upgrade', async () => {

@@ -3,6 +3,7 @@ import { clusterChanges } from '../../refusals/changes/cluster-changes.ts';
 import { encryptionChanges } from '../../refusals/changes/encryption.ts';
 import { endpointOfOne } from '../../refusals/changes/endpoint-of-one.ts';
 import { kubeletCheckpoints } from '../../refusals/changes/kubelet-checkpoints.ts';
+import { foreignSecurityFlags } from '../../refusals/changes/security-flags.ts';
 import { settingChanges } from '../../refusals/changes/setting-changes.ts';
 import { unverifiedKubelets } from '../../refusals/changes/unverified-kubelets.ts';
 import { allMoved } from '../../refusals/etcd/all-moved.ts';
@@ -65,4 +66,5 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unverifiedKubelets,
   kubeletCheckpoints,
   encryptionChanges,
+  foreignSecurityFlags,
 ];

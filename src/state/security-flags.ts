@@ -1,0 +1,157 @@
+import { configDigest } from '../config/digest.ts';
+import { type ArgumentOwner, entriesOf, flagsSetBy } from '../config/extra-args.ts';
+import type { ClusterConfig } from '../config/schema.ts';
+import { componentFields, componentManifests, components, nextManifest } from '../desired/components.ts';
+import { serialOf } from '../desired/encryption.ts';
+import { kubeadmClusterOf } from '../desired/kubeadm-cluster.ts';
+import { paths } from '../desired/paths.ts';
+import { inventoryIn } from '../facts/inventory.ts';
+import type { FilesFact, View } from '../facts/types.ts';
+import { digestOf } from '../model/canonical-json.ts';
+import type { HostId } from '../model/ids.ts';
+import { asV1beta4, settingIn } from '../render/cluster-configuration.ts';
+import type { NameValue } from '../render/kubeadm-config.ts';
+import { flagsIn, manifestCommand } from '../render/manifest.ts';
+import { clusterOf } from './cluster-view.ts';
+import { appliedSince } from './last-applied.ts';
+
+// These functions tell which flags for encryption, authentication, authorization and audit a new manifest would remove, and who has added them.
+
+const SECURITY_FLAG =
+  /^(?:(?:encryption-provider|audit|oidc|authentication|authorization|requestheader|auth)-.+|(?:client|peer)-(?:ca-file|crl-file|cert-allowed-.+)|service-account-(?:issuer|key-file|lookup|jwks-uri|signing-endpoint)|token-auth-file|anonymous-auth|api-audiences|kubelet-certificate-authority)$/;
+
+/** The security flags that kubeadm sets in every cluster, and the file of `access.login`. Kubespray has its certificates in the directory `ssl`. */
+const BUILT_IN = new RegExp(
+  `^(?:${[
+    '(?:client-ca|requestheader-client-ca|service-account-key)-file=/etc/kubernetes/(?:pki|ssl)/(?:ca\\.crt|front-proxy-ca\\.crt|sa\\.pub)',
+    'auth(?:entication|orization)-kubeconfig=/etc/kubernetes/(?:controller-manager|scheduler)\\.conf',
+    'requestheader-[a-z-]+=(?:front-proxy-client|X-Remote-(?:User|Group|Extra-))',
+    'authentication-config=.*/keelson-login-[0-9a-f]{8}\\.yaml',
+  ].join('|')})$`,
+);
+
+/** The static pods, each with the places of its manifest. An interrupted restart leaves the manifest at one of the later places. */
+const pods = [
+  ...components.map((pod) => ({
+    pod,
+    of: componentFields[pod],
+    places: [componentManifests[pod], ...(pod === 'kube-apiserver' ? [paths.heldApiServer] : []), nextManifest(pod)],
+  })),
+  { pod: 'etcd', of: 'etcd' as const, places: [paths.manifest, paths.preparedManifest] },
+];
+
+export interface SecurityFlag extends NameValue {
+  host: HostId;
+  of: ArgumentOwner;
+  /** The path of the manifest that has the flag. */
+  path: string;
+}
+
+interface Judged {
+  /** The flags that a new manifest would lose, although keelson has not applied them and cluster.yaml does not name them. */
+  foreign: readonly SecurityFlag[];
+  /** The other flags that a new manifest would lose, in the form of `told.json`. */
+  retired: readonly string[];
+  /** The flags that cluster.yaml has and the last apply did not have, in the same form. */
+  added: readonly string[];
+}
+
+/** Compares the security flags in the machines' manifests with cluster.yaml, and with what keelson has applied. */
+export function securityFlags(view: View): Judged {
+  const { desired, facts } = view;
+  const all = desired.machines.flatMap(({ id }) => {
+    const files = facts.hosts.get(id)?.files;
+    const own = pods.filter(({ of }) => (of === 'etcd' ? desired.hosts : desired.controlPlanes).has(id));
+    return files?.is === 'known' ? own.map((pod) => judgePod(view, id, files.value, pod)) : [];
+  });
+  const { flags: told = [] } = appliedSince(view) ?? {};
+  return {
+    foreign: all.flatMap(({ foreign }) => foreign),
+    retired: all.flatMap(({ retired }) => retired),
+    added: all.flatMap(({ added }) => added).filter((flag) => !told.includes(flag)),
+  };
+}
+
+/** Returns the flags that `told.json` must get before a run changes anything, because an interrupted run would lose the evidence for them. */
+export function unrecordedFlags(view: View): readonly string[] {
+  if (isFirstApply(view)) return [];
+  const { retired, added } = securityFlags(view);
+  return [...retired.filter((flag) => appliedSince(view)?.flags?.includes(flag) !== true), ...added];
+}
+
+/** Whether the cluster is still being created. Every manifest is then keelson's, but may come from an earlier cluster.yaml. */
+function isFirstApply(view: View): boolean {
+  return inventoryIn(view) === undefined && view.desired.cluster.seed === null;
+}
+
+function judgePod(view: View, host: HostId, files: FilesFact, { pod, of, places }: (typeof pods)[number]): Judged {
+  const { config, files: given } = view.desired;
+  const key = ({ name, value }: NameValue): string => `${host} ${pod} --${name}=${value}`;
+  const patches = (given.patches[host] ?? []).filter(({ name }) => name.startsWith(pod));
+  const wanted = [...flagsOf(view, config, of, host), ...patches.flatMap(({ content }) => flagsInPatch(content))];
+  // A control plane that has just joined has the common flags, even where its own entries replace them.
+  const common = flagsOf(view, config, of);
+  const placed = patches.flatMap(({ name }) => flagsInPatch(files.text.get(`${paths.patchDirectory}/${name}`) ?? ''));
+  const applied = new Set([...lastFlags(view, of, host), ...placed].map(key));
+  const known = new Set([...applied, ...(appliedSince(view)?.flags ?? [])]);
+  const omitted = entriesOf(config, of, host).filter(({ value }) => value === undefined);
+  const path = places.find((place) => files.text.has(place)) ?? '';
+  const lost = [...flagsIn(manifestCommand(files.text.get(path) ?? ''))]
+    .flatMap(([name, values]) => values.map((value) => ({ host, of, path, name, value })))
+    .filter((flag) => isGuarded(config, flag) && !wanted.some((one) => keeps(one, flag)))
+    .filter((flag) => !omitted.some(({ name }) => name === flag.name));
+  // A new value in cluster.yaml names the flag, too.
+  const isOwn = (flag: NameValue): boolean =>
+    isFirstApply(view) || known.has(key(flag)) || wanted.some((one) => one.name === flag.name && !known.has(key(one)));
+  const added = new Set([...wanted, ...common].filter((flag) => isGuarded(config, flag)).map(key));
+  return {
+    foreign: lost.filter((flag) => !isOwn(flag)),
+    retired: lost.filter(isOwn).map(key),
+    added: [...added].filter((flag) => !applied.has(flag)),
+  };
+}
+
+function isGuarded({ spec }: ClusterConfig, { name, value }: NameValue): boolean {
+  if (!SECURITY_FLAG.test(name) || BUILT_IN.test(`${name}=${value}`) || serialOf(value) !== null) return false;
+  if (name === 'authorization-mode') return furtherModes(value).length > 0;
+  return name !== 'service-account-issuer' || value !== `https://kubernetes.default.svc.${spec.network.dnsDomain}`;
+}
+
+function keeps(wanted: NameValue, { name, value }: NameValue): boolean {
+  if (wanted.name !== name) return false;
+  return name === 'authorization-mode'
+    ? furtherModes(value).every((mode) => wanted.value.includes(mode))
+    : wanted.value === value;
+}
+
+/** Returns the authorization modes besides kubeadm's. `AlwaysAllow` does not count, because it is no protection. */
+function furtherModes(value: string): readonly string[] {
+  return value.split(',').filter((mode) => !['Node', 'RBAC', 'AlwaysAllow'].includes(mode));
+}
+
+/** Returns the flags that a configuration gives a component on one machine, or the common ones. */
+function flagsOf({ desired }: View, config: ClusterConfig, of: ArgumentOwner, host?: HostId): readonly NameValue[] {
+  if (of === 'etcd') return flagsSetBy(entriesOf(config, of, host));
+  return kubeadmClusterOf(config, { files: desired.files }, host)[of].extraArgs;
+}
+
+function flagsInPatch(text: string): readonly NameValue[] {
+  const found = text.matchAll(/--([a-z-]+)=(.*?)(?:["']|\s*\}|\s*$|\s+#|,\s)/gm);
+  return [...found].map(([, name = '', value = '']) => ({ name, value }));
+}
+
+/**
+ * Returns the flags of the last finished apply. Earlier versions of keelson did not store its configuration. If cluster.yaml has changed since then, kubeadm's
+ * ConfigMap stands in for it.
+ */
+function lastFlags(view: View, of: ArgumentOwner, host: HostId): readonly NameValue[] {
+  const { desired, facts } = view;
+  const stored = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value.applied : undefined;
+  const digest = inventoryIn(view)?.configDigest;
+  const config = stored !== undefined && digestOf(stored) === digest ? (stored as ClusterConfig) : desired.config;
+  if (config !== desired.config || configDigest(config) === digest)
+    return [...flagsOf(view, config, of), ...flagsOf(view, config, of, host)];
+  const text = asV1beta4(clusterOf(view)?.kubeadmConfig ?? '');
+  const flags = settingIn(text, [...(of === 'etcd' ? ['etcd', 'local'] : [of]), 'extraArgs']);
+  return Array.isArray(flags) ? (flags as NameValue[]) : [];
+}
