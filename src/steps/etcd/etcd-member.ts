@@ -238,13 +238,23 @@ function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
 }
 
 function manifestDifference(view: View, on: HostId, manifest: ManifestFact): Change[] {
-  const files = factOf(view, on, 'files');
   if (manifest.is === 'made')
-    return fileChanges(files, manifestFile(keptManifest(files.text.get(paths.manifest), manifest.text)));
+    return fileChanges(factOf(view, on, 'files'), manifestFile(memberText(view, on, manifest.text)));
   const { kubernetesVersion } = view.desired.config.spec;
   return [
     { summary: `${paths.manifest}: kubeadm ${kubernetesVersion} makes it on the machine from ${paths.kubeadmConfig}` },
   ];
+}
+
+/** The two lines of the manifest that the machine's timers read with sed, in render/jobs/etcd-tools.sh. */
+const READ_BY_TIMERS = [/^ *image: *[^\s"']+\n/m, /^ *- --advertise-client-urls=\S+\n/m];
+
+/** Returns the text that the member's manifest must have. A present text with the same settings stays, unless the machine has timers that cannot read it. */
+function memberText(view: View, on: HostId, wanted: string): string {
+  const { backup, etcd, pki } = view.desired.config.spec;
+  const text = keptManifest(factOf(view, on, 'files').text.get(paths.manifest), wanted);
+  const hasTimers = backup !== undefined || etcd.maintenance !== undefined || pki.autoRenew === true;
+  return hasTimers && !READ_BY_TIMERS.every((line) => line.test(text)) ? wanted : text;
 }
 
 /** Whether the replacement of a manifest was interrupted, for example by a power cut: the staged copy of the new manifest still exists. */
@@ -314,7 +324,7 @@ export async function placeMember(world: World, view: View, on: HostId): Promise
   await bringApiServerBack(world, view, on);
   await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
   const old = factOf(view, on, 'files').text.get(paths.manifest);
-  const [config, text] = [made.config, keptManifest(old, made.text)];
+  const [config, text] = [made.config, memberText(view, on, made.text)];
   const process = factOf(view, on, 'etcdProcess');
   const inPlace = !founds(process) && formerKubelet(view, on) === null && !memberLags(view, on);
   if (inPlace && (old === undefined || old === text || process.is === 'absent')) {

@@ -150,6 +150,12 @@ it('Same settings, other text: nothing is restarted or rewritten', async () => {
   const scheduler = { extraArgs: [{ name: 'v', value: '2' }] };
   expect(await applyFile(sim, clusterFile(OLD, { spec: { controlPlane: { scheduler } } }))).toBe('done');
   expect(manifests.filter((path, n) => fileOn(sim, 'cp-0', path) !== texts[n])).toEqual([SCHEDULER]);
+  // A timer could not read etcd's manifest in this form.
+  const { lines } = await planFile(
+    sim,
+    clusterFile(OLD, { spec: { etcd: { maintenance: { schedule: '0 3 * * sun' } } } }),
+  );
+  expect(lines).toContain(`change ${paths.manifest}`);
 });
 
 it('a host’s own flags and omitted flags hold after the bootstrap, the joins and an upgrade', async () => {
