@@ -159,7 +159,7 @@ test('a killed build, two builds at once and a damaged bundle: one complete bund
   expect(both.map(({ stdout }) => stdout)).toEqual([`${dir}\n`, `${dir}\n`]);
   const said = both.map(({ stderr }) => stderr).sort((a, b) => a.length - b.length);
   expect(said[0]).toBe('bundle: another process is building; waiting for it\n');
-  expect(said[1]).toMatch(/kubeadm v1\.36\.3: in the cache\n/);
+  expect(said[1]).toContain(`kubeadm ${defaultKubernetesVersion}: in the cache\n`);
   expect(await readFile(join(dir, 'bundle.json'), 'utf8')).toBe(
     await readFile(join(bundle.dir, 'bundle.json'), 'utf8'),
   );

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion as VERSION } from '../../lab/bundle/versions.ts';
 import { becomeRedHat, serveRpmRepository } from '../../lab/red-hat.ts';
 import { shellOn } from '../e2e/certificate-reader.ts';
 import type { TestCluster } from '../e2e/harness.ts';
@@ -40,14 +41,14 @@ describe('a machine with dnf', () => {
   it('a program that a power cut has left empty is installed again', async () => {
     await on(': >/usr/bin/kubeadm');
     await cluster.keelsonEnds(0, ['apply', '--yes']);
-    expect(await on('kubeadm version -o short')).toBe('v1.36.3\n');
+    expect(await on('kubeadm version -o short')).toBe(`${VERSION}\n`);
   });
 
   it('a version that no repository has is named', async () => {
     await on('dnf -y remove kubeadm');
     await on('rm /opt/red-hat/served/rpm/*/kubeadm*; createrepo_c -q /opt/red-hat/served/rpm');
     const { stderr } = await cluster.keelsonEnds(1, ['apply', '--yes']);
-    expect(stderr.replace(/\s+/g, ' ')).toContain('no package repository of cp-0 has kubeadm-1.36.3-*');
+    expect(stderr.replace(/\s+/g, ' ')).toContain(`no package repository of cp-0 has kubeadm-${VERSION.slice(1)}-*`);
   });
 
   it('a repository that is not reached is named, with its file', async () => {

@@ -74,7 +74,7 @@ describe('an etcd that is looked after, in trouble', () => {
 
     await wrong.exec(['sh', '-c', `dd if=/dev/urandom of=${db} bs=4096 count=8 conv=notrunc; pkill -KILL -x etcd`]);
     const plan = async () => (await cluster.keelson(['plan'])).stdout;
-    await expect.poll(plan, { timeout: 60_000 }).toContain(`let etcd on ${leader} begin anew`);
+    await expect.poll(plan, { timeout: 60_000 }).toContain(`let etcd on ${leader} rejoin`);
     await cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 100_000 });
     await cluster.document(0, ['status']);
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
