@@ -36,6 +36,7 @@ interface Schema {
   readonly items?: Schema;
 }
 const DATA = [
+  'spec.allowUntestedVersion',
   'spec.etcd.allowEvenMembers',
   'spec.etcd.extraArgs[0].value',
   ...['apiServer', 'controllerManager', 'scheduler'].map((name) => `spec.controlPlane.${name}.extraArgs[0].value`),
@@ -43,6 +44,8 @@ const DATA = [
   'spec.registries[0].user',
   'spec.proxy.user',
 ];
+/** These fields are the user's own shell commands, which may have several lines. They take every value that cannot steer a terminal. */
+const COMMANDS = ['spec.upgrade.beforeBatch', 'spec.upgrade.onDrainedNode'];
 
 type Path = readonly (string | number)[];
 
@@ -123,7 +126,11 @@ describe('hostile text in cluster.yaml', () => {
       const ran = await keelson(command, file);
       expect(ran.exitCode).toBe(1);
       expect(ran.stderr).toContain('is not a field of KubeletConfiguration');
-      const taken = some.map(written).filter((name) => !ran.stderr.includes(`: ${name}: `));
+      const isTaken = (name: string): boolean => !ran.stderr.includes(`: ${name}: `);
+      const names = some.map(written);
+      for (const name of names.filter((one) => COMMANDS.includes(one)))
+        expect(isTaken(name), name).toBe(!/[\0\r\u001b]/.test(value));
+      const taken = names.filter((name) => !COMMANDS.includes(name) && isTaken(name));
       // These fields may take the value: words for people, and arguments that no shell ever sees. The tests on machines below show how keelson carries them.
       expect(taken.filter((name) => !DATA.includes(name))).toEqual([]);
       if (/[\0\r\n\u001b]/.test(value)) expect(taken).toEqual([]);
