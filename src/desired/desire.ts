@@ -52,6 +52,7 @@ export function desire(
   );
   const etcdClusterId = identity?.etcd.clusterId ?? null;
   const token = identity?.clusterToken ?? TOKEN_PLACEHOLDER;
+  const adopted = identity?.adopted === undefined ? {} : { adoptedAt: identity.adopted.at };
   const machines = spec.hosts.map(({ name, address, roles }): DesiredMachine => {
     const [role] = roles;
     if (role === undefined) throw new Error(`${name} has no role`);
@@ -61,7 +62,7 @@ export function desire(
       id: hostId(name),
       address,
       role,
-      record: { clusterUid, clusterName: metadata.name, host: name, ...founded },
+      record: { clusterUid, clusterName: metadata.name, host: name, ...adopted, ...founded },
     };
   });
   const hosts = new Map<HostId, DesiredHost>();
@@ -100,6 +101,7 @@ export function desire(
       phase: identity?.etcd.phase ?? 'new',
       etcdClusterId,
       seed: identity?.seed ?? null,
+      ...adopted,
     },
     caCertificate: authorityOf(vault, configuredCa, leavesOfAll(hosts)),
     ...(vault.is === 'open' && vault.rotation !== undefined ? { rotation: vault.rotation } : {}),

@@ -107,6 +107,8 @@ export interface Desired {
     etcdClusterId: string | null;
     /** The backup from which etcd's data is created at the bootstrap; null for an empty etcd. */
     seed: Seed | null;
+    /** The time at which keelson adopted the cluster; absent if keelson has created it. */
+    adoptedAt?: string;
   };
   /** The trusted CA certificates of etcd, as PEM. Normally this is only the signing CA. During a rotation it contains both the old and the new CA. */
   caCertificate: string | null;

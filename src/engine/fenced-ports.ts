@@ -62,6 +62,7 @@ const vaultCalls: Calls<Vault> = {
   seal: 'reads',
   unseal: 'reads',
   storeBackupAccess: 'writes',
+  finishAdoption: 'writes',
   recordTheft: 'writes',
   sealedCopy: 'reads',
   restartFounding: 'writes',

@@ -6,6 +6,8 @@ export interface HostRecord {
   machineId: string;
   /** etcd's cluster id, in hexadecimal. It is set after the bootstrap, so that a machine with a deleted data directory is never mistaken for a new machine. */
   etcdClusterId?: string;
+  /** The time at which keelson adopted the cluster. A recovered vault takes it from here. */
+  adoptedAt?: string;
 }
 
 export function hostRecordText(record: HostRecord): string {
@@ -21,13 +23,14 @@ export function parseHostRecord(text: string): HostRecord | null {
     return null;
   }
   if (value === null || typeof value !== 'object' || value.kind !== 'HostRecord') return null;
-  const { clusterUid, clusterName, host, machineId, etcdClusterId } = value;
+  const { clusterUid, clusterName, host, machineId, etcdClusterId, adoptedAt } = value;
   if (![clusterUid, clusterName, host, machineId].every((v) => typeof v === 'string')) return null;
   if (etcdClusterId !== undefined && typeof etcdClusterId !== 'string') return null;
   return {
     clusterUid: clusterUid as string,
     clusterName: clusterName as string,
     host: host as string,
+    ...(typeof adoptedAt === 'string' ? { adoptedAt } : {}),
     machineId: machineId as string,
     ...(etcdClusterId === undefined ? {} : { etcdClusterId }),
   };

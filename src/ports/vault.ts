@@ -68,6 +68,14 @@ export interface ClusterIdentity {
   drains?: true;
   /** The history of key rotations and key thefts. Absent until the first one. */
   history?: History;
+  /** Set if the cluster is older than its vault, and `keelson adopt` has taken it over. */
+  adopted?: Adoption;
+}
+
+export interface Adoption {
+  at: string;
+  /** A digest of each machine's settings, as `keelson adopt` found them. It is present until the adoption is finished, and no other run may start meanwhile. */
+  unfinished?: Readonly<Record<string, string>>;
 }
 
 /** The keys that the control planes of a Kubernetes cluster share. `kubeadm init` would make them itself if they were missing. */
@@ -292,6 +300,8 @@ export interface Vault {
   readonly moveKeyRotation: (to: RotationState) => Promise<void>;
   /** The same as {@link endRotation}, for Kubernetes' keys. */
   readonly endKeyRotation: () => Promise<void>;
+  /** Records that the adoption is finished. Does nothing if it already is. */
+  readonly finishAdoption: () => Promise<void>;
   /** Records that somebody else may have these keys. */
   readonly recordTheft: (theft: Theft) => Promise<void>;
   /** Returns the vault's files as one age file for the vault's recipients. Each backup includes it. */

@@ -25,6 +25,8 @@ const VERSION = 1;
 
 /** The format version of a cluster.age that has a key history. Without a history the file keeps version 1, so that an older keelson can open it. */
 const WITH_HISTORY = 2;
+/** The format version of an adopted cluster's cluster.age. An older keelson must refuse it, because it would overwrite what the adoption has kept. */
+const ADOPTED = 3;
 
 const time = z.iso.datetime();
 
@@ -84,6 +86,7 @@ const identitySchema = z.strictObject({
     .exactOptional(),
   drains: z.literal(true).exactOptional(),
   history: historySchema.exactOptional(),
+  adopted: z.strictObject({ at: time, unfinished: z.record(z.string(), z.string()).exactOptional() }).exactOptional(),
 });
 
 const port = z.int().min(1).max(65_535);
@@ -136,9 +139,9 @@ const inventorySchema = z.strictObject({
 });
 
 export function encodeIdentity(identity: ClusterIdentity): Secret {
-  return new Secret(
-    encode('cluster', identitySchema.parse(identity), identity.history === undefined ? VERSION : WITH_HISTORY),
-  );
+  const ofHistory = identity.history === undefined ? VERSION : WITH_HISTORY;
+  const version = identity.adopted === undefined ? ofHistory : ADOPTED;
+  return new Secret(encode('cluster', identitySchema.parse(identity), version));
 }
 
 export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
@@ -338,7 +341,7 @@ function encode(kind: string, content: object, version = VERSION): string {
 function decode<T>(kind: string, schema: z.ZodType<T>, text: string, where: string): T {
   const { keelson, version, ...content } = decodeHeader(text, where);
   if (keelson !== kind) throw damaged(where, `it is not a keelson ${kind} file`);
-  checkVersion(version, where, kind === 'cluster' ? WITH_HISTORY : VERSION);
+  checkVersion(version, where, kind === 'cluster' ? ADOPTED : VERSION);
   const result = schema.safeParse(content);
   if (result.success) return result.data;
   const issue = result.error.issues[0];

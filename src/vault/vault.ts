@@ -190,6 +190,11 @@ export function createVault(options: VaultOptions): Vault {
       }),
     moveKeyRotation: (to) => change((vault) => recordKeyRotation(context, vault, movedRecord(vault.keyRotation, to))),
     endKeyRotation: () => change((vault) => endKeyRotation(context, vault, vault.keyRotation)),
+    finishAdoption: () =>
+      change(async ({ age, identity }) => {
+        if (identity.adopted?.unfinished !== undefined)
+          await writeIdentity(context, age, { ...identity, adopted: { at: identity.adopted.at } });
+      }),
     recordTheft: (theft) =>
       change(async (vault) => {
         const history = withTheft(vault.identity.history, theft);

@@ -81,7 +81,8 @@ export function judgeRecovery(view: View, remains: VaultRemains, asked: Asked): 
   const ca = keys.find(({ name }) => name === 'etcd-ca');
   if ('code' in etcd || ca === undefined || problems.length > 0)
     return refuse([...problems, ...('code' in etcd ? [etcd] : [])]);
-  const identity = identityOf(uid, etcd, running, remains, asked);
+  const at = recorded.flatMap((host) => records.get(host)?.adoptedAt ?? [])[0];
+  const identity = { ...identityOf(uid, etcd, running, remains, asked), ...(at !== undefined && { adopted: { at } }) };
   const inventory = inventoryOf(view, { own, running, ca: ca.public, uid }, remains, asked);
   const recovery = { identity, inventory, keys, rotation };
   const foreign = notOurs(view, recovery);

@@ -239,6 +239,11 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         }
         current().keyRotation = null;
       }),
+    finishAdoption: () =>
+      store('finish adoption', () => {
+        const { adopted } = identity();
+        return adopted === undefined ? {} : { identity: { ...identity(), adopted: { at: adopted.at } } };
+      }),
     recordTheft: (theft) =>
       store('record theft', () => ({ identity: { ...identity(), history: withTheft(identity().history, theft) } })),
     sealedCopy: () => call('copy', () => 'a sealed copy of the vault\n'),
