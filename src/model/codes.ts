@@ -1594,6 +1594,11 @@ export const errorCodes = {
     action:
       'If a colleague has added the machine, get the newest cluster.yaml and vault before you confirm. If it was joined by hand, clean it up by hand.',
   },
+  'reset.adopted': {
+    exit: 0,
+    when: 'keelson reset is about to delete a cluster that existed before keelson adopted it.',
+    action: 'To stop using keelson and keep the cluster, run keelson release: it hands the cluster back to kubeadm.',
+  },
   'reset.left-out': {
     exit: 0,
     when: 'keelson reset skips a machine. That machine keeps its data and keys, and the vault is kept for a later reset of the machine.',

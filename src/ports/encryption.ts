@@ -1,5 +1,6 @@
 import { type Encryptable, encryptable } from '../model/encryptable.ts';
 import { KeelsonError } from '../model/errors.ts';
+import { MARK } from '../model/mark.ts';
 import { Secret } from '../model/secret.ts';
 
 /** How API servers must encrypt objects in etcd. Keys appear only by their names. */
@@ -51,7 +52,7 @@ export function placedPart({ serial, reads, writes, wanted, resources, since }: 
 }
 
 /** How the first line of the EncryptionConfiguration file begins. The rest of the line has the encryption state, so that a lost vault can be recovered. */
-export const ENCRYPTION_MARK = '# Written by keelson. ';
+export const ENCRYPTION_MARK = `${MARK} `;
 
 /**
  * Returns the EncryptionConfiguration. The first key of the first provider encrypts, and all keys decrypt. Every resource can be read with every key, and as

@@ -1,3 +1,4 @@
+import { MARK } from '../model/mark.ts';
 import { quote } from '../model/shell-word.ts';
 
 /** The settings of one machine's backup job. They are written as shell variables. */
@@ -20,7 +21,7 @@ export interface BackupSettings {
 
 export function backupSettings(settings: BackupSettings): string {
   const { keep, targets } = settings;
-  return `# Written by keelson.
+  return `${MARK}
 cluster=${quote(settings.cluster)}
 cluster_uid=${quote(settings.clusterUid)}
 etcd_cluster_id=${quote(settings.etcdClusterId)}

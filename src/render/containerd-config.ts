@@ -1,3 +1,5 @@
+import { MARK } from '../model/mark.ts';
+
 export interface ContainerdConfig {
   sandboxImage: string;
   /** Path of runc. */
@@ -18,7 +20,7 @@ export function packagedContainerdConfig(config: {
   readsDropIns?: boolean;
 }): string {
   const cri = `plugins."io.containerd.grpc.v1.cri"`;
-  return `# Written by keelson.
+  return `${MARK}
 version = 2
 ${config.readsDropIns === true ? `imports = ["${CONTAINERD_DROP_INS}"]\n` : ''}
 [${cri}]
@@ -46,7 +48,7 @@ const REGISTRY_FOLDER = `
 
 /** Returns `/etc/containerd/config.toml` for containerd 2. All settings that it does not contain have containerd's defaults. */
 export function containerdConfig(config: ContainerdConfig): string {
-  return `# Written by keelson.
+  return `${MARK}
 version = 3
 
 [plugins.'io.containerd.cri.v1.images'.pinned_images]

@@ -1,6 +1,8 @@
+import { MARK } from '../model/mark.ts';
+
 /** Returns dnf's settings for a repository with Kubernetes' packages. System updates ignore these packages, as Kubernetes' documentation recommends. */
 export function dnfSource(name: string, url: string, keyPath: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [${name}]
 name=Kubernetes
 baseurl=${url}

@@ -1,4 +1,5 @@
 import { urlHost } from '../config/fields/address.ts';
+import { MARK } from '../model/mark.ts';
 import { staticPod } from './static-pod.ts';
 
 export interface HaproxyServer {
@@ -49,7 +50,7 @@ export function haproxyConfig(config: HaproxyConfig): string {
   if (config.port === config.apiPortHere) {
     throw new Error(`haproxy cannot listen on port ${config.port}: the API server of the same machine does`);
   }
-  return `# Written by keelson.
+  return `${MARK}
 global
   log stdout format raw local0 info
   maxconn ${config.maxConnections}

@@ -1,8 +1,8 @@
 import { addressFamily, urlHost } from '../config/fields/address.ts';
+import { hasMark, MARK } from '../model/mark.ts';
 import { wholeShellFile } from '../model/shell-file.ts';
 import { staticPod } from './static-pod.ts';
 
-const MARK = '# Written by keelson.';
 /**
  * The time limit for an API server's answer, after which the server counts as down. A busy API server needs a second or two, and all servers may be busy at the
  * same time.
@@ -139,7 +139,7 @@ ${peers.map((peer) => `    ${peer.address}\n`).join('')}  }
 
 /** Returns the addresses of the other machines from a configuration that keelson has written. Returns none for any other configuration. */
 export function keepalivedPeers(config: string): readonly string[] {
-  const [, list = ''] = (config.startsWith(MARK) && /^ {2}unicast_peer \{\n([^}]*)\}/m.exec(config)) || [];
+  const [, list = ''] = (hasMark(config) && /^ {2}unicast_peer \{\n([^}]*)\}/m.exec(config)) || [];
   return list.split(/\s+/).filter((word) => word !== '');
 }
 

@@ -1,4 +1,5 @@
 import { addressFamily } from '../config/fields/address.ts';
+import { MARK } from '../model/mark.ts';
 import { yamlText } from './yaml.ts';
 
 export interface KubeVipPod {
@@ -48,7 +49,7 @@ export function kubeVipPod(pod: KubeVipPod): string {
       volumes: [{ name: 'kubeconfig', hostPath: { path: `/etc/kubernetes/${pod.kubeconfig}`, type: 'File' } }],
     },
   };
-  return `# Written by keelson.\n${yamlText(manifest)}`;
+  return `${MARK}\n${yamlText(manifest)}`;
 }
 
 function environment(pod: KubeVipPod): readonly unknown[] {

@@ -1,3 +1,4 @@
+import { MARK } from '../model/mark.ts';
 import type { NameValue } from './kubeadm-config.ts';
 import { merge } from './merge.ts';
 import { type Labels, labelsByWriter } from './node-labels.ts';
@@ -298,5 +299,5 @@ function list(name: string, values: readonly unknown[]): Record<string, unknown>
 
 function documents(all: readonly unknown[]): string {
   const texts = all.map((one) => yamlText(one));
-  return `# Written by keelson.\n${texts.join('---\n')}`;
+  return `${MARK}\n${texts.join('---\n')}`;
 }

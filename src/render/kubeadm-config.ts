@@ -1,3 +1,4 @@
+import { MARK } from '../model/mark.ts';
 import { yamlText } from './yaml.ts';
 
 export interface NameValue {
@@ -52,5 +53,5 @@ export function etcdKubeadmConfig(config: EtcdKubeadmConfig): string {
       },
     },
   };
-  return `# Written by keelson.\n${yamlText(init)}---\n${yamlText(cluster)}`;
+  return `${MARK}\n${yamlText(init)}---\n${yamlText(cluster)}`;
 }

@@ -1,3 +1,4 @@
+import { MARK } from '../model/mark.ts';
 import { merge } from './merge.ts';
 import { yamlText } from './yaml.ts';
 
@@ -41,5 +42,5 @@ function render(config: EtcdKubeletConfig): string {
     staticPodPath: '/etc/kubernetes/manifests',
     readOnlyPort: 0,
   };
-  return `# Written by keelson.\n${yamlText(merge(ours, config.overrides))}`;
+  return `${MARK}\n${yamlText(merge(ours, config.overrides))}`;
 }

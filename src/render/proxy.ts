@@ -1,3 +1,5 @@
+import { MARK } from '../model/mark.ts';
+
 /**
  * Returns the proxy's environment variables for systemd and for a shell, as a list of parts for the caller to join. The names are written in upper and lower
  * case, because apt reads only the lower-case ones. `login` is `USER:PASSWORD@`, which is written before the host.
@@ -10,7 +12,7 @@ export function proxyVariables<T>(url: string, login: T | null, except: readonly
     `${host}'\n`,
   ]);
   const list = except.join(',');
-  return ['# Written by keelson.\n', ...variables, `no_proxy='${list}'\nNO_PROXY='${list}'\n`];
+  return [`${MARK}\n`, ...variables, `no_proxy='${list}'\nNO_PROXY='${list}'\n`];
 }
 
 /**
@@ -18,7 +20,7 @@ export function proxyVariables<T>(url: string, login: T | null, except: readonly
  * comment in the drop-in shows the settings to other users.
  */
 export function proxyDropIn(variables: string, url: string, login: string, except: readonly string[]): string {
-  return `# Written by keelson.
+  return `${MARK}
 # The proxy is ${url}${login}, but not for:
 ${except.map((one) => `#   ${one}\n`).join('')}[Service]
 EnvironmentFile=-${variables}

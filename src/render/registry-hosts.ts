@@ -1,3 +1,5 @@
+import { MARK } from '../model/mark.ts';
+
 /** An account whose password is in the vault. */
 export interface Login {
   /** The registry's host, with its port if it has one. */
@@ -27,7 +29,7 @@ export function registryHosts<T>(
   const own = servers.filter(({ mirror }) => mirror === null);
   const mirrors = servers.filter(({ mirror }) => mirror !== null);
   return [
-    '# Written by keelson.\n',
+    `${MARK}\n`,
     ...[...own, ...mirrors].flatMap(({ mirror, ca, login }) => {
       const table = mirror === null ? '' : `host."${mirror}"`;
       const lines = [

@@ -1,3 +1,4 @@
+import { MARK } from '../model/mark.ts';
 import { yamlText } from './yaml.ts';
 
 export interface PodFile {
@@ -46,5 +47,5 @@ export function staticPod(pod: StaticPod): string {
       volumes: pod.files.map(({ name, path }) => ({ name, hostPath: { path, type: 'FileOrCreate' } })),
     },
   };
-  return `# Written by keelson.\n${yamlText(manifest)}`;
+  return `${MARK}\n${yamlText(manifest)}`;
 }

@@ -1,6 +1,8 @@
+import { MARK } from '../model/mark.ts';
+
 /** Returns kubelet.service as in the Kubernetes packages, for machines that get their programs from a bundle. */
 export function kubeletUnit(program: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=kubelet: The Kubernetes Node Agent
 Documentation=https://kubernetes.io/docs/
@@ -23,7 +25,7 @@ WantedBy=multi-user.target
  * earlier drop-ins. Source: "Set up a High Availability etcd Cluster with kubeadm", step 1.
  */
 export function kubeletDropIn(program: string, configPath: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Service]
 ExecStart=
 ExecStart=${program} --config=${configPath}
@@ -37,7 +39,7 @@ RestartSec=2
  * https://github.com/kubernetes/release/blob/master/cmd/krel/templates/latest/kubeadm/10-kubeadm.conf
  */
 export function kubeadmDropIn(program: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Service]
 Environment="KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf"
 Environment="KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml"
@@ -49,7 +51,7 @@ ExecStart=${program} $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBE
 }
 
 /** Removes the machine's general proxy settings from the kubelet's environment, because the kubelet connects only to the cluster. */
-export const kubeletWithoutProxy = `# Written by keelson.
+export const kubeletWithoutProxy = `${MARK}
 [Service]
 UnsetEnvironment=http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 `;
@@ -59,7 +61,7 @@ UnsetEnvironment=http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PRO
  * which containers inherit.
  */
 export function containerdDropIn(program: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Service]
 ExecStart=
 ExecStart=${program}
@@ -68,7 +70,7 @@ ExecStart=${program}
 
 /** Returns containerd.service as in the containerd project. */
 export function containerdUnit(program: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=containerd container runtime
 Documentation=https://containerd.io

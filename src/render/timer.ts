@@ -1,8 +1,9 @@
 import type { Schedule } from '../config/fields/schedule.ts';
+import { MARK } from '../model/mark.ts';
 
 /** Returns the systemd unit for a job with low priority for CPU and disk. */
 export function jobService(description: string, command: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=${description}
 Documentation=man:systemd.timer(5)
@@ -22,7 +23,7 @@ CPUWeight=20
  * of the machine.
  */
 export function jobTimer(description: string, schedule: Schedule, { afterBoot = false } = {}): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=${description} on a schedule
 

@@ -1,3 +1,4 @@
+import { MARK } from '../model/mark.ts';
 import { quote } from '../model/shell-word.ts';
 
 /** The settings of the program for a machine's scheduled maintenance and renewal. They are written as shell variables. */
@@ -18,7 +19,7 @@ export interface UpkeepSettings {
 }
 
 export function upkeepSettings({ socket, member, lasts, before, next }: UpkeepSettings): string {
-  return `# Written by keelson.
+  return `${MARK}
 socket=${quote(socket)}
 member=${quote(member)}
 lasts=${lasts} before=${before}

@@ -1,12 +1,11 @@
 import { type ContainerdSetting, readContainerdConfig } from '../facts/containerd-config.ts';
+import { hasMark } from '../model/mark.ts';
 import { packagedContainerdConfig } from '../render/containerd-config.ts';
 import { isContainerdDefault } from './containerd-defaults.ts';
 
-const OURS = '# Written by keelson.\n';
-
 /** Whether keelson may write containerd's configuration: the file does not exist, has no settings, or was written by keelson. */
 export function isKeelsonsToWrite(text: string | undefined): boolean {
-  return text === undefined || text.startsWith(OURS) || readContainerdConfig(text)?.settings.length === 0;
+  return text === undefined || hasMark(text) || readContainerdConfig(text)?.settings.length === 0;
 }
 
 /** Whether containerd's configuration has settings by somebody else that would be lost if keelson wrote its own file. */

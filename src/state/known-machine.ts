@@ -5,7 +5,8 @@ import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { clusterOf, nodeFactOf, nodeOf } from './cluster-view.ts';
 import { factOf } from './fact.ts';
-import { isMarked, trustsAnother, trustsOurs, wasNode } from './node-remains.ts';
+import { trustsAnother, trustsOurs, wasNode } from './node-remains.ts';
+import { isMarked } from './owner.ts';
 
 /**
  * Whether this machine, identified by its machine-id, was part of the last finished apply, and has joined no other cluster since. If so, its files belong to
@@ -17,14 +18,6 @@ export function isKnownMachine(view: View, host: HostId): boolean {
   if (before === undefined || before.replaced === true || facts?.machine.is !== 'known' || facts.files.is !== 'known')
     return false;
   return facts.machine.value.machineId === before.machineId && !trustsAnother(view, host);
-}
-
-/** Whether the machine answers, and has the cluster's record. */
-export function hasOurRecord({ desired, facts }: View, host: HostId): boolean {
-  const record = facts.hosts.get(host)?.record;
-  return (
-    record?.is === 'known' && record.value.is === 'record' && record.value.record.clusterUid === desired.cluster.uid
-  );
 }
 
 /**

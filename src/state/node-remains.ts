@@ -8,6 +8,7 @@ import { publicHalvesIn } from '../model/trusted.ts';
 import { chainsTo, publicKeySha256 } from '../model/x509.ts';
 import { encryptionFilesIn } from './encrypting-servers.ts';
 import { factOf } from './fact.ts';
+import { isMarked, ownerOf } from './owner.ts';
 
 /** The files of a Kubernetes node that kubeadm and keelson have left on a machine. */
 export interface NodeRemains {
@@ -24,8 +25,8 @@ export interface NodeRemains {
 }
 
 /**
- * Returns the node's files that a reset removes; null if keelson has not prepared the machine as a node. On a prepared machine, all files with kubeadm's names
- * belong to this cluster. This holds because `apply` refuses to prepare a machine that already has such files (`safety.foreign-control-plane`).
+ * Returns the node's files that a reset removes; null if the machine was no node. On a node, all files with kubeadm's names
+ * belong to this cluster. This holds because `apply` refuses a machine that already has such files (`safety.foreign-control-plane`), unless it was adopted with them.
  */
 export function nodeRemainsOf(view: View, on: HostId): NodeRemains | null {
   const state = factOf(view, on, 'node');
@@ -49,17 +50,15 @@ export function nodeRemainsOf(view: View, on: HostId): NodeRemains | null {
   };
 }
 
-/** Whether keelson has prepared the machine for kubeadm. keelson writes both files before kubeadm runs, so one of them is enough. */
+/**
+ * Whether the machine is or was a node of this cluster. keelson writes both files before kubeadm runs, so one of them is enough. An adopted node has neither,
+ * and counts until a reset has removed its CA certificate and its kubeconfigs.
+ */
 export function wasNode(view: View, on: HostId): boolean {
-  const files = factOf(view, on, 'files');
-  return isMarked(files, paths.nodeSysctls) || isMarked(files, paths.nodeModules);
-}
-
-/** All files that keelson writes, except keys and certificates, begin with this line. */
-const MARK = '# Written by keelson.';
-
-export function isMarked(files: FilesFact, path: string): boolean {
-  return files.text.get(path)?.startsWith(MARK) === true;
+  const owner = ownerOf(view, on, paths.nodeSysctls, paths.nodeModules);
+  if (owner !== 'adopted') return owner === 'keelson';
+  const node = view.facts.hosts.get(on)?.node;
+  return node?.is === 'known' && node.value !== null && (node.value.kubeconfigs.size > 0 || trustsOurs(view, on));
 }
 
 function pkiOf(view: View, files: FilesFact): string[] {

@@ -5,6 +5,7 @@ import type { View } from '../facts/types.ts';
 import type { Fields } from '../model/fields.ts';
 import type { FileSpec } from '../model/file.ts';
 import type { HostId } from '../model/ids.ts';
+import { MARK } from '../model/mark.ts';
 import { parsedFields } from '../render/fields.ts';
 import { merge } from '../render/merge.ts';
 import { yamlText } from '../render/yaml.ts';
@@ -39,6 +40,6 @@ export function ownKubeletFiles(
   const fields = merge(former?.fields ?? {}, ownKubeletFields(desired.config, on));
   const flags = [...new Set([...(former?.flags ?? []), ...kubeletFlagsOf(desired, on).keys()])].toSorted();
   if (Object.keys(fields).length + flags.length === 0) return [];
-  const header = ['# Written by keelson.', ...(flags.length === 0 ? [] : [[FLAGS, ...flags].join(' ')])];
+  const header = [MARK, ...(flags.length === 0 ? [] : [[FLAGS, ...flags].join(' ')])];
   return [{ path: paths.ownKubelet, mode: '600', content: `${header.join('\n')}\n${yamlText(fields)}` }];
 }

@@ -10,7 +10,8 @@ import type { HostId } from '../model/ids.ts';
 import { chainsTo, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { factOf, isThere } from './fact.ts';
 import { isListedNode } from './known-machine.ts';
-import { isMarked, type NodeRemains, nodeRemainsOf } from './node-remains.ts';
+import { type NodeRemains, nodeRemainsOf } from './node-remains.ts';
+import { isMarked } from './owner.ts';
 import { registryFiles } from './registry-files.ts';
 
 /** Everything that keelson has created on one of its machines, and foreign files in the same directories. */
@@ -132,17 +133,12 @@ function balancerRemains(
   files: FilesFact,
   service: (name: string, applies: boolean) => { stop: boolean; disable: boolean },
 ): Remains['balancer'] {
-  // In a script keelson's mark is on the second line, after the shebang.
-  const script = files.text.get(paths.checkScript)?.includes('\n# Written by keelson.\n') === true;
   return [
     {
       program: 'keepalived' as const,
       unit: KEEPALIVED,
       ...service(KEEPALIVED, isMarked(files, paths.keepalivedConfig)),
-      files: [
-        ...(isMarked(files, paths.keepalivedConfig) ? [paths.keepalivedConfig] : []),
-        ...(script ? [paths.checkScript] : []),
-      ],
+      files: [paths.keepalivedConfig, paths.checkScript].filter((path) => isMarked(files, path)),
     },
     {
       program: 'haproxy' as const,

@@ -7,7 +7,7 @@ import { manifestImage } from '../../render/manifest.ts';
 import { containerdLacks, unfitContainerd } from '../../state/containerd-needs.ts';
 import { isKeelsonsToWrite, isSomebodysConfig } from '../../state/containerd-owner.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
-import { isMarked } from '../../state/node-remains.ts';
+import { isMarked } from '../../state/owner.ts';
 import { changeOn } from '../../state/workers-behind.ts';
 import { list, said } from '../text.ts';
 import { ofEachKubelet, type Say, type Subject } from './types.ts';

@@ -63,11 +63,18 @@ export function resetWarnings(view: View, intent: ResetIntent): Finding[] {
   const { hosts, except } = intent;
   const retires = resetCandidates(view, intent).some((c) => c.kind === vaultRetire.kind);
   return [
+    ...(intent.scope === 'cluster' ? adoptedWarnings(view) : []),
     ...hosts.flatMap((on) => hostWarnings(view, on, intent)),
     ...except.map(leftOut),
     ...(intent.scope === 'cluster' ? unknownMachines(view) : []),
     ...(retires ? vaultWarnings(view) : []),
   ];
+}
+
+function adoptedWarnings({ desired: { cluster } }: View): Finding[] {
+  if (cluster.adoptedAt === undefined) return [];
+  const message = `${cluster.name} is older than keelson, which adopted it on ${cluster.adoptedAt.slice(0, 10)}. A reset does not undo the adoption: it deletes the cluster with all its data`;
+  return [finding('reset.adopted', 'warning', message)];
 }
 
 function hostWarnings(view: View, on: HostId, { scope }: ResetIntent): Finding[] {

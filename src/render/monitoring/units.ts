@@ -1,9 +1,10 @@
 import { urlHost } from '../../config/fields/address.ts';
+import { MARK } from '../../model/mark.ts';
 import { wholeShellFile } from '../../model/shell-file.ts';
 
 /** Returns a socket unit for one address of the machine. With `perConnection`, systemd starts a new instance of the service for each connection. */
 export function metricsSocket(what: string, address: string, port: number, perConnection: boolean): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=Metrics of ${what}
 
@@ -21,7 +22,7 @@ WantedBy=sockets.target
  * kubeadm and kube-proxy accept only one listen address for all machines. Forwarding also means that enabling monitoring restarts neither etcd nor Kubernetes.
  */
 export function forwardService(what: string, socket: string, loopback: string, port: number): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=Forward requests for the metrics of ${what}
 Requires=${socket}
@@ -35,7 +36,7 @@ DynamicUser=yes
 
 /** Returns the service that answers one request for keelson's own metrics. It runs as root to read the certificates, but without privileges, network or write access. */
 export function answerService(script: string): string {
-  return `# Written by keelson.
+  return `${MARK}
 [Unit]
 Description=Answer a request for keelson's metrics
 CollectMode=inactive-or-failed

@@ -3,8 +3,9 @@ import { PROGRAMS, type Program } from '../../desired/units.ts';
 import type { FilesFact, View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { hasMark } from '../../model/mark.ts';
 import { factOf, isThere } from '../../state/fact.ts';
-import { isMarked } from '../../state/node-remains.ts';
+import { isMarked } from '../../state/owner.ts';
 
 const CONFIG = { haproxy: paths.haproxyConfig, keepalived: paths.keepalivedConfig } as const;
 
@@ -70,15 +71,13 @@ const OTHER_MACHINES = 'or choose other machines for the load balancer';
 
 /** Matches a configuration that defines a service, and not only general settings. */
 const SERVES = /^\s*(?:frontend|listen|backend|vrrp_instance|virtual_server|include\w*)\b/m;
-/** Matches the header of a file that keelson has written. In a script, the header follows the shebang line. */
-const OURS = /^(?:#!.*\n)?# Written by keelson\.\n/;
 const SAYS = /^[^\S\n]*[^\s#!]/m;
 
 function isSomebodys(files: FilesFact, path: string): boolean {
   const text = files.text.get(path);
   // A path that has no text content is a directory, a link or a device. It belongs to somebody else, because keelson creates only regular files here.
   if (text === undefined) return isThere(files, path);
-  return !OURS.test(text) && SAYS.test(text);
+  return !hasMark(text) && SAYS.test(text);
 }
 
 function foreign(host: HostId, path: string, why: string, remove: string, orElse = OTHER_MACHINES): Finding {

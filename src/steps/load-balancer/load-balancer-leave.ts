@@ -6,7 +6,7 @@ import type { HostId } from '../../model/ids.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { factOf } from '../../state/fact.ts';
-import { isMarked } from '../../state/node-remains.ts';
+import { isMarked } from '../../state/owner.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { type Change, defineStep } from '../lib/types.ts';

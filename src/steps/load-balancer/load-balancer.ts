@@ -16,7 +16,7 @@ import type { World } from '../../ports/world.ts';
 import { HAPROXY_BACKEND, HAPROXY_SOCKET, haproxyServers } from '../../render/haproxy.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
 import { factOf, newerThan } from '../../state/fact.ts';
-import { isMarked } from '../../state/node-remains.ts';
+import { isMarked } from '../../state/owner.ts';
 import { hasAddress } from '../../state/virtual-ip.ts';
 import { fileChanges } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';

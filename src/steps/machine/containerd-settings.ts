@@ -6,6 +6,7 @@ import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { MARK } from '../../model/mark.ts';
 import { ask } from '../../ports/answer.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { criPlugins } from '../../ports/commands/machine.ts';
@@ -124,13 +125,13 @@ function isUnread(view: View, on: HostId): boolean {
 
 function recordOf(replaced: readonly TomlSetting[]): (FileSpec & { content: string }) | undefined {
   if (replaced.length === 0) return undefined;
-  return { path: paths.containerdReplaced, mode: '600', content: `# Written by keelson.\n${yamlText({ replaced })}` };
+  return { path: paths.containerdReplaced, mode: '600', content: `${MARK}\n${yamlText({ replaced })}` };
 }
 
 /** Returns the machine's configuration with `settings` in place of the former drop-ins; null when the file is not TOML. */
 function mergedOn(view: View, on: HostId, settings: readonly TomlSetting[]) {
   const files = factOf(view, on, 'files');
-  const text = files.text.get(PATH) ?? '# Written by keelson.\n';
+  const text = files.text.get(PATH) ?? `${MARK}\n`;
   const found = parsedToml(text);
   if (found === null) return null;
   // containerd 1 and 2 both read format 2.

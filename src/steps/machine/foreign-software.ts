@@ -5,7 +5,7 @@ import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isSomebodysConfig } from '../../state/containerd-owner.ts';
 import { factOf, isThere } from '../../state/fact.ts';
-import { isMarked } from '../../state/node-remains.ts';
+import { isMarked } from '../../state/owner.ts';
 
 const CONTAINERD = 'containerd.service';
 const KEEP = 'To keep it, set spec.software.source to preinstalled';

@@ -3,6 +3,7 @@ import { CA, HOSTS, loginsOf, passwordName, type Registry, registriesOf } from '
 import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
+import { MARK } from '../../model/mark.ts';
 import { Secret } from '../../model/secret.ts';
 import { removePaths } from '../../ports/commands/files/files.ts';
 import { sweepFolders } from '../../ports/commands/reset/reset.ts';
@@ -82,7 +83,7 @@ function recordOf(view: View, registries: readonly Registry[]): FileSpec {
       `## ${registry.folder}/${HOSTS}\n${hosts.slice(1).join('').trim()}\n`,
     ];
   });
-  const content = `# Written by keelson.\n# What containerd was told of registries, without passwords.\n${texts.join('')}`;
+  const content = `${MARK}\n# What containerd was told of registries, without passwords.\n${texts.join('')}`;
   return { path: paths.registries, mode: '600', content: content.replace(/\n\n+/g, '\n') };
 }
 

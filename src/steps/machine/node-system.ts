@@ -6,6 +6,7 @@ import type { View } from '../../facts/types.ts';
 import type { FileSpec } from '../../model/file.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { MARK } from '../../model/mark.ts';
 import { applySysctls } from '../../ports/commands/kubeadm/kubeadm.ts';
 import type { World } from '../../ports/world.ts';
 import { factOf } from '../../state/fact.ts';
@@ -68,7 +69,7 @@ export function systemFiles(view: View, on: HostId): FileSpec[] {
     return value === undefined ? [] : [`${BEFORE}${name} = ${words(value)}`];
   });
   const sysctls = nodeSysctls(view.desired, on).map(([name, value]) => `-${name} = ${value}`);
-  const text = (lines: readonly string[]): string => `# Written by keelson.\n${lines.join('\n')}\n`;
+  const text = (lines: readonly string[]): string => `${MARK}\n${lines.join('\n')}\n`;
   return [
     { path: paths.nodeModules, mode: '644', content: text(nodeModules(view.desired, on)) },
     { path: paths.nodeSysctls, mode: '644', content: text([...sysctls, ...previous]) },

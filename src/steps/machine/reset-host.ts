@@ -21,6 +21,7 @@ import type { World } from '../../ports/world.ts';
 import { replacedSettings } from '../../state/containerd-additions.ts';
 import { hasLostRecord } from '../../state/known-machine.ts';
 import type { NodeRemains } from '../../state/node-remains.ts';
+import { ownerOf } from '../../state/owner.ts';
 import { registryFolders } from '../../state/registry-files.ts';
 import { type Remains, remainsOf } from '../../state/reset-inventory.ts';
 import { endTimers } from '../lib/end-timers.ts';
@@ -41,7 +42,7 @@ import { isLeftAlone, type ResetScope, resetProblem } from './reset-problem.ts';
 type Params = { scope: ResetScope };
 
 /**
- * Removes what keelson has created on a machine, and nothing else. The machine's record, host.json, is removed last, so that keelson can recognise and
+ * Removes what keelson has created or adopted on a machine, and nothing else. The machine's record, host.json, is removed last, so that keelson can recognise and
  * continue an interrupted reset. Without that record, nothing on the machine belongs to keelson, unless the vault knows the machine and the machine still has
  * the cluster's CA. `kubeadm reset` is not used, because it also removes what others have created, and leaves the pod network behind.
  */
@@ -73,7 +74,9 @@ export const resetHost = defineStep<Params, Params>({
     const stopped = remains.balancer.filter(({ stop, disable }) => stop || disable).map(({ program }) => program);
     const finding = resetProblem(view, on, scope) ?? servesOthers(view, on, stopped);
     if (finding !== null) return { is: 'blocked', finding };
-    return { is: 'needed', changes: changesOf(remains, view, dataLines(view, on, scope), on) };
+    const changes = changesOf(remains, view, dataLines(view, on, scope), on);
+    const isAdopted = ownerOf(view, on, paths.nodeSysctls, paths.kubeletDropIn) === 'adopted';
+    return { is: 'needed', changes, ...(isAdopted && { title: `remove the cluster’s data and keys from ${on}` }) };
   },
   apply: async ({ scope }, world, view, on) => {
     const remains = remainsOf(view, on);

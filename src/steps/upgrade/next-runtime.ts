@@ -5,7 +5,7 @@ import type { HostId } from '../../model/ids.ts';
 import type { World } from '../../ports/world.ts';
 import { runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { factOf } from '../../state/fact.ts';
-import { isMarked } from '../../state/node-remains.ts';
+import { isMarked } from '../../state/owner.ts';
 import { fileChanges } from '../lib/compare.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { containerdService, previousFiles, restartService } from '../lib/service.ts';

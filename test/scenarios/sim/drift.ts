@@ -1,4 +1,5 @@
 import type { HostId } from '../../../src/model/ids.ts';
+import { MARK } from '../../../src/model/mark.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
@@ -21,7 +22,7 @@ const edit =
 const ifOurs =
   (path: string): Spoil =>
   (m, wallMs) => {
-    if (m.files.get(path)?.content.startsWith('# Written by keelson.') === true) edit(path)(m, wallMs);
+    if (m.files.get(path)?.content.startsWith(MARK) === true) edit(path)(m, wallMs);
   };
 const remove =
   (path: string): Spoil =>

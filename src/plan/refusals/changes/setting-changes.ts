@@ -10,7 +10,7 @@ import { settingIn } from '../../../render/cluster-configuration.ts';
 import { type FieldPath, sameValue } from '../../../render/fields.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
 import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
-import { isMarked } from '../../../state/node-remains.ts';
+import { isMarked } from '../../../state/owner.ts';
 import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import type { PlanRefusal } from '../types.ts';
 

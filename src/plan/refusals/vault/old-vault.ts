@@ -7,7 +7,7 @@ import { BEFORE_RESTORE } from '../../../ports/commands/etcd/restore.ts';
 import { isStolen } from '../../../ports/history.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { historyOf, historyOn } from '../../../state/history.ts';
-import { hasOurRecord } from '../../../state/known-machine.ts';
+import { hasOurRecord } from '../../../state/owner.ts';
 import { restoredOn } from '../../../state/restored-on.ts';
 import { clustersAside, hasUnused, isBetween } from '../../../state/set-aside-data.ts';
 import { oldEncryption } from '../changes/encryption.ts';
