@@ -121,6 +121,8 @@ export {
 } from './operations/reboot.ts';
 export type { RecoveryPlan } from './operations/recover/plan.ts';
 export { type RecoverRequest, type RecoveryReport, recoverVault } from './operations/recover/recover.ts';
+export type { Handover } from './operations/release/handover.ts';
+export { type ReleaseReport, type ReleaseRequest, release } from './operations/release/release.ts';
 export {
   type RenderClusterOptions,
   type RenderedFile,

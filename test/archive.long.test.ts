@@ -94,6 +94,7 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   lock: [],
   unlock: null,
   reset: null,
+  release: null,
   reboot: null,
   explain: ['vault.busy'],
   completion: ['bash'],

@@ -947,6 +947,22 @@ export const commands: readonly CommandSpec[] = [
     load: async () => (await import('./commands/reset.ts')).reset,
   },
   {
+    name: 'release',
+    summary: 'Hand the cluster back to plain kubeadm; it keeps running',
+    details:
+      'Moves the files that the cluster needs to /etc/kubernetes, gives back the keys that only the vault has, removes keelson’s timers and records, and sets the vault aside. Components that read files from /etc/keelson restart once, one machine at a time. The report says what ends, when the first certificate expires, and how to upgrade with kubeadm. When it is interrupted, the same command resumes.',
+    options: [
+      { flags: '--dry-run', description: 'show the plan, and what would end; change nothing' },
+      { flags: '--diff', description: 'show the differences of files in the plan' },
+    ],
+    examples: [
+      { says: 'What would change, and what would end', line: 'keelson release --dry-run' },
+      { says: 'Show the plan, ask, and release', line: 'keelson release' },
+      { says: 'In a script', line: 'keelson release --yes -o json' },
+    ],
+    load: async () => (await import('./commands/release.ts')).release,
+  },
+  {
     name: 'reboot',
     summary: 'Drain and reboot machines, one at a time',
     details:

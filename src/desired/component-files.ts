@@ -9,7 +9,7 @@ import { AUDIT_POLICY } from '../render/audit-policy.ts';
 import type { ControlPlaneComponent, KubeadmCluster } from '../render/kubeadm-cluster.ts';
 import { type LoginConfig, loginFile } from './login.ts';
 import type { ComponentFile, OperatorFiles } from './operator-files.ts';
-import { paths } from './paths.ts';
+import { placeOf } from './release.ts';
 
 /** The name of the audit policy among the API server's files. */
 export const POLICY_FILE = 'keelson-audit-policy.yaml';
@@ -71,7 +71,7 @@ export function fileSetsOf({ spec }: FilesConfig, given: OperatorFiles): readonl
       .filter(({ name }) => named.get(of)?.has(name) === true || (of === 'apiServer' && !isNamed(name)))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const digest = digestOf(files.map(({ name, sha256 }) => [name, sha256])).slice(-12);
-    return files.length === 0 ? [] : [{ of, folder: `${paths.componentFiles}/${of}-${digest}`, files }];
+    return files.length === 0 ? [] : [{ of, folder: `${placeOf(given, 'componentFiles')}/${of}-${digest}`, files }];
   });
 }
 

@@ -1,3 +1,4 @@
+import { plainPaths } from './release.ts';
 import { posix } from 'node:path';
 import type { HostId } from '../model/ids.ts';
 import { accessPaths, type BackupConfig } from './backup.ts';
@@ -223,6 +224,7 @@ export function managedPaths(
     metricsPaths(desired.config),
     registryPaths(desired),
     componentFilePaths(desired, on),
+    ...(desired.files.released === true ? [releasePaths(desired, on)] : []),
   ];
   return {
     text: parts.flatMap((part) => part.text),
@@ -252,6 +254,12 @@ function componentFilePaths(
 function patchPaths({ files }: Pick<Desired, 'files'>, on: HostId): ManagedPaths {
   const patches = files.patches[on] ?? [];
   return { text: patches.map(({ name }) => `${paths.patchDirectory}/${name}`), plain: [], keys: [], folders: [] };
+}
+
+function releasePaths({ files }: Pick<Desired, 'files'>, on: HostId): ManagedPaths {
+  const patches = [...(files.patches[on] ?? []).map(({ name }) => name), posix.basename(paths.ownKubelet)];
+  const text = patches.map((name) => `${plainPaths.patchDirectory}/${name}`);
+  return { text: [...text, plainPaths.kubeadmConfig, plainPaths.kubeletConfig], plain: [], keys: [], folders: [] };
 }
 
 /** Directories in which keelson lists all files, to find files that are not its own. */

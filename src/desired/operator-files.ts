@@ -35,6 +35,8 @@ export interface OperatorFiles {
   placeOf?: (path: Path) => string;
   /** The texts of the files that cluster.yaml names, for backups. The keys are their paths in cluster.yaml. */
   named?: Readonly<Record<string, string>>;
+  /** Set during `keelson release`. Files then belong at kubeadm's places on the machines, and not in /etc/keelson. */
+  released?: boolean;
 }
 
 export const noFiles: OperatorFiles = { manifests: [], patches: {} };

@@ -87,6 +87,7 @@ const vaultCalls: Calls<Vault> = {
   saveTold: 'writes',
   forgetHostKeys: 'writes',
   reseal: 'writes',
+  recordRelease: 'writes',
   retire: 'writes',
 };
 

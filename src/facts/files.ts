@@ -1,3 +1,4 @@
+import { plainPaths } from '../desired/release.ts';
 import { createHash } from 'node:crypto';
 import { managedPaths, ownFolders } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
@@ -26,7 +27,7 @@ export const filesProbe = defineProbe<FilesFact>({
     return [
       inspectFiles([...text, ...plain, ...keys, ...folders]),
       readFiles(text),
-      listDirectories(ownFolders),
+      listDirectories(desired.files.released === true ? [...ownFolders, plainPaths.patchDirectory] : ownFolders),
       publicKeys(keys),
       ...(plain.length === 0 ? [] : [readTexts(plain)]),
     ];

@@ -1833,6 +1833,28 @@ export const errorCodes = {
     action: 'Run keelson apply first.',
   },
 
+  // --- release
+  'release.not-ready': {
+    exit: 5,
+    when: 'keelson release refuses, because only keelson can finish what has begun, such as a rotation or an upgrade, or because the cluster would lose a setting or a file that it uses. Nothing was changed.',
+    action: 'Do what the message says, then run keelson release again.',
+  },
+  'release.begun': {
+    exit: 5,
+    when: 'The vault says that keelson release has handed the cluster back to kubeadm, so keelson no longer changes its machines.',
+    action: 'If the release was interrupted, run keelson release again. To manage the cluster again afterwards, adopt it.',
+  },
+  'release.ends': {
+    exit: 0,
+    when: 'After keelson release, nobody makes backups, renews certificates or defragments etcd.',
+    action: 'Arrange backups of your own, and renew certificates in time with kubeadm certs renew.',
+  },
+  'release.differs': {
+    exit: 0,
+    when: 'kubeadm-config and the patches do not give a running manifest. kubeadm upgrade writes the manifest again from them, so a flag of a single machine or an edit by hand is lost.',
+    action: 'Add the setting to the ConfigMap kube-system/kubeadm-config or to a patch, or set it again after each upgrade.',
+  },
+
   // --- rotate
   'rotate.not-ready': {
     exit: 5,

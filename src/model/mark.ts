@@ -5,3 +5,8 @@ export const MARK = '# Written by keelson.';
 export function hasMark(text: string | undefined): boolean {
   return text?.startsWith(`${MARK}\n`, text.startsWith('#!') ? text.indexOf('\n') + 1 : 0) === true;
 }
+
+/** Returns the text of a file that keelson gives to the user. */
+export function withoutMark(text: string): string {
+  return hasMark(text) ? text.replace(`${MARK}\n`, '') : text;
+}

@@ -1,3 +1,4 @@
+import { planRelease } from './release/plan.ts';
 import { nodesOf } from '../desired/nodes.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
@@ -72,10 +73,11 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
       const { createBackup } = await import('./backup/create.ts');
       return createBackup(context, { ...request, configuration: context.text }, signal);
     },
-    plan: async (wanted, request) =>
-      wanted.kind === 'reset'
-        ? planToReset(context, means, wanted, request)
-        : planIntent(context, means, await intentOf(context, wanted, request.signal), request),
+    plan: async (wanted, request) => {
+      if (wanted.kind === 'reset') return planToReset(context, means, wanted, request);
+      if (wanted.kind === 'release') return planRelease(context, means, request);
+      return planIntent(context, means, await intentOf(context, wanted, request.signal), request);
+    },
     restorer: async () => machinesRestorer(context, means, async () => machinesTarget(await context.reopen(), means)),
     [Symbol.asyncDispose]: () => context[Symbol.asyncDispose](),
   };
@@ -86,7 +88,7 @@ type PlannedIntent = IntentOf<'apply' | 'back-up' | 'reboot' | 'revoke' | 'rotat
 /** Converts a request into the planner's intent. `--only` and `--except` become a list of the machines that they exclude. */
 async function intentOf(
   context: Context,
-  wanted: Exclude<Wanted, { kind: 'reset' }>,
+  wanted: Exclude<Wanted, { kind: 'reset' | 'release' }>,
   signal: AbortSignal,
 ): Promise<PlannedIntent> {
   if (wanted.kind !== 'apply' && wanted.kind !== 'reboot') return wanted;

@@ -1,3 +1,4 @@
+import type { Handover } from './release/handover.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Grant } from '../model/rbac.ts';
@@ -72,6 +73,7 @@ export type Wanted =
   | { kind: 'back-up' }
   /** Reboots machines. `hosts` is used only if `which` is `named`. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
+  | IntentOf<'release'>
   /** Runs the next pass of a CA or key rotation. */
   | IntentOf<'rotate'>
   /** Resets the old members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
@@ -88,6 +90,8 @@ export interface Planned {
   readonly report: PlanReport;
   /** The machines that take part in the run's lock. */
   readonly locked: ReadonlyMap<HostId, Machine>;
+  /** What a release leaves to the user. Absent in other plans, and if there is nothing to release. */
+  readonly handover?: Handover;
   /** A message to show after this plan has run, before the next plan. */
   readonly beforeNext?: string;
   /** Returns the preflight errors that make `apply` refuse the plan. */

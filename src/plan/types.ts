@@ -34,6 +34,8 @@ export type Intent =
       stolen?: true;
       theft?: readonly KeyId[];
     }
+  /** Hands the cluster back to plain kubeadm, and sets the vault aside. */
+  | { kind: 'release' }
   /** Deletes the old etcd data that restores have moved aside. */
   | { kind: 'discard-old' }
   /** Puts back the etcd data that an unfinished restore has moved aside. */

@@ -70,6 +70,8 @@ export interface ClusterIdentity {
   history?: History;
   /** Set if the cluster is older than its vault, and `keelson adopt` has taken it over. */
   adopted?: Adoption;
+  /** The time at which `keelson release` handed the cluster back. No other plan may run with this vault. */
+  releasedAt?: string;
 }
 
 export interface Adoption {
@@ -322,8 +324,10 @@ export interface Vault {
   readonly forgetHostKeys: (addresses: readonly string[]) => Promise<void>;
   /** Encrypts all files again for the wanted recipients. A file is replaced only after the new file was read back and decrypted. */
   readonly reseal: () => Promise<void>;
+  /** Records that keelson no longer manages the cluster. */
+  readonly recordRelease: (at: string) => Promise<void>;
   /**
-   * Moves the cluster's records to another directory after a reset, so that the vault is absent. Also works when the vault is sealed. Returns the path of that
+   * Moves the cluster's records to another directory after a reset or a release, so that the vault is absent. Also works when the vault is sealed. Returns the path of that
    * folder.
    */
   readonly retire: () => Promise<string>;

@@ -1,3 +1,5 @@
+import { etcdKeysRemoved, releaseRecorded } from './release/cluster-released.ts';
+import { machineReleased } from './release/machine-released.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { rightsRevoked } from './access/rights-revoked.ts';
@@ -249,6 +251,9 @@ export const stepKinds: readonly Step[] = [
   apiServerResumed,
   encryptionGivenUp,
   resetHost,
+  releaseRecorded,
+  machineReleased,
+  etcdKeysRemoved,
   vaultRetire,
 ];
 

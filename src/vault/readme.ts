@@ -37,6 +37,7 @@ runs/               Journals of all runs, in clear, without secrets. Lost: the h
 plans/              Saved plans, in clear, without secrets. Lost: a plan must be made again.
 before-recovery-*/  The files of this folder before "keelson vault recover" has written new ones.
 retired-*/          The records of a cluster that was reset. They can be deleted when it will never be asked about again.
+released-*/         The records of a cluster that was handed back to kubeadm. Keep them: its older backups need these keys.
 
 The identity is by default ~/.config/keelson/identity.txt. Lost, with no other recipient's at hand: the sealed files cannot
 be opened by anyone, and "keelson vault recover" makes new ones. Give colleagues access with vault.recipients in cluster.yaml; taking a

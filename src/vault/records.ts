@@ -25,7 +25,7 @@ const VERSION = 1;
 
 /** The format version of a cluster.age that has a key history. Without a history the file keeps version 1, so that an older keelson can open it. */
 const WITH_HISTORY = 2;
-/** The format version of an adopted cluster's cluster.age. An older keelson must refuse it, because it would overwrite what the adoption has kept. */
+/** The format version of the cluster.age of an adopted or released cluster. An older keelson must refuse it, because it would overwrite what is not its own. */
 const ADOPTED = 3;
 
 const time = z.iso.datetime();
@@ -86,6 +86,7 @@ const identitySchema = z.strictObject({
     .exactOptional(),
   drains: z.literal(true).exactOptional(),
   history: historySchema.exactOptional(),
+  releasedAt: time.exactOptional(),
   adopted: z.strictObject({ at: time, unfinished: z.record(z.string(), z.string()).exactOptional() }).exactOptional(),
 });
 
@@ -140,7 +141,7 @@ const inventorySchema = z.strictObject({
 
 export function encodeIdentity(identity: ClusterIdentity): Secret {
   const ofHistory = identity.history === undefined ? VERSION : WITH_HISTORY;
-  const version = identity.adopted === undefined ? ofHistory : ADOPTED;
+  const version = (identity.adopted ?? identity.releasedAt) === undefined ? ofHistory : ADOPTED;
   return new Secret(encode('cluster', identitySchema.parse(identity), version));
 }
 

@@ -250,6 +250,8 @@ export function createVault(options: VaultOptions): Vault {
         if (kept !== null && kept !== text) await writeAtomic(fs, paths.knownHosts, kept);
       }),
     reseal: () => change((vault) => reseal(context, vault)),
+    recordRelease: (releasedAt) =>
+      change(({ age, identity }) => writeIdentity(context, age, { releasedAt, ...identity })),
     retire: () => retire(context),
   };
 }
@@ -438,7 +440,8 @@ async function retire(context: Context): Promise<string> {
   // one.
   const uid = vault.is === 'open' ? vault.identity.clusterUid : vault.inventory?.clusterUid;
   const stamp = options.clock.now().toISOString().slice(0, 19).replaceAll(/[-:]/g, '').toLowerCase();
-  const target = join(options.folder, retiredName(uid ?? `${stamp}z`));
+  const isReleased = vault.is === 'open' && vault.identity.releasedAt !== undefined;
+  const target = join(options.folder, isReleased ? `released-${uid}` : retiredName(uid ?? `${stamp}z`));
   await locked(context, async () => {
     await ensureFolder(fs, target);
     const clusterKeys = Object.values(paths.clusterKeys).flatMap((files) => [files.public, files.key]);

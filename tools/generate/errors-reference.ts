@@ -32,6 +32,7 @@ const areas: Readonly<Record<string, string>> = {
   drain: 'Nodes that are drained',
   leave: 'Machines that leave the cluster',
   reset: 'Reset',
+  release: 'Release of a cluster',
   output: 'What is printed',
   backup: 'Backups',
   restore: 'Restore',

@@ -46,6 +46,10 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
     throw new KeelsonError('usage', 'an etcd on Kubernetes sends backups to its targets only on its schedule', {
       action: `Leave out --to-targets, or start its CronJob: kubectl create job --from=cronjob/${context.config.metadata.name}-backup backup-now`,
     });
+  if (wanted.kind === 'release')
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines to hand back to kubeadm', {
+      action: 'It runs without keelson. To release a cluster of machines, give a file of kind Cluster with -f.',
+    });
   if (wanted.kind === 'reboot')
     throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to reboot', {
       action:

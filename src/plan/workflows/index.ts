@@ -1,3 +1,5 @@
+import { release } from '../refusals/release.ts';
+import { releaseCandidates } from './release.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
@@ -67,6 +69,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view, intent) => [{ view, candidates: resetCandidates(view, intent) }],
     warnings: resetWarnings,
   },
+  release: { refusals: [release, twins, ownership], stages: (view) => [{ view, candidates: releaseCandidates(view) }] },
   restore: {
     refusals: restoreRefusals,
     stages: (view, intent) => [{ view, candidates: restoreCandidates(view, intent) }],

@@ -1,3 +1,4 @@
+import { placeOf } from '../../desired/release.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { programOf } from '../../desired/bundle.ts';
@@ -123,7 +124,7 @@ function overriding(view: View, on: HostId, unit: UnitFacts | undefined, files?:
 
 function runsOurs(view: View, on: HostId, execStart: string): boolean {
   const commands = [...execStart.matchAll(/argv\[\]=(.*?) ; /g)].map(([, argv]) => argv);
-  return commands.length === 1 && commands[0] === `${kubeletProgram(view, on)} ${CONFIG_FLAG}`;
+  return commands.length === 1 && commands[0] === `${kubeletProgram(view, on)} --config=${configPath(view)}`;
 }
 
 function overridden(on: HostId, by: string): Finding {
@@ -149,14 +150,16 @@ function stale(view: View, on: HostId): boolean {
   const files = factOf(view, on, 'files');
   const unit = factOf(view, on, 'units').get(KUBELET);
   if (unit === undefined) return true;
-  const written = [paths.kubeletConfig, paths.kubeletDropIn].some((path) => newerThan(files, path, unit.startedAt));
+  const written = [configPath(view), paths.kubeletDropIn].some((path) => newerThan(files, path, unit.startedAt));
   // The program may be a wrapper script, so only the flags are compared.
   const flags = unit.argv.filter((arg) => arg.startsWith('-'));
-  const otherFlags = unit.argv.length > 0 && flags.join(' ') !== CONFIG_FLAG;
+  const otherFlags = unit.argv.length > 0 && flags.join(' ') !== `--config=${configPath(view)}`;
   return written || unit.needsReload || otherFlags;
 }
 
-const CONFIG_FLAG = `--config=${paths.kubeletConfig}`;
+function configPath({ desired }: View): string {
+  return placeOf(desired.files, 'kubeletConfig');
+}
 
 function kubeletProgram(view: View, on: HostId): string {
   const { software } = view.desired;
@@ -178,9 +181,9 @@ function configFile(view: View, on: HostId): FileSpec & { content: string } {
   });
   // If cluster.yaml lists the same fields in another order, the kubelet need not restart.
   const files = view.facts.hosts.get(on)?.files;
-  const there = files?.is === 'known' ? files.value.text.get(paths.kubeletConfig) : undefined;
+  const there = files?.is === 'known' ? files.value.text.get(configPath(view)) : undefined;
   const content = there !== undefined && isReordered(there, wanted) ? there : wanted;
-  return { path: paths.kubeletConfig, mode: '600', content };
+  return { path: configPath(view), mode: '600', content };
 }
 
 function isReordered(one: string, other: string): boolean {
@@ -191,6 +194,6 @@ function isReordered(one: string, other: string): boolean {
 export function kubeletFiles(view: View, on: HostId): FileSpec[] {
   return [
     configFile(view, on),
-    { path: paths.kubeletDropIn, mode: '644', content: kubeletDropIn(kubeletProgram(view, on), paths.kubeletConfig) },
+    { path: paths.kubeletDropIn, mode: '644', content: kubeletDropIn(kubeletProgram(view, on), configPath(view)) },
   ];
 }

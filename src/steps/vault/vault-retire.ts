@@ -5,7 +5,10 @@ import { factOf } from '../../state/fact.ts';
 import { hostsParam } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
 
-/** Archives the cluster's files in the vault, after all machines have been reset and no longer have the cluster's record. Nothing is deleted. */
+/** How the step's note begins. The rest is the path of the archive. */
+export const KEPT_IN = 'kept in ';
+
+/** Archives the cluster's files in the vault, after all machines have been reset or released, and no longer have the cluster's record. Nothing is deleted. */
 export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: string }>({
   kind: 'vault-retire',
   risk: 'safe',
@@ -22,7 +25,7 @@ export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: str
           is: 'needed',
           changes: [
             {
-              summary: `move the cluster identity, CA and inventory of ${desired.cluster.name} to a directory retired-… of the vault; journals, recipients and host keys stay where they are`,
+              summary: `move the cluster identity, CA and inventory of ${desired.cluster.name} to a directory ${desired.files.released === true ? 'released' : 'retired'}-… of the vault; journals, recipients and host keys stay where they are`,
             },
           ],
         };
@@ -34,6 +37,6 @@ export const vaultRetire = defineStep<{ hosts: readonly HostId[] }, { hosts: str
         action: errorCodes.internal.action,
       });
     }
-    world.note(`kept in ${await world.vault.retire()}`);
+    world.note(`${KEPT_IN}${await world.vault.retire()}`);
   },
 });

@@ -202,14 +202,13 @@ export function simEtcdAdmin(own: InProcess): EtcdAdmin {
         });
       }),
     envelopes: (e, { prefix, after, limit }) =>
-      quorate('range', e, ({ clusterId }) =>
-        okay(
-          kube
-            .envelopes(clusterId, prefix)
-            .filter(({ key }) => key > after)
-            .slice(0, limit),
-        ),
-      ),
+      quorate('range', e, ({ clusterId, log }) => {
+        // A deleted key has an empty value in the log.
+        const plain = [...new Map(log.map(({ key, value }) => [key, value]))]
+          .filter(([key, value]) => key.startsWith(prefix) && value !== '')
+          .map(([key]) => ({ key, envelope: '' }));
+        return okay([...kube.envelopes(clusterId, prefix), ...plain].filter(({ key }) => key > after).slice(0, limit));
+      }),
     put,
     // The key's expiry is not simulated, because no simulated scenario waits for it.
     putFor: put,

@@ -267,6 +267,7 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         identity();
         delete current().reseal;
       }),
+    recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
     retire: () =>
       call('retire', () => {
         clearVault(current());

@@ -38,7 +38,7 @@ const BETWEEN_TIMERS = 50;
 /** A command that has an intent of its own. */
 export interface RunAct extends UnderFire {
   is: 'run';
-  intent: Exclude<Intent, { kind: 'apply' | 'restore' | 'reset' | 'revoke' | 'survivors' }>;
+  intent: Exclude<Intent, { kind: 'apply' | 'restore' | 'reset' | 'release' | 'revoke' | 'survivors' }>;
 }
 
 /** What an operator does, or what happens to the cluster, as plain data. */

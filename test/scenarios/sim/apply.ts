@@ -17,7 +17,7 @@ import { targetIn } from './target.ts';
 import { type Shape, policy as standard, subjectOf } from './world.ts';
 
 /** The commands that need no backup and no reset. `put-back` stands for `restore --undo` without the `apply` that follows. */
-export type SimIntent = Exclude<Intent, { kind: 'restore' | 'reset' | 'revoke' | 'survivors' }>;
+export type SimIntent = Exclude<Intent, { kind: 'restore' | 'reset' | 'release' | 'revoke' | 'survivors' }>;
 
 /** The end of one `keelson apply`. */
 export type Applied = { is: 'done' | 'nothing-to-do' | 'died' } | { is: 'failed'; error: KeelsonError };

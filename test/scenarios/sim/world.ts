@@ -385,7 +385,7 @@ const rememberedDesire: typeof desire = (config, vault, software, configuredCa, 
       : value instanceof Map
         ? [...value]
         : value;
-  const key = JSON.stringify([vault, software.source, configuredCa], timeless);
+  const key = JSON.stringify([vault, software.source, configuredCa, files?.released], timeless);
   const made = known.get(key) ?? desire(config, vault, software, configuredCa, files);
   // Each restore gives the cluster another id, with which nothing that was remembered fits any more.
   if (known.size >= MOST_REMEMBERED) known.clear();

@@ -22,6 +22,7 @@ type Change = PlannedStep['changes'][number];
 const TITLES = {
   apply: 'Plan',
   reset: 'Reset',
+  release: 'Release',
   reboot: 'Reboot',
   rotate: 'Rotation',
   restore: 'Restore',

@@ -1,17 +1,21 @@
+import { isReleased } from '../../../state/release.ts';
 import type { ErrorCode } from '../../../model/codes.ts';
 import type { Finding } from '../../../model/finding.ts';
 import { refusal } from '../../../model/finding.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses every plan while the vault cannot be read. Without the vault, keelson does not know to which cluster the machines belong, or whether it may bootstrap
+ * Refuses every plan while the vault cannot be read, or says that the cluster was released. Without the vault, keelson does not know to which cluster the machines belong, or whether it may bootstrap
  * a new cluster.
  */
-export const vault: PlanRefusal = ({ facts }, intent) => {
+export const vault: PlanRefusal = (view, intent) => {
+  const { facts, desired } = view;
   if (facts.vault.is === 'unknown') return [unread(facts.vault)];
   // A reset needs no key: the unencrypted inventory shows to which cluster the machines belong.
   if (facts.vault.value.is === 'sealed' && intent.kind !== 'reset')
     return [refusal(facts.vault.value.code, facts.vault.value.because)];
+  if (isReleased(view) && intent.kind !== 'release')
+    return [refusal('release.begun', `keelson release has handed ${desired.cluster.name} back to kubeadm`)];
   return [];
 };
 

@@ -27,7 +27,7 @@ export const kubeadmConfigSettings = defineStep({
     if (clusterOf(view) === null && view.desired.cluster.seed !== null)
       return needed([{ summary: 'change ConfigMap kube-system/kubeadm-config, if the backup has other settings' }]);
     const text = clusterOf(view)?.kubeadmConfig ?? null;
-    const wanted = text === null ? null : wantedText(view, text);
+    const wanted = text === null ? null : wantedKubeadmConfig(view, text);
     if (text === null || wanted === null || wanted === text) return { is: 'satisfied' };
     return needed([{ summary: 'change ConfigMap kube-system/kubeadm-config', diff: diffLines(text, wanted) }]);
   },
@@ -35,10 +35,11 @@ export const kubeadmConfigSettings = defineStep({
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const place = { name: 'kubeadm-config', key: 'ClusterConfiguration' };
-    await changeConfigMap(world, cluster.through, place, (text) => ({ text: wantedText(view, text) }));
+    await changeConfigMap(world, cluster.through, place, (text) => ({ text: wantedKubeadmConfig(view, text) }));
   },
 });
 
-function wantedText({ desired }: View, text: string): string {
+/** Returns the ClusterConfiguration `text` with the settings of cluster.yaml. */
+export function wantedKubeadmConfig({ desired }: View, text: string): string {
   return withSettings(text, withExistingEtcd(kubeadmClusterOf(desired.config, desired)));
 }

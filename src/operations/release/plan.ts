@@ -1,0 +1,39 @@
+import { finding } from '../../model/finding.ts';
+import { moment } from '../../model/text.ts';
+import type { Means } from '../means.ts';
+import type { Context } from '../open/context.ts';
+import { planReport } from '../reports/plan-report.ts';
+import { planWithMembersBack } from '../run/await-members.ts';
+import { makePlan, runPlan, withoutDead } from '../run/run.ts';
+import type { Planned, PlanRequest } from '../target.ts';
+import { type Handover, readHandover } from './handover.ts';
+
+const intent = { kind: 'release' } as const;
+
+/** Plans a release. The plan's warnings say what ends with it, and what kubeadm would change afterwards. */
+export async function planRelease(context: Context, { policy }: Means, request: PlanRequest): Promise<Planned> {
+  const { signal, onWait: note = () => {} } = request;
+  const { ports } = context;
+  const subject = { ...context.subject, files: { ...context.subject.files, released: true } };
+  const make = () => makePlan(subject, ports, intent, signal, policy);
+  const { result, view } = await planWithMembersBack(make, { clock: ports.clock, note, signal });
+  const handover = result.ok && result.plan.steps.length > 0 ? await readHandover(context, view, signal) : undefined;
+  const warnings = [...result.warnings, ...(handover === undefined ? [] : warningsOf(handover))];
+  return {
+    report: planReport(context, intent, { ...result, warnings }),
+    ...(handover && { handover }),
+    locked: withoutDead(ports, view, intent).machines,
+    unfit: async () => [],
+    run: (approved) => (operator, run) => runPlan(subject, ports, operator, { ...run, intent, approved, seen: view }, policy),
+    leftOut: () => [],
+    verify: async () => {},
+  };
+}
+
+function warningsOf({ ends, firstCertificate: first, differences }: Handover) {
+  const lines = [
+    ...(ends.length === 0 ? [] : [`the release ends this work: ${ends.join('; ')}`]),
+    ...(first === null ? [] : [`the first certificate expires on ${moment(first.notAfter)}: ${first.path} on ${first.host}`]),
+  ];
+  return [...lines.map((line) => finding('release.ends', 'warning', line)), ...(differences ?? [])];
+}

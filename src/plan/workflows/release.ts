@@ -1,0 +1,45 @@
+import { paths } from '../../desired/paths.ts';
+import { inventoryIn } from '../../facts/inventory.ts';
+import type { View } from '../../facts/types.ts';
+import { OPERATOR } from '../../model/ids.ts';
+import { factOf } from '../../state/fact.ts';
+import { isMarked } from '../../state/owner.ts';
+import { careOrder } from '../../state/quorum.ts';
+import { isReleased, movedComponents } from '../../state/release.ts';
+import { kubeletService } from '../../steps/etcd/kubelet-service.ts';
+import { controlPlaneComponent } from '../../steps/kubernetes/control-plane/control-plane-component.ts';
+import { kubeadmConfigSettings } from '../../steps/kubernetes/kubeadm/kubeadm-config-settings.ts';
+import { etcdKeysRemoved, releaseRecorded } from '../../steps/release/cluster-released.ts';
+import { machineReleased } from '../../steps/release/machine-released.ts';
+import { vaultRetire } from '../../steps/vault/vault-retire.ts';
+import { type Add, type Candidate, candidateList } from '../candidate.ts';
+import { giveFiles } from './apply/component-files.ts';
+
+/**
+ * Lists the steps that hand the cluster back to kubeadm. The desired state of a release has the files at kubeadm's places, so steps of `apply` move them. All
+ * restarts come before the vault records the release, because only `apply` can repair a component.
+ */
+export function releaseCandidates(view: View): readonly Candidate[] {
+  const { found, add } = candidateList();
+  const hosts = view.desired.machines.map(({ id }) => id);
+  if (view.desired.cluster.uid === null) return [];
+  const moved = isReleased(view) ? [] : moveFiles(view, add);
+  const recorded = add(releaseRecorded, OPERATOR, moved, 'nothing that runs needs keelson any more');
+  const left = hosts.map((on) => add(machineReleased, on, [recorded], 'kubeadm takes over'));
+  // The inventory is the first to leave the vault. Without it, the keys are already deleted, and the vault may no longer have etcd's CA.
+  if (inventoryIn(view) !== undefined) left.push(add(etcdKeysRemoved, OPERATOR, [...left], 'no timer writes them any more'));
+  add(vaultRetire, OPERATOR, left, 'older backups may need its keys', { hosts: hosts.join(',') });
+  return found;
+}
+
+function moveFiles(view: View, add: Add): readonly string[] {
+  const controlPlanes = [...view.desired.controlPlanes.keys()];
+  const why = 'keelson’s directories are removed';
+  const placed = controlPlanes.flatMap((on) => giveFiles(view, on, [], add));
+  let last = controlPlanes.length === 0 ? [] : [add(kubeadmConfigSettings, OPERATOR, placed, 'kubeadm upgrade reads it')];
+  for (const on of controlPlanes)
+    for (const component of movedComponents(view)) last = [add(controlPlaneComponent, on, last, why, { component })];
+  for (const { host } of careOrder(view))
+    if (isMarked(factOf(view, host, 'files'), paths.kubeletDropIn)) last = [add(kubeletService, host, last, why)];
+  return last;
+}

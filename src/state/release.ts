@@ -1,0 +1,46 @@
+import { posix } from 'node:path';
+import { fileSetsOf } from '../desired/component-files.ts';
+import { type Component, componentManifests, components } from '../desired/components.ts';
+import { plainPaths } from '../desired/release.ts';
+import type { View } from '../facts/types.ts';
+import type { FileSpec } from '../model/file.ts';
+import type { HostId } from '../model/ids.ts';
+import { withoutMark } from '../model/mark.ts';
+import { factOf } from './fact.ts';
+import { ownKubeletFiles } from './own-kubelet.ts';
+
+/** Whether the vault says that keelson no longer manages the cluster. From then on, a release only cleans up. */
+export function isReleased({ facts: { vault } }: View): boolean {
+  return vault.is === 'known' && vault.value.is === 'open' && vault.value.identity.releasedAt !== undefined;
+}
+
+const NAMES = { apiServer: 0, controllerManager: 1, scheduler: 2 } as const;
+
+/** Returns the components that mount a directory of keelson, and so must restart during a release. */
+export function movedComponents({ desired }: View): readonly Component[] {
+  return fileSetsOf(desired.config, desired.files).map(({ of }) => components[NAMES[of]]);
+}
+
+/** Returns the present manifest of a component, with its files at the place to which a release moves them. */
+export function releasedManifest(view: View, on: HostId, component: Component): string {
+  const { config, files } = view.desired;
+  return fileSetsOf(config, { ...files, released: false }).reduce(
+    (text, { folder }) => text.replaceAll(folder, `${plainPaths.componentFiles}/${posix.basename(folder)}`),
+    factOf(view, on, 'files').text.get(componentManifests[component]) ?? '',
+  );
+}
+
+/** Returns the patches that `kubeadm upgrade` needs on a node. They include the node's own kubelet settings. */
+export function releasedPatches(view: View, on: HostId): readonly FileSpec[] {
+  const own = ownKubeletFiles(view, on).map(({ path, content }) => ({ name: posix.basename(path), content }));
+  return [...(view.desired.files.patches[on] ?? []), ...own].map(({ name, content }) => ({
+    path: `${plainPaths.patchDirectory}/${name}`,
+    content: withoutMark(content),
+    mode: '600',
+  }));
+}
+
+/** Whether any node has patches. All nodes then get the directory, so that the same kubeadm command works on each. */
+export function hasPatches(view: View): boolean {
+  return view.desired.nodes.some(({ host }) => releasedPatches(view, host).length > 0);
+}

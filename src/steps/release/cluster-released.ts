@@ -1,0 +1,47 @@
+import { clientEndpoint } from '../../facts/etcd.ts';
+import { KeelsonError } from '../../model/errors.ts';
+import { memberHealth } from '../../state/member-health.ts';
+import { isReleased } from '../../state/release.ts';
+import { needed } from '../lib/compare.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+
+/** Records the release in the vault. Before this step, `apply` undoes a release. After it, keelson refuses every other plan. */
+export const releaseRecorded = defineStep({
+  kind: 'release-recorded',
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: noParams,
+  title: () => 'record in the vault that keelson no longer manages the cluster',
+  reads: () => ['vault'],
+  judge: (_params, view) => needed(isReleased(view) ? [] : [{ summary: 'refuse all other changes with this vault' }]),
+  apply: (_params, world) => world.vault.recordRelease(world.clock.now().toISOString()),
+});
+
+const PREFIX = 'keelson/';
+
+/** Deletes keelson's records and locks from etcd. */
+export const etcdKeysRemoved = defineStep({
+  kind: 'etcd-keys-removed',
+  traits: { leavesNoTrace: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 0,
+  parse: noParams,
+  title: () => 'remove keelson’s records from etcd',
+  reads: () => ['etcd', 'vault'],
+  judge: () => needed([{ summary: `delete the keys below ${PREFIX}` }]),
+  apply: async (_params, { etcd, signal }, view) => {
+    const member = view.desired.members.find(({ host }) => memberHealth(view, host) === null);
+    const failed = (why: string) => new KeelsonError('etcd.verification', `keelson’s keys stay in etcd: ${why}`);
+    if (member === undefined) throw failed('no member is healthy');
+    const endpoint = clientEndpoint(view.desired, member);
+    const found = await etcd.envelopes(endpoint, { prefix: PREFIX, after: PREFIX, limit: 1000 }, signal);
+    if (found.is === 'failed') throw failed(found.message);
+    for (const { key } of found.value) {
+      const removed = await etcd.remove(endpoint, key, signal);
+      if (removed.is === 'failed') throw failed(removed.message);
+    }
+  },
+});
