@@ -8,6 +8,12 @@ import { remembered } from './remembered.ts';
 /** The algorithm and the size of a private key. kubeadm's names for them are ECDSA-P256 and RSA-2048. */
 export type KeyAlgorithm = 'ecdsa-p256' | 'rsa-2048';
 
+/** Returns the value of `spec.pki.algorithm` that an existing key satisfies; null if there is none. A longer RSA key is as good as one of 2048 bits. */
+export function kindOfKey(algorithm: string): KeyAlgorithm | null {
+  if (algorithm === 'ecdsa-p256') return algorithm;
+  return Number(/^rsa-(\d+)$/.exec(algorithm)?.[1]) >= 2048 ? 'rsa-2048' : null;
+}
+
 export type ExtendedKeyUsage = 'serverAuth' | 'clientAuth';
 
 export interface DistinguishedName {

@@ -86,7 +86,7 @@ function contents(view: View, spec: CertificateSpec, certificate: ParsedCertific
   if (!sameSet(dns, spec.dns) || !sameSet(ips, spec.ips))
     found.push(`its names are ${[...dns, ...ips].join(', ') || 'none'}`);
   if (!sameSet(ekus, spec.ekus)) found.push(`its extended key usage is ${ekus.join(', ') || 'none'}`);
-  if (algorithm !== view.desired.config.spec.pki.algorithm) found.push(`its key is ${algorithm}`);
+  if (kindOfKey(algorithm) !== view.desired.config.spec.pki.algorithm) found.push(`its key is ${algorithm}`);
   return found.map((why) => ({ is: 'other', why }));
 }
 

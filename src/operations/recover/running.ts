@@ -5,7 +5,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions } from '../../model/version.ts';
-import { type KeyAlgorithm, tryParseCertificate } from '../../model/x509.ts';
+import { type KeyAlgorithm, kindOfKey, tryParseCertificate } from '../../model/x509.ts';
 import type { Inventory } from '../../ports/vault.ts';
 import { manifestCommand, manifestVersion } from '../../render/manifest.ts';
 
@@ -81,6 +81,6 @@ function portIn(urls: string | undefined): number | null {
 }
 
 function algorithmOf(certificates: readonly string[]): KeyAlgorithm | null {
-  const found = certificates.map((text) => tryParseCertificate(text)?.algorithm);
-  return found.find((name) => name === 'ecdsa-p256' || name === 'rsa-2048') ?? null;
+  const found = certificates.map((text) => kindOfKey(tryParseCertificate(text)?.algorithm ?? ''));
+  return found.find((kind) => kind !== null) ?? null;
 }
