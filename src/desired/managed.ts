@@ -1,4 +1,3 @@
-import { plainPaths } from './release.ts';
 import { posix } from 'node:path';
 import type { HostId } from '../model/ids.ts';
 import { accessPaths, type BackupConfig } from './backup.ts';
@@ -14,6 +13,7 @@ import type { Node } from './nodes.ts';
 import { ownTimers } from './own-timers.ts';
 import { paths } from './paths.ts';
 import { CA, HOSTS, registriesOf } from './registries.ts';
+import { plainPaths } from './release.ts';
 import { secretKeysFile } from './secret-keys.ts';
 import type { Desired, DesiredMachine } from './types.ts';
 import { dutiesOf, successorOf } from './upkeep.ts';

@@ -1,5 +1,5 @@
-import { paths } from './paths.ts';
 import type { OperatorFiles } from './operator-files.ts';
+import { paths } from './paths.ts';
 
 /** The places to which `keelson release` moves what plain kubeadm needs. */
 export const plainPaths = {

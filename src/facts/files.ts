@@ -1,7 +1,7 @@
-import { plainPaths } from '../desired/release.ts';
 import { createHash } from 'node:crypto';
 import { managedPaths, ownFolders } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
+import { plainPaths } from '../desired/release.ts';
 import { SURVIVOR_COPY } from '../desired/survivor.ts';
 import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';

@@ -1842,7 +1842,8 @@ export const errorCodes = {
   'release.begun': {
     exit: 5,
     when: 'The vault says that keelson release has handed the cluster back to kubeadm, so keelson no longer changes its machines.',
-    action: 'If the release was interrupted, run keelson release again. To manage the cluster again afterwards, adopt it.',
+    action:
+      'If the release was interrupted, run keelson release again. To manage the cluster again afterwards, adopt it.',
   },
   'release.ends': {
     exit: 0,
@@ -1852,7 +1853,8 @@ export const errorCodes = {
   'release.differs': {
     exit: 0,
     when: 'kubeadm-config and the patches do not give a running manifest. kubeadm upgrade writes the manifest again from them, so a flag of a single machine or an edit by hand is lost.',
-    action: 'Add the setting to the ConfigMap kube-system/kubeadm-config or to a patch, or set it again after each upgrade.',
+    action:
+      'Add the setting to the ConfigMap kube-system/kubeadm-config or to a patch, or set it again after each upgrade.',
   },
 
   // --- rotate

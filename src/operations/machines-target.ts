@@ -1,4 +1,3 @@
-import { planRelease } from './release/plan.ts';
 import { nodesOf } from '../desired/nodes.ts';
 import { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
@@ -19,6 +18,7 @@ import { findAuditSpace } from './machines/audit-space.ts';
 import { heldBy, idleChoice } from './machines/machine-choice.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
+import { planRelease } from './release/plan.ts';
 import { changesSinceApply } from './reports/field-changes.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';

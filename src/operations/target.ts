@@ -1,4 +1,3 @@
-import type { Handover } from './release/handover.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Grant } from '../model/rbac.ts';
@@ -11,6 +10,7 @@ import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { MachineChoice } from './machines/machine-choice.ts';
 import type { OpenOptions } from './open/context.ts';
+import type { Handover } from './release/handover.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';

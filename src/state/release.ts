@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { fileSetsOf } from '../desired/component-files.ts';
-import { type Component, componentManifests, components } from '../desired/components.ts';
+import { type Component, componentFields, componentManifests, components } from '../desired/components.ts';
 import { plainPaths } from '../desired/release.ts';
 import type { View } from '../facts/types.ts';
 import type { FileSpec } from '../model/file.ts';
@@ -14,11 +14,10 @@ export function isReleased({ facts: { vault } }: View): boolean {
   return vault.is === 'known' && vault.value.is === 'open' && vault.value.identity.releasedAt !== undefined;
 }
 
-const NAMES = { apiServer: 0, controllerManager: 1, scheduler: 2 } as const;
-
 /** Returns the components that mount a directory of keelson, and so must restart during a release. */
 export function movedComponents({ desired }: View): readonly Component[] {
-  return fileSetsOf(desired.config, desired.files).map(({ of }) => components[NAMES[of]]);
+  const sets = fileSetsOf(desired.config, desired.files);
+  return components.filter((name) => sets.some(({ of }) => of === componentFields[name]));
 }
 
 /** Returns the present manifest of a component, with its files at the place to which a release moves them. */

@@ -1,5 +1,3 @@
-import { etcdKeysRemoved, releaseRecorded } from './release/cluster-released.ts';
-import { machineReleased } from './release/machine-released.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { rightsRevoked } from './access/rights-revoked.ts';
@@ -92,6 +90,8 @@ import { podNetwork } from './objects/pod-network.ts';
 import { rightsGiven } from './objects/rights-given.ts';
 import { machineRebooted } from './reboot/machine-rebooted.ts';
 import { rebootBegun, rebootEnded } from './reboot/reboot-recorded.ts';
+import { etcdKeysRemoved, releaseRecorded } from './release/cluster-released.ts';
+import { machineReleased } from './release/machine-released.ts';
 import { clusterInfo } from './rotation/cluster-info.ts';
 import { formerKeysCleared } from './rotation/former-keys-cleared.ts';
 import { keysEnded } from './rotation/keys-ended.ts';

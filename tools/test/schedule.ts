@@ -21,6 +21,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/upgrade-steered.release.e2e.test.ts': 8,
   'test/e2e/upgrade-external.release.e2e.test.ts': 12,
   'test/e2e/reboot.release.e2e.test.ts': 12,
+  'test/e2e/release.release.e2e.test.ts': 6,
   'test/e2e/drift.release.e2e.test.ts': 6,
   'test/e2e/pod-health.release.e2e.test.ts': 10,
   'test/e2e/backup-targets.release.e2e.test.ts': 12,

@@ -57,7 +57,9 @@ function endsOf({ desired: { config, nodes } }: View): readonly string[] {
     backup !== undefined && `scheduled backups (${backup.schedule})`,
     pki.autoRenew === true && 'automatic renewal of certificates',
     etcd.topology === 'external' && 'renewal of an external etcd’s certificates, which kubeadm upgrade does not renew',
-    nodes.length > 0 && signsKubelets(config) && 'renewal of the kubelets’ serving certificates, which kubeadm cannot renew',
+    nodes.length > 0 &&
+      signsKubelets(config) &&
+      'renewal of the kubelets’ serving certificates, which kubeadm cannot renew',
     etcd.maintenance !== undefined && 'scheduled defragmentation of etcd',
     monitoring !== undefined && 'the metrics ports of spec.monitoring, and so the alerts that use them',
   ].filter((line) => line !== false);
@@ -85,8 +87,15 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
   const made = componentsOf(await ask(host, askComponents(config, []), signal), config, []);
   const etcd = hosts.has(on) ? await ask(host, etcdManifest(config), signal) : null;
   if (made.is !== 'made' || (etcd?.exitCode ?? 0) !== 0) {
-    const why = made.is === 'no-kubeadm' ? 'kubeadm is not installed' : errorIn(made.is === 'failed' ? made.output : (etcd?.stderr ?? ''));
-    return [finding('release.differs', 'warning', `a dry run of kubeadm with kubeadm-config fails on ${on}: ${why}`, { host: on })];
+    const why =
+      made.is === 'no-kubeadm'
+        ? 'kubeadm is not installed'
+        : errorIn(made.is === 'failed' ? made.output : (etcd?.stderr ?? ''));
+    return [
+      finding('release.differs', 'warning', `a dry run of kubeadm with kubeadm-config fails on ${on}: ${why}`, {
+        host: on,
+      }),
+    ];
   }
   const member = factOf(view, on, 'files').text.get(paths.manifest) ?? '';
   return [
@@ -98,8 +107,13 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
 function difference(on: HostId, name: string, running: string, next: string): Finding[] {
   if (running === '' || sameManifest(running, next)) return [];
   const lines = (text: string): string[] => text.split('\n').map((line) => line.replace(/^\s*(?:- )?|["']/g, ''));
-  const only = (a: string, b: string): string[] => lines(a).filter((line) => /^[^#]/.test(line) && !lines(b).includes(line));
-  const parts = Object.entries({ drop: only(running, next), add: only(next, running) }).filter(([, some]) => some.length > 0);
+  const only = (a: string, b: string): string[] =>
+    lines(a).filter((line) => /^[^#]/.test(line) && !lines(b).includes(line));
+  const parts = Object.entries({ drop: only(running, next), add: only(next, running) }).filter(
+    ([, some]) => some.length > 0,
+  );
   const what = parts.map(([verb, some]) => `${verb} ${some.join(', ')}`).join(', and ') || 'reorder settings';
-  return [finding('release.differs', 'warning', `in ${name} on ${on}, the next kubeadm upgrade would ${what}`, { host: on })];
+  return [
+    finding('release.differs', 'warning', `in ${name} on ${on}, the next kubeadm upgrade would ${what}`, { host: on }),
+  ];
 }

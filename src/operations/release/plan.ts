@@ -24,7 +24,8 @@ export async function planRelease(context: Context, { policy }: Means, request: 
     ...(handover && { handover }),
     locked: withoutDead(ports, view, intent).machines,
     unfit: async () => [],
-    run: (approved) => (operator, run) => runPlan(subject, ports, operator, { ...run, intent, approved, seen: view }, policy),
+    run: (approved) => (operator, run) =>
+      runPlan(subject, ports, operator, { ...run, intent, approved, seen: view }, policy),
     leftOut: () => [],
     verify: async () => {},
   };
@@ -33,7 +34,9 @@ export async function planRelease(context: Context, { policy }: Means, request: 
 function warningsOf({ ends, firstCertificate: first, differences }: Handover) {
   const lines = [
     ...(ends.length === 0 ? [] : [`the release ends this work: ${ends.join('; ')}`]),
-    ...(first === null ? [] : [`the first certificate expires on ${moment(first.notAfter)}: ${first.path} on ${first.host}`]),
+    ...(first === null
+      ? []
+      : [`the first certificate expires on ${moment(first.notAfter)}: ${first.path} on ${first.host}`]),
   ];
   return [...lines.map((line) => finding('release.ends', 'warning', line)), ...(differences ?? [])];
 }

@@ -40,7 +40,9 @@ export async function release(target: Target, request: ReleaseRequest): Promise<
     return null;
   }
   const run = await runAndReport(target, { command: 'release', run: planned.run(plan), more: true }, signals, request);
-  const kept = run.steps.find(({ kind }) => kind === vaultRetire.kind)?.notes.findLast(({ text }) => text.startsWith(KEPT_IN));
+  const kept = run.steps
+    .find(({ kind }) => kind === vaultRetire.kind)
+    ?.notes.findLast(({ text }) => text.startsWith(KEPT_IN));
   const report = { ...run, handover: { ...handover, vault: kept?.text.slice(KEPT_IN.length) ?? null } };
   await request.report?.(report);
   return report;

@@ -2,12 +2,11 @@ import { configDigest } from '../../config/digest.ts';
 import { components } from '../../desired/components.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
-import { type Finding, finding } from '../../model/finding.ts';
+import { type Finding, finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { sameManifest } from '../../render/manifest-difference.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { encryptionLacks, hasOwnKeys, isLastState, nextPass } from '../../state/encryption.ts';
-import { factOf } from '../../state/fact.ts';
+import { encryptionLacks, hasOwnKeys, isLastState, nextPass, noteIn } from '../../state/encryption.ts';
 import { currentLists } from '../../state/member-lists.ts';
 import { hasOurRecord } from '../../state/owner.ts';
 import { isReleased, movedComponents, releasedManifest } from '../../state/release.ts';
@@ -23,12 +22,15 @@ export const release: PlanRefusal = (view, intent) => {
   const away = unreached(view, intent);
   if (away.length > 0) return isReleased(view) ? away.map(mayBeLeftOut) : away;
   if (isReleased(view) || view.desired.cluster.uid === null) return [];
-  const { machines, controlPlanes } = view.desired;
+  const { cluster, machines, nodes, controlPlanes } = view.desired;
   const unread = machines.flatMap(({ id: on }) => factProblem([{ on, fact: 'files' }], view, on) ?? []);
   const early = [...unread, ...oldVault(view, intent)];
   if (early.length > 0) return early;
-  const work = unfinishedWork(view);
-  if (work !== null) return [notReady(`${view.desired.cluster.name} cannot be released yet: ${work[0]}`, `Run keelson ${work[1]} first.`)];
+  const [what, command] = unfinishedWork(view) ?? [];
+  if (what !== undefined)
+    return [notReady(`${cluster.name} cannot be released yet: ${what}`, `First run keelson ${command}.`)];
+  if (currentLists(view).length === 0) return [refusal('safety.quorum', 'etcd has no quorum')];
+  if (nodes.length > 0 && clusterOf(view) === null) return [refusal('kube.unreachable', 'no API server is ready')];
   return [...controlPlanes.keys()].flatMap((on) => manifestProblems(view, on));
 };
 
@@ -48,34 +50,46 @@ function unfinishedWork(view: View): readonly [what: string, command: string] | 
   if (inventory === undefined) return ['no apply has finished', 'apply'];
   if (versionChangeOf(view) !== null || workersBehind(view).size > 0) return ['an upgrade is unfinished', 'apply'];
   if (inventory.configDigest !== configDigest(desired.config))
-    return ['cluster.yaml has changed since the last apply', 'apply, or undo the change,'];
+    return ['cluster.yaml has changed since the last apply', 'apply, or undo the change'];
   if (joining.length + desired.leaving.length > 0 || (vault?.told ?? vault?.identity.etcd.restoredOn) !== undefined)
     return ['an apply or a restore is unfinished', 'apply'];
   if (inventory.reboot !== undefined) return ['a reboot is unfinished', 'reboot'];
   const lost = desired.machines.find(({ id }) => !hasOurRecord(view, id));
   if (lost !== undefined) return [`${lost.id} lacks ${paths.record}`, 'apply'];
-  if (currentLists(view).length === 0) return ['etcd has no quorum', 'status'];
-  if (desired.nodes.length > 0 && clusterOf(view) === null) return ['no API server is ready', 'status'];
   const lags = keys !== undefined && (!isLastState(desired, keys) || encryptionLacks(view, keys).length > 0);
-  const isEncrypting = desired.nodes.length > 0 && !hasOwnKeys(desired) && (lags || nextPass(view) !== null);
+  const isEncrypting =
+    desired.nodes.length > 0 && noteIn(view) !== undefined && !hasOwnKeys(desired) && (lags || nextPass(view) !== null);
   return isEncrypting ? ['a change of the encryption is unfinished', 'apply'] : null;
 }
 
 function manifestProblems(view: View, on: HostId): readonly Finding[] {
   const made = view.facts.hosts.get(on)?.components;
   const wanted = made?.is === 'known' && made.value?.is === 'made' ? made.value.texts : null;
-  const held = factOf(view, on, 'files').text.has(paths.heldApiServer);
   return components.flatMap((name) => {
     const text = releasedManifest(view, on, name);
     // An interrupted restart may have removed the manifest. The step then puts it back.
-    const isOther = movedComponents(view).includes(name) && text !== '' && wanted !== null && !sameManifest(text, wanted[name]);
-    if (isOther || (held && name === 'kube-apiserver')) {
-      const action = 'Run keelson plan --diff. Write the settings that must stay into cluster.yaml, and run keelson apply.';
-      return [notReady(`${name} on ${on} must restart, and its manifest differs from what cluster.yaml describes`, action, on)];
+    const isOther =
+      movedComponents(view).includes(name) && text !== '' && wanted !== null && !sameManifest(text, wanted[name]);
+    if (isOther) {
+      const action =
+        'Run keelson plan --diff. Write the settings that must stay into cluster.yaml, and run keelson apply.';
+      return [
+        notReady(
+          `${name} on ${on} must restart, and its manifest differs from what cluster.yaml describes`,
+          action,
+          on,
+        ),
+      ];
     }
     const [path] = /\/(?:etc|var\/lib)\/keelson\b\S*/.exec(text) ?? [];
     if (path === undefined) return [];
-    return [notReady(`${name} on ${on} uses ${path}, which a release removes`, 'Move it elsewhere, and run keelson apply.', on)];
+    return [
+      notReady(
+        `${name} on ${on} uses ${path}, which a release removes`,
+        'Move it elsewhere, and run keelson apply.',
+        on,
+      ),
+    ];
   });
 }
 

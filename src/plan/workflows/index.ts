@@ -1,5 +1,3 @@
-import { release } from '../refusals/release.ts';
-import { releaseCandidates } from './release.ts';
 import type { View } from '../../facts/types.ts';
 import type { Finding } from '../../model/finding.ts';
 import { unheardRegistries } from '../../state/unheard-registries.ts';
@@ -13,6 +11,7 @@ import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreig
 import { ownership } from '../refusals/ownership/ownership.ts';
 import { twins } from '../refusals/ownership/twins.ts';
 import { reboot } from '../refusals/reboot.ts';
+import { release } from '../refusals/release.ts';
 import { reset } from '../refusals/reset.ts';
 import { rotate } from '../refusals/rotation/rotate.ts';
 import { rotateKeys } from '../refusals/rotation/rotate-keys.ts';
@@ -29,6 +28,7 @@ import { applyRefusals } from './apply/refusals.ts';
 import { revocationCandidates } from './apply/revocation.ts';
 import { backUpCandidates } from './back-up.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
+import { releaseCandidates } from './release.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';

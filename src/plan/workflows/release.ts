@@ -27,7 +27,8 @@ export function releaseCandidates(view: View): readonly Candidate[] {
   const recorded = add(releaseRecorded, OPERATOR, moved, 'nothing that runs needs keelson any more');
   const left = hosts.map((on) => add(machineReleased, on, [recorded], 'kubeadm takes over'));
   // The inventory is the first to leave the vault. Without it, the keys are already deleted, and the vault may no longer have etcd's CA.
-  if (inventoryIn(view) !== undefined) left.push(add(etcdKeysRemoved, OPERATOR, [...left], 'no timer writes them any more'));
+  if (inventoryIn(view) !== undefined)
+    left.push(add(etcdKeysRemoved, OPERATOR, [...left], 'no timer writes them any more'));
   add(vaultRetire, OPERATOR, left, 'older backups may need its keys', { hosts: hosts.join(',') });
   return found;
 }
@@ -36,7 +37,8 @@ function moveFiles(view: View, add: Add): readonly string[] {
   const controlPlanes = [...view.desired.controlPlanes.keys()];
   const why = 'keelson’s directories are removed';
   const placed = controlPlanes.flatMap((on) => giveFiles(view, on, [], add));
-  let last = controlPlanes.length === 0 ? [] : [add(kubeadmConfigSettings, OPERATOR, placed, 'kubeadm upgrade reads it')];
+  let last =
+    controlPlanes.length === 0 ? [] : [add(kubeadmConfigSettings, OPERATOR, placed, 'kubeadm upgrade reads it')];
   for (const on of controlPlanes)
     for (const component of movedComponents(view)) last = [add(controlPlaneComponent, on, last, why, { component })];
   for (const { host } of careOrder(view))

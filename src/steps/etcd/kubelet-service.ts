@@ -1,8 +1,8 @@
-import { placeOf } from '../../desired/release.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { programOf } from '../../desired/bundle.ts';
 import { paths } from '../../desired/paths.ts';
+import { placeOf } from '../../desired/release.ts';
 import { KUBELET } from '../../desired/units.ts';
 import { askFact } from '../../facts/probe.ts';
 import { unitsProbe } from '../../facts/services.ts';

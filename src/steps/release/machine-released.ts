@@ -43,7 +43,11 @@ export const machineReleased = defineStep({
     if (factOf(view, on, 'record').is === 'absent') return { is: 'satisfied' };
     const [other] = otherPatches(view, on);
     if (other !== undefined) {
-      const found = refusal('release.not-ready', `kubeadm would apply ${other} on ${on} with the cluster’s patches`, on);
+      const found = refusal(
+        'release.not-ready',
+        `kubeadm would apply ${other} on ${on} with the cluster’s patches`,
+        on,
+      );
       return { is: 'blocked', finding: { ...found, action: `Move ${plainPaths.patchDirectory} away on ${on}.` } };
     }
     const { timers, sockets } = unitsOn(view, on);
@@ -97,7 +101,9 @@ function getsPatches(view: View, on: HostId): boolean {
 function otherPatches(view: View, on: HostId): readonly string[] {
   const own = releasedPatches(view, on).map(({ path }) => path);
   const there = getsPatches(view, on) ? factOf(view, on, 'files').entries.map(({ path }) => path) : [];
-  return there.filter((path) => path.startsWith(`${plainPaths.patchDirectory}/`) && !own.includes(path) && !/\/\./.test(path));
+  return there.filter(
+    (path) => path.startsWith(`${plainPaths.patchDirectory}/`) && !own.includes(path) && !/\/\./.test(path),
+  );
 }
 
 function movedFiles(view: View, on: HostId): readonly FileSpec[] {
@@ -131,7 +137,11 @@ function secretsOf(view: View, on: HostId): readonly SecretFile[] {
   const found: SecretFile[] = [];
   // kubeadm's guide for an external etcd also keeps the key on the first machine only.
   if (members[0]?.host === on && !isThere(files, etcdCa.keyPath))
-    found.push({ path: etcdCa.keyPath, what: 'the key of etcd’s CA', read: async ({ vault }) => (await vault.etcdCa()).key });
+    found.push({
+      path: etcdCa.keyPath,
+      what: 'the key of etcd’s CA',
+      read: async ({ vault }) => (await vault.etcdCa()).key,
+    });
   if (controlPlanes.has(on) && encryption !== undefined)
     found.push({
       path: plainPaths.retiredKeys,

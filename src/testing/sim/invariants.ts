@@ -76,13 +76,14 @@ function keys(sim: SimCluster): string[] {
   const { pki, hosts, etcd } = options.config.spec;
   const controlPlanes = withRole(sim, 'control-plane');
   const found = unrecorded(sim);
+  const wasReleased = [sim.vault, ...sim.backups].some(({ identity }) => identity?.releasedAt !== undefined);
   // Machines that were removed from cluster.yaml are skipped. They have no role any more, and all their keys are deleted when they leave.
   for (const machine of [...machines.values()].filter(({ id }) => sim.lists(id))) {
     const isControlPlane = controlPlanes.has(machine.id);
     const mayHold =
       etcd.topology === 'stacked'
         ? isControlPlane
-        : pki.caKeyPlacement === 'first-host' && machine.id === hosts[0]?.name;
+        : (pki.caKeyPlacement === 'first-host' || wasReleased) && machine.id === hosts[0]?.name;
     for (const path of isControlPlane ? [] : CONTROL_PLANE_KEYS)
       if (machine.files.has(path)) found.push(`${path} lies on ${machine.id}, which is no control plane`);
     for (const [path, file] of machine.files) {

@@ -13,7 +13,8 @@ export function releaseLines(report: ReleaseReport, style: Style, columns: numbe
   const { ends, firstCertificate: first, differences, upgrade, vault } = handover;
   const sentences = [
     first && `The first certificate expires on ${moment(first.notAfter)}: ${first.path} on ${first.host}.`,
-    differences?.length === 0 && 'A dry run of kubeadm with kubeadm-config and the patches gives the running manifests.',
+    differences?.length === 0 &&
+      'A dry run of kubeadm with kubeadm-config and the patches gives the running manifests.',
     vault && `Keep ${vault} and your identity file: older backups need them. Replace other copies of the vault.`,
   ];
   return [
@@ -22,10 +23,16 @@ export function releaseLines(report: ReleaseReport, style: Style, columns: numbe
     style.bold(`keelson no longer manages ${cluster}.`),
     ...sentences.flatMap((text) => (text ? wrap(text, columns) : [])),
     '',
-    ...(ends.length === 0 ? [] : [style.bold('This has ended'), ...ends.flatMap((one) => wrap(one, columns, '  ')), '']),
+    ...(ends.length === 0
+      ? []
+      : [style.bold('This has ended'), ...ends.flatMap((one) => wrap(one, columns, '  ')), '']),
     ...findingsBlock('Before the next upgrade', differences ?? [], style, columns),
     ...(upgrade === null
       ? []
-      : [style.bold('To upgrade the first control plane, and then each other node'), `  ${upgrade.first}`, `  ${upgrade.others}`]),
+      : [
+          style.bold('To upgrade the first control plane, and then each other node'),
+          `  ${upgrade.first}`,
+          `  ${upgrade.others}`,
+        ]),
   ];
 }
