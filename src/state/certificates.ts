@@ -3,7 +3,7 @@ import type { DesiredHost } from '../desired/types.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
-import { chainsTo, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
+import { chainsTo, kindOfKey, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { chainIn, formerSigns } from '../ports/rotation.ts';
 import { isCutOff } from './cut-off-member.ts';
 import { factOf, isThere } from './fact.ts';
