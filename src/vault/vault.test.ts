@@ -589,6 +589,22 @@ describe('retire', () => {
     expect(await made.read()).toMatchObject({ is: 'open', identity: { clusterUid: OTHER_UID } });
   });
 
+  it('keeps a released vault usable and marked, even if the move is interrupted at each file', async () => {
+    await (await filled()).recordRelease(identity.createdAt);
+    const marked = { is: 'open', identity: { releasedAt: identity.createdAt } };
+    const target = file(`released-${identity.clusterUid}`);
+    const rename: FileSystem['rename'] = async (from, to) => {
+      await realFileSystem.rename(from, to);
+      if (String(to).startsWith(target)) throw new Error('killed');
+    };
+    for (let left = 4; left > 0; left -= 1) {
+      expect(await vault().read()).toMatchObject(marked);
+      await expect(vault({ fs: { ...realFileSystem, rename } }).retire()).rejects.toThrow();
+    }
+    expect(await vault().read()).toEqual({ is: 'absent' });
+    expect(await vault({ folder: target }).read()).toMatchObject({ ...marked, hasCaKey: true });
+  });
+
   it('needs no identity', async () => {
     const made = await filled();
     rmSync(identityFile);

@@ -83,7 +83,7 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
   const { controlPlanes, files, hosts } = view.desired;
   const on = host.id;
   const [init] = (controlPlanes.get(on) ?? '').split('\n---\n');
-  const config = withPatches(`${init}\n---\n${shared.trimEnd()}\n`, files.patches[on] ?? []);
+  const config = withPatches(`${init}\n---\n${shared.replace(/^---\n/, '').trimEnd()}\n`, files.patches[on] ?? []);
   const made = componentsOf(await ask(host, askComponents(config, []), signal), config, []);
   const etcd = hosts.has(on) ? await ask(host, etcdManifest(config), signal) : null;
   if (made.is !== 'made' || (etcd?.exitCode ?? 0) !== 0) {

@@ -270,8 +270,9 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
     retire: () =>
       call('retire', () => {
+        const isReleased = current().identity?.releasedAt !== undefined;
         clearVault(current());
-        return '';
+        return isReleased ? '.keelson/lab/released-UID' : '';
       }),
   };
 }

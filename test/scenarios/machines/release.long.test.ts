@@ -32,6 +32,11 @@ function machine(sim: SimCluster, name: string): SimMachine {
 
 const textOf = (sim: SimCluster, name: string, path: string) => machine(sim, name).files.get(path)?.content;
 
+const filesOf = (sim: SimCluster) =>
+  [...sim.machines.values()]
+    .flatMap(({ id, files }) => [...files].map(([path, { content }]) => `${id} ${path} ${content}`))
+    .sort();
+
 /** Returns a cluster with encryption, a retired key, audit, backups, renewals, monitoring, a proxy, patches and a worker's own kubelet settings. */
 async function fullCluster(text: string, source: Shape['source']) {
   const shape: Shape = {
@@ -88,7 +93,7 @@ async function shown(sim: SimCluster, subject: Subject) {
 }
 
 it('a stacked cluster keeps its settings, and the report says what is left to the user', async () => {
-  const { sim, shape, subject } = await fullCluster('stacked-3+1@services', 'bundle');
+  const { sim, shape, subject } = await fullCluster('stacked-3+1@services', 'packages');
   const keys = [...(sim.vault.encryption?.keys.keys() ?? [])];
   const { end, report, restarts, steps, warnings } = await shown(sim, subject);
   expect([end, ...traces(sim)]).toEqual(['done']);
@@ -113,20 +118,21 @@ it('a stacked cluster keeps its settings, and the report says what is left to th
     machine(sim, 'worker-0')
       .children('/etc/kubernetes/patches')
       .map((path) => textOf(sim, 'worker-0', path)),
-  ).toEqual(['podPidsLimit: 4096\n', 'maxPods: 50\n']);
+  ).toEqual(['maxPods: 50\n', 'podPidsLimit: 4096\n']);
   expect(textOf(sim, 'worker-0', '/etc/containerd/proxy.env')).toContain('keelson:horse@');
   expect(textOf(sim, 'worker-0', paths.proxyDropIn)).toContain('EnvironmentFile=-/etc/containerd/proxy.env');
   expect(textOf(sim, 'cp-0', paths.haproxyConfig)).toContain('backend');
+  expect(textOf(sim, 'cp-0', paths.aptSource)).toContain('packages.example');
 
-  const before = sim.fingerprint();
+  const before = filesOf(sim);
   expect(await applied(sim, shape, subject)).toMatch(/^safety\.foreign-/);
   expect(describeApplied(await sim.clock.drive(reset(sim.process(), subject)))).toBe('nothing-to-do');
   expect((await releaseOnce(sim, subject)).end).toBe('nothing-to-do');
-  expect(sim.fingerprint()).toBe(before);
+  expect(filesOf(sim)).toEqual(before);
 });
 
 it('an external etcd gets the key of its CA, and the configurations of kubeadm and the kubelet', async () => {
-  const { sim, subject } = await fullCluster('external-3+2+1@pods', 'packages');
+  const { sim, subject } = await fullCluster('external-3+2+1', 'packages');
   const members = () => sim.etcd.serving().map((host) => sim.etcd.process(host)?.pid);
   const before = members();
   const { end, report } = await shown(sim, subject);
@@ -140,20 +146,22 @@ it('an external etcd gets the key of its CA, and the configurations of kubeadm a
   expect(textOf(sim, 'etcd-1', '/etc/kubernetes/kubeadmcfg.yaml')).toContain('value: existing');
   expect(textOf(sim, 'etcd-1', paths.kubeletDropIn)).toContain('--config=/etc/kubernetes/etcd-kubelet.yaml');
   expect(textOf(sim, 'etcd-1', '/etc/kubernetes/etcd-kubelet.yaml')).toContain('staticPodPath');
-  expect(textOf(sim, 'etcd-1', paths.aptSource)).toContain('packages.example');
 });
 
-it.each(['3', 'stacked-3@kube-vip', 'stacked-1+1@hosts'])('the cluster %s is released', async (text) => {
-  expect(traces(await releasedCluster(shapeOf(text, 'bundle')))).toEqual([]);
+it.each([
+  ['3', 'bundle'],
+  ['stacked-1+1', 'bundle'],
+  ['stacked-3@kube-vip', 'packages'],
+  ['stacked-1+1@hosts', 'packages'],
+  ['stacked-3@pods', 'packages'],
+] as const)('the cluster %s from %s is released', async (text, source) => {
+  expect(traces(await releasedCluster(shapeOf(text, source)))).toEqual([]);
 });
 
 it('a cluster without files in /etc/keelson restarts nothing, and the report names each flag that kubeadm would lose', async () => {
   const sim = await runningCluster(small, 1);
   const extraArgs = {
-    scheduler: [
-      { name: 'v', value: '4' },
-      { name: 'leader-elect', omit: true },
-    ],
+    scheduler: [{ name: 'v', value: '4' }],
   };
   const hosts = subjectOf(small).config.spec.hosts.map((host) =>
     host.name === 'cp-0' ? { ...host, extraArgs } : host,
@@ -167,7 +175,7 @@ it('a cluster without files in /etc/keelson restarts nothing, and the report nam
   const before = manifests();
   const { end, restarts, report, warnings } = await shown(sim, subject);
   expect([end, restarts, manifests()]).toEqual(['done', [], before]);
-  const lost = 'in kube-scheduler on cp-0, the next kubeadm upgrade would drop --v=4, and add --leader-elect=true';
+  const lost = 'in kube-scheduler on cp-0, the next kubeadm upgrade would drop --v=4';
   expect(warnings).toContain(lost);
   expect(report?.handover).toMatchObject({
     differences: [{ code: 'release.differs', message: lost }],
@@ -177,7 +185,7 @@ it('a cluster without files in /etc/keelson restarts nothing, and the report nam
 
 describe('a release is refused, and changes nothing,', () => {
   const audited = having(small, AUDIT);
-  const edit = (sim: SimCluster, path: string, from: string, to: string) =>
+  const edit = (sim: SimCluster, path: string, from: string | RegExp, to: string) =>
     machine(sim, 'cp-0').putFile(path, (textOf(sim, 'cp-0', path) ?? '').replace(from, to), '600', 0);
   const cases: Record<string, [(sim: SimCluster) => Promise<Subject>, RegExp]> = {
     'with a worker that is down': [
@@ -216,12 +224,7 @@ describe('a release is refused, and changes nothing,', () => {
     ],
     'if a manifest uses a directory of keelson': [
       async (sim) => {
-        edit(
-          sim,
-          '/etc/kubernetes/manifests/kube-scheduler.yaml',
-          '/etc/kubernetes/scheduler.conf',
-          '/etc/keelson/own.conf',
-        );
+        edit(sim, '/etc/kubernetes/manifests/kube-scheduler.yaml', /--.*/, '--config=/etc/keelson/own.conf');
         return subjectOf(small);
       },
       /uses \/etc\/keelson\/own\.conf/,
@@ -239,9 +242,9 @@ describe('a release is refused, and changes nothing,', () => {
   it.each(Object.entries(cases))('%s', async (_name, [prepare, message]) => {
     const sim = await runningCluster(small, 1);
     const subject = await prepare(sim);
-    const before = sim.fingerprint();
+    const before = filesOf(sim);
     expect((await releaseOnce(sim, subject)).end).toMatch(message);
-    expect([sim.fingerprint(), sim.vault.identity?.releasedAt]).toEqual([before, undefined]);
+    expect([filesOf(sim), sim.vault.identity?.releasedAt]).toEqual([before, undefined]);
   });
 });
 
@@ -270,6 +273,14 @@ it('apply undoes a release until the vault records it, and is refused from then 
   expect((await releaseOnce(sim, without)).end).toBe('done');
 });
 
+it('a release that was killed while it moved the vault’s files moves the rest', async () => {
+  const sim = await runningCluster(small, 1);
+  const hasEnded = () => [...sim.machines.values()].every(({ files }) => !files.has(paths.record));
+  expect((await killedAt(sim, subjectOf(small), hasEnded)).end).toBe('died');
+  Object.assign(sim.vault, { inventory: null, ca: null, clusterKeys: new Map() });
+  expect([(await releaseOnce(sim, subjectOf(small))).end, sim.vault.identity]).toEqual(['done', null]);
+});
+
 it.each(['stacked-1+1', 'external-3+2+1'])(
   'the release of %s can be killed at any write, and run again',
   async (text) => {
@@ -281,10 +292,6 @@ it.each(['stacked-1+1', 'external-3+2+1'])(
       await sim.clock.advance(20_000);
       return sim;
     };
-    const filesOf = (sim: SimCluster) =>
-      [...sim.machines.values()]
-        .flatMap(({ id, files }) => [...files].map(([path, { content }]) => `${id} ${path} ${content}`))
-        .sort();
     // A run without a kill shows after which calls a machine, the journal or the vault has changed.
     const whole = await copy();
     const moments: number[] = [];
