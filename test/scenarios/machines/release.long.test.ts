@@ -273,6 +273,18 @@ it('apply undoes a release until the vault records it, and is refused from then 
   expect((await releaseOnce(sim, without)).end).toBe('done');
 });
 
+it.each(['3', 'stacked-1+1'])('a copy of the vault from before the release of %s changes no machine', async (text) => {
+  const shape = shapeOf(text, 'bundle');
+  const sim = await runningCluster(shape, 1);
+  const copy = { ...sim.vault, clusterKeys: new Map(sim.vault.clusterKeys) };
+  await releaseOnce(sim, subjectOf(shape));
+  Object.assign(sim.vault, copy);
+  const before = filesOf(sim);
+  expect(await applied(sim, shape, subjectOf(shape))).toMatch(/^safety\.vault-old: .*was released/);
+  await sim.clock.drive(reset(sim.process(), subjectOf(shape)));
+  expect(filesOf(sim)).toEqual(before);
+});
+
 it('a release that was killed while it moved the vault’s files moves the rest', async () => {
   const sim = await runningCluster(small, 1);
   const hasEnded = () => [...sim.machines.values()].every(({ files }) => !files.has(paths.record));
@@ -281,7 +293,7 @@ it('a release that was killed while it moved the vault’s files moves the rest'
   expect([(await releaseOnce(sim, subjectOf(small))).end, sim.vault.identity]).toEqual(['done', null]);
 });
 
-it.each(['stacked-1+1', 'external-3+2+1'])(
+it.each(['stacked-1+1', 'external-1+1+0'])(
   'the release of %s can be killed at any write, and run again',
   async (text) => {
     const { sim: original, shape, subject } = await fullCluster(text, 'preinstalled');

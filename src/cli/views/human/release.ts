@@ -15,7 +15,7 @@ export function releaseLines(report: ReleaseReport, style: Style, columns: numbe
     first && `The first certificate expires on ${moment(first.notAfter)}: ${first.path} on ${first.host}.`,
     differences?.length === 0 &&
       'A dry run of kubeadm with kubeadm-config and the patches gives the running manifests.',
-    vault && `Keep ${vault} and your identity file: older backups need them. Replace other copies of the vault.`,
+    vault && `Keep ${vault} and your identity file: older backups need them.`,
   ];
   return [
     ...summary,

@@ -1,3 +1,4 @@
+import { etcdCa } from '../../../desired/certificates.ts';
 import { inventoryIn } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
@@ -6,7 +7,9 @@ import { list } from '../../../model/text.ts';
 import { BEFORE_RESTORE } from '../../../ports/commands/etcd/restore.ts';
 import { isStolen } from '../../../ports/history.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
+import { factOf } from '../../../state/fact.ts';
 import { historyOf, historyOn } from '../../../state/history.ts';
+import { hasLostRecord, isKnownMachine } from '../../../state/known-machine.ts';
 import { hasOurRecord } from '../../../state/owner.ts';
 import { restoredOn } from '../../../state/restored-on.ts';
 import { clustersAside, hasUnused, isBetween } from '../../../state/set-aside-data.ts';
@@ -16,14 +19,20 @@ import { oldAuthority } from './old-authority.ts';
 import { oldKeys } from './old-keys.ts';
 
 /**
- * Refuses a vault that is older than the last restore, or older than a rotation. After a restore, the machines have a newer etcd cluster id than
+ * Refuses a vault that is older than the last restore, a rotation or a release. After a restore, the machines have a newer etcd cluster id than
  * such a vault. keelson would then compare their data with a cluster that no longer exists.
  */
 export const oldVault: PlanRefusal = (view) => {
   const { cluster, machines, leaving } = view.desired;
   const { etcdClusterId: present, phase } = cluster;
   if (!isBootstrapped(phase) || present === null) return [];
-  const rotated = [...oldAuthority(view), ...oldKeys(view), ...oldEncryption(view), ...oldHistory(view)].slice(0, 1);
+  const rotated = [
+    ...beforeRelease(view),
+    ...oldAuthority(view),
+    ...oldKeys(view),
+    ...oldEncryption(view),
+    ...oldHistory(view),
+  ].slice(0, 1);
   if (rotated.length > 0) return rotated;
   const isEnded = (host: HostId): boolean => clustersAside(view, host).includes(present);
   const listed = machines.map(({ id }) => id);
@@ -101,4 +110,20 @@ function oldHistory(view: View): Finding[] {
       host,
     ),
   ];
+}
+
+/** Refuses a copy of the vault from before a release. The machines then still have the cluster's CA, but none has keelson's record or its marked files. */
+function beforeRelease(view: View): Finding[] {
+  const { machines, members, caCertificate, cluster } = view.desired;
+  const isLeft = (on: HostId): boolean => {
+    const record = view.facts.hosts.get(on)?.record;
+    return (
+      record?.is === 'known' && record.value.is === 'absent' && isKnownMachine(view, on) && !hasLostRecord(view, on)
+    );
+  };
+  if (!machines.every(({ id }) => isLeft(id))) return [];
+  if (!members.some(({ host }) => factOf(view, host, 'files').text.get(etcdCa.certPath) === caCertificate)) return [];
+  const message = `no machine of ${cluster.name} has keelson’s record any more: the cluster was released after this copy of the vault was made`;
+  const action = 'To manage the cluster again, move this vault away, and adopt the cluster.';
+  return [{ ...refusal('safety.vault-old', message), action }];
 }
