@@ -24,7 +24,7 @@ it('keelson release shows its plan, asks, and reports what is left to the user',
   const shown = await keelson('--dry-run');
   expect(shown).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/hand worker-0 back to kubeadm.*first certificate expires/s),
+    out: expect.stringMatching(/hand cp-0 back to kubeadm.*first certificate expires/s),
   });
   expect(await keelson()).toMatchObject({ code: 1, err: expect.stringContaining('Nothing was changed.') });
   expect(sim.vault.identity).not.toHaveProperty('releasedAt');
@@ -39,5 +39,4 @@ it('keelson release shows its plan, asks, and reports what is left to the user',
     },
   ]);
   expect(await keelson()).toMatchObject({ code: 0, out: 'Nothing to do: keelson does not manage lab.\n' });
-  console.log(shown.out);
 });
