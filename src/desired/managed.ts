@@ -13,6 +13,7 @@ import type { Node } from './nodes.ts';
 import { ownTimers } from './own-timers.ts';
 import { paths } from './paths.ts';
 import { CA, HOSTS, registriesOf } from './registries.ts';
+import { plainPaths } from './release.ts';
 import { secretKeysFile } from './secret-keys.ts';
 import type { Desired, DesiredMachine } from './types.ts';
 import { dutiesOf, successorOf } from './upkeep.ts';
@@ -223,6 +224,7 @@ export function managedPaths(
     metricsPaths(desired.config),
     registryPaths(desired),
     componentFilePaths(desired, on),
+    ...(desired.files.released === true ? [releasePaths(desired, on)] : []),
   ];
   return {
     text: parts.flatMap((part) => part.text),
@@ -252,6 +254,12 @@ function componentFilePaths(
 function patchPaths({ files }: Pick<Desired, 'files'>, on: HostId): ManagedPaths {
   const patches = files.patches[on] ?? [];
   return { text: patches.map(({ name }) => `${paths.patchDirectory}/${name}`), plain: [], keys: [], folders: [] };
+}
+
+function releasePaths({ files }: Pick<Desired, 'files'>, on: HostId): ManagedPaths {
+  const patches = [...(files.patches[on] ?? []).map(({ name }) => name), posix.basename(paths.ownKubelet)];
+  const text = patches.map((name) => `${plainPaths.patchDirectory}/${name}`);
+  return { text: [...text, plainPaths.kubeadmConfig, plainPaths.kubeletConfig], plain: [], keys: [], folders: [] };
 }
 
 /** Directories in which keelson lists all files, to find files that are not its own. */

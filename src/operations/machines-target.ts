@@ -19,6 +19,7 @@ import { findAuditSpace } from './machines/audit-space.ts';
 import { heldBy, idleChoice } from './machines/machine-choice.ts';
 import { type Means, standardMeans } from './means.ts';
 import type { Context } from './open/context.ts';
+import { planRelease } from './release/plan.ts';
 import { changesSinceApply } from './reports/field-changes.ts';
 import { layoutOf } from './reports/layout.ts';
 import { planReport } from './reports/plan-report.ts';
@@ -73,10 +74,11 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
       const { createBackup } = await import('./backup/create.ts');
       return createBackup(context, { ...request, configuration: context.text }, signal);
     },
-    plan: async (wanted, request) =>
-      wanted.kind === 'reset'
-        ? planToReset(context, means, wanted, request)
-        : planIntent(context, means, await intentOf(context, wanted, request.signal), request),
+    plan: async (wanted, request) => {
+      if (wanted.kind === 'reset') return planToReset(context, means, wanted, request);
+      if (wanted.kind === 'release') return planRelease(context, means, request);
+      return planIntent(context, means, await intentOf(context, wanted, request.signal), request);
+    },
     restorer: async () => machinesRestorer(context, means, async () => machinesTarget(await context.reopen(), means)),
     [Symbol.asyncDispose]: () => context[Symbol.asyncDispose](),
   };
@@ -87,7 +89,7 @@ type PlannedIntent = IntentOf<'adopt' | 'apply' | 'back-up' | 'reboot' | 'revoke
 /** Converts a request into the planner's intent. `--only` and `--except` become a list of the machines that they exclude. */
 async function intentOf(
   context: Context,
-  wanted: Exclude<Wanted, { kind: 'reset' }>,
+  wanted: Exclude<Wanted, { kind: 'reset' | 'release' }>,
   signal: AbortSignal,
 ): Promise<PlannedIntent> {
   if (wanted.kind !== 'apply' && wanted.kind !== 'reboot') return wanted;

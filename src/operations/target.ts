@@ -10,6 +10,7 @@ import type { BackupReport, BackupRequest } from './backup/create.ts';
 import type { EtcdClusterStatus } from './etcd-cluster/status.ts';
 import type { MachineChoice } from './machines/machine-choice.ts';
 import type { OpenOptions } from './open/context.ts';
+import type { Handover } from './release/handover.ts';
 import type { StatusReport } from './report-types.ts';
 import type { Layout } from './reports/layout.ts';
 import type { PlanReport } from './reports/plan-report.ts';
@@ -74,6 +75,7 @@ export type Wanted =
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
   /** Finishes an adoption. */
   | { kind: 'adopt' }
+  | IntentOf<'release'>
   /** Runs the next pass of a CA or key rotation. */
   | IntentOf<'rotate'>
   /** Resets the old members in `hosts`, or the whole cluster if `hosts` is empty. Machines in `except` are skipped. */
@@ -90,6 +92,8 @@ export interface Planned {
   readonly report: PlanReport;
   /** The machines that take part in the run's lock. */
   readonly locked: ReadonlyMap<HostId, Machine>;
+  /** What a release leaves to the user. Absent in other plans, and if there is nothing to release. */
+  readonly handover?: Handover;
   /** A message to show after this plan has run, before the next plan. */
   readonly beforeNext?: string;
   /** Returns the preflight errors that make `apply` refuse the plan. */

@@ -36,6 +36,8 @@ export type Intent =
     }
   /** Finishes the adoption of a cluster: writes keelson's records to its machines. */
   | { kind: 'adopt' }
+  /** Hands the cluster back to plain kubeadm, and sets the vault aside. */
+  | { kind: 'release' }
   /** Deletes the old etcd data that restores have moved aside. */
   | { kind: 'discard-old' }
   /** Puts back the etcd data that an unfinished restore has moved aside. */

@@ -12,6 +12,7 @@ import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreig
 import { ownership } from '../refusals/ownership/ownership.ts';
 import { twins } from '../refusals/ownership/twins.ts';
 import { reboot } from '../refusals/reboot.ts';
+import { release } from '../refusals/release.ts';
 import { reset } from '../refusals/reset.ts';
 import { rotate } from '../refusals/rotation/rotate.ts';
 import { rotateKeys } from '../refusals/rotation/rotate-keys.ts';
@@ -29,6 +30,7 @@ import { applyRefusals } from './apply/refusals.ts';
 import { revocationCandidates } from './apply/revocation.ts';
 import { backUpCandidates } from './back-up.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
+import { releaseCandidates } from './release.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
 import { restartStages } from './restart-founding.ts';
 import { discardCandidates, putBackCandidates, restoreCandidates, restoreWarnings } from './restore.ts';
@@ -70,6 +72,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     stages: (view, intent) => [{ view, candidates: resetCandidates(view, intent) }],
     warnings: resetWarnings,
   },
+  release: { refusals: [release, twins, ownership], stages: (view) => [{ view, candidates: releaseCandidates(view) }] },
   restore: {
     refusals: restoreRefusals,
     stages: (view, intent) => [{ view, candidates: restoreCandidates(view, intent) }],

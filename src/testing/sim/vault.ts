@@ -267,10 +267,12 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
         identity();
         delete current().reseal;
       }),
+    recordRelease: (releasedAt) => store('record release', () => ({ identity: { releasedAt, ...identity() } })),
     retire: () =>
       call('retire', () => {
+        const isReleased = current().identity?.releasedAt !== undefined;
         clearVault(current());
-        return '';
+        return isReleased ? '.keelson/lab/released-UID' : '';
       }),
   };
 }

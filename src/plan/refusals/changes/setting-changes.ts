@@ -11,7 +11,7 @@ import { type FieldPath, sameValue } from '../../../render/fields.ts';
 import { manifestCommand } from '../../../render/manifest.ts';
 import { hasOtherRuntime, isAdopted } from '../../../state/adopted.ts';
 import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
-import { isMarked } from '../../../state/node-remains.ts';
+import { isMarked } from '../../../state/owner.ts';
 import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import type { PlanRefusal } from '../types.ts';
 
