@@ -50,7 +50,7 @@ export function fieldsOfPatch(patch: unknown, path = '', key = ''): readonly str
   const id = MERGE_KEYS[key];
   if (Array.isArray(patch) && id !== undefined)
     return patch.flatMap(({ [id]: name, ...rest }: Fields) =>
-      key === 'containers' && /^(?:etcd|kube-)/.test(String(name)) ? fieldsOfPatch(rest) : [`${path}[${name}]`],
+      key === 'containers' && /^(?:etcd|kube-)/.test(String(name)) ? fieldsOfPatch(rest) : [`${path}[${String(name)}]`],
     );
   if (!isMap(patch) || Object.keys(patch).length === 0) return [path];
   return Object.entries(patch).flatMap(([name, value]) =>

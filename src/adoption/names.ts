@@ -1,7 +1,7 @@
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, placesIn, type Seen } from '../facts/survey/cluster.ts';
 import { tryParseCertificate } from '../model/x509.ts';
-import { at, parsedFields } from '../render/fields.ts';
+import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 
 /**
@@ -26,7 +26,7 @@ export function extraNames(
 
 /** Returns the names of the Service `kubernetes`, and its address. kubeadm writes that address first. */
 function serviceNames({ seen }: Seen, ips: readonly string[]): string[] {
-  const domain = at(parsedFields(seen.kubeletConfig?.text ?? ''), ['clusterDomain']) ?? 'cluster.local';
+  const domain = textAt(parsedFields(seen.kubeletConfig?.text ?? ''), ['clusterDomain']) ?? 'cluster.local';
   const [network = ''] = flagValue(flagsOn(seen, 'kube-apiserver'), 'service-cluster-ip-range')?.split('/') ?? [];
   const address = ips.find((ip) => ip.slice(0, -1) === network.replace(/0$/, '') && ip.endsWith('1'));
   return [

@@ -10,7 +10,7 @@ import { NEWEST_MINOR, OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { minorOf } from '../model/version.ts';
 import { publicKeySha256 } from '../model/x509.ts';
-import { at, parsedFields } from '../render/fields.ts';
+import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 import { argumentsDigest } from '../state/arguments-digest.ts';
 import { controllerOf, listedIn, serverVersion } from './draft.ts';
@@ -137,8 +137,9 @@ const sameMachineIds: Reason = (survey) =>
 
 /** Returns the files of a machine that describe the same static pod, by the pod's name. The kubelet runs any one of them. */
 export function manifestCopies({ seen }: Seen): readonly [pod: string, files: readonly string[]][] {
-  const byPod = Map.groupBy(seen.manifests.keys(), (path) =>
-    String(at(parsedFields(seen.manifests.get(path) ?? ''), ['metadata', 'name']) ?? path),
+  const byPod = Map.groupBy(
+    seen.manifests.keys(),
+    (path) => textAt(parsedFields(seen.manifests.get(path) ?? ''), ['metadata', 'name']) ?? path,
   );
   return [...byPod].filter(([, files]) => files.length > 1);
 }

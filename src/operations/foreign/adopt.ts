@@ -6,6 +6,7 @@ import { adoptionRefusals, hasExpired } from '../../adoption/refusals.ts';
 import { dnsLabel } from '../../config/fields/grammar.ts';
 import { recordHostKeys } from '../../host/known-hosts.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { textAt } from '../../render/fields.ts';
 import { holdsOf } from '../../state/holds.ts';
 import { type RecoveredVault, type VaultWritten, writeRecovered } from '../../vault/recover.ts';
 import { createBackup } from '../backup/create.ts';
@@ -64,7 +65,7 @@ export async function adoptWith(
   const { survey } = surveyed;
   const refusals = adoptionRefusals(survey);
   if (refusals.length > 0) throw refused(refusals);
-  const name = checkedName(request.name ?? String(kubeadmConfigIn(survey).clusterName ?? 'kubernetes'));
+  const name = checkedName(request.name ?? textAt(kubeadmConfigIn(survey), ['clusterName']) ?? 'kubernetes');
   note('Comparing the running manifests with kubeadm’s dry runs.');
   const described = await describeCluster(
     survey,

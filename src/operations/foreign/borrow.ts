@@ -8,7 +8,7 @@ import { Secret } from '../../model/secret.ts';
 import { ask } from '../../ports/answer.ts';
 import { readSecretFiles } from '../../ports/commands/files/files.ts';
 import type { ReadHost } from '../../ports/host.ts';
-import { at } from '../../render/fields.ts';
+import { at, textAt } from '../../render/fields.ts';
 import { flagValue } from '../../render/flags.ts';
 import { hostPathIn } from '../../render/manifest.ts';
 
@@ -33,7 +33,7 @@ export async function borrowAdmin(
   const kubeconfig: unknown = parse((await secretsOn(host, [path], signal)).get(path) ?? '', { logLevel: 'silent' });
   const field = (list: string, name: string): string => {
     const entries = at(kubeconfig, [`${list}s`]);
-    return Buffer.from(String(at(Array.isArray(entries) ? entries[0] : {}, [list, name]) ?? ''), 'base64').toString();
+    return Buffer.from(textAt(Array.isArray(entries) ? entries[0] : {}, [list, name]) ?? '', 'base64').toString();
   };
   const ca = field('cluster', 'certificate-authority-data') || (seen.certificates.get(paths.kubernetesCa) ?? '');
   const [cert, key] = [field('user', 'client-certificate-data'), field('user', 'client-key-data')];

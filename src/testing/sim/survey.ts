@@ -26,7 +26,8 @@ function logStart(clusterId: string): Uint8Array {
   for (let rest = BigInt(`0x${clusterId}`); rest > 0n; rest >>= 7n)
     id.push(Number(rest & 0x7fn) | (rest > 0x7fn ? 0x80 : 0));
   const frame = (record: readonly number[]): number[] => [
-    ...[record.length, 0, 0, 0, 0, 0, 0, 0],
+    record.length,
+    ...Array.from({ length: 7 }, () => 0),
     ...record,
     ...Array.from({ length: -record.length & 7 }, () => 0),
   ];
