@@ -111,3 +111,9 @@ export const parsedFields = remembered((text): Fields | null => {
     return null;
   }
 });
+
+/** Returns the field's value if it is a text that is not empty. */
+export function textAt(fields: unknown, path: FieldPath): string | undefined {
+  const value = at(fields, path);
+  return typeof value === 'string' && value !== '' ? value : undefined;
+}
