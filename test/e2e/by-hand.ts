@@ -111,8 +111,10 @@ async function edit(machine: Machine, path: string, change: (fields: ClusterYaml
 /** Expects that each edit is in effect, as clients of the cluster see it. */
 export async function expectEdits(lab: Lab): Promise<void> {
   const first = lab.machine('cp-0');
-  const eventually = (message: string, read: () => Promise<string>) =>
-    expect.poll(() => read().catch(String), { ...PATIENT, message });
+  // `expect.poll` does not work in a test's set-up.
+  const eventually = (message: string, read: () => Promise<string>) => ({
+    toBe: (wanted: string) => vi.waitFor(async () => expect(await read(), message).toBe(wanted), PATIENT),
+  });
   const field = (path: string, ...object: readonly string[]) =>
     kubectl(first, 'get', ...object, '-o', `jsonpath={${path}}`);
   for (const { name, address } of named(lab, 'cp')) {
