@@ -18,7 +18,7 @@ export function putVault(
 
 /** Returns a cluster that was made by hand, adopted with the shape's own cluster.yaml, and applied once. It touches no file, so that a seed decides everything. */
 export async function adoptedAs(shape: Shape, seed: number): Promise<SimCluster> {
-  const [sim, subject] = [await madeByHand(shape, seed), subjectOf(shape)];
+  const [sim, subject] = [await madeByHand({ ...shape, changed: [] }, seed), subjectOf(shape)];
   sim.reconfigure(subject.config);
   const process = sim.process();
   const { survey } = await sim.clock.drive(surveyCluster(reachOf(sim, ['cp-0'], process), never));

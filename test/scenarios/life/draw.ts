@@ -271,9 +271,11 @@ export function fateOf(seed: number): Fate {
     return { is: 'apply', cuts: [], events: [] };
   };
   const isNew = use === null && !isOfKeys && rng(seed ^ 0x1f83d9ab).chance(0.2);
-  const isPlain = shape === plain && !changesVersion && /^[a-z]+-3[^@]*$/.test(text);
-  const isAdopted = isPlain && !isNew && rng(seed ^ 0x5be0cd19).chance(0.4);
-  return { seed, shape, isNew, isAdopted, length: coming.length + 3 + r.below(15), draw, on };
+  const isPlain = shape === plain && !changesVersion && ['stacked-3+1', 'external-3+2+1'].includes(text);
+  const isAdopted = isPlain && !isNew && rng(seed ^ 0x5be0cd19).chance(0.5);
+  // An adopted cluster has a pod network that keelson has not installed.
+  const first: Shape = isAdopted ? { ...shape, changed: ['the pod network'] } : shape;
+  return { seed, shape: first, isNew, isAdopted, length: coming.length + 3 + r.below(15), draw, on };
 }
 
 /** A call of a command: the early ones are as probable as all the late ones together. */
