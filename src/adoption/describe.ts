@@ -153,11 +153,11 @@ function remaining({ machine: { id }, pod, made, running }: Pair): readonly Find
     ...ownFlags(made, running).map(({ name }) => `--${name}`),
     ...(patch === null ? [] : fieldsOfPatch(patch)),
   ];
-  return rest.length === 0
+  return rest.length === 0 && patch === null
     ? []
     : [
         notAdopted(
-          `kubeadm cannot make the manifest of ${pod} on ${id}: it differs in ${rest.join(', ')}`,
+          `kubeadm cannot make the manifest of ${pod} on ${id}: it differs in ${rest.join(', ') || 'the order of a list'}`,
           CHANGE_BY_HAND,
           id,
         ),

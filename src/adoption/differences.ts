@@ -1,5 +1,5 @@
 import { type Fields, isMap } from '../model/fields.ts';
-import { at, parsedFields, sameValue } from '../render/fields.ts';
+import { at, parsedFields } from '../render/fields.ts';
 import { flagsIn, manifestCommand } from '../render/manifest.ts';
 import { sameCommand, sameManifest } from '../render/manifest-difference.ts';
 
@@ -42,16 +42,19 @@ export function patchBetween(made: string, running: string): Fields | null {
   const [given, has] = [withoutCommand(made), withoutCommand(running)];
   if (sameManifest(JSON.stringify(given), JSON.stringify(has))) return null;
   const patch = difference(given, has, '');
-  return isMap(patch) ? patch : null;
+  return isMap(patch) ? patch : {};
 }
 
 /** Returns the fields that a patch sets, for people: `resources.requests.cpu`, `env[GOGC]`. It leaves out their values, which may be passwords. */
 export function fieldsOfPatch(patch: unknown, path = '', key = ''): readonly string[] {
   const id = MERGE_KEYS[key];
   if (Array.isArray(patch) && id !== undefined)
-    return patch.flatMap(({ [id]: name, ...rest }: Fields) =>
-      key === 'containers' && /^(?:etcd|kube-)/.test(String(name)) ? fieldsOfPatch(rest) : [`${path}[${String(name)}]`],
-    );
+    return patch.flatMap(({ [id]: name, ...rest }: Fields) => {
+      if (Object.keys(rest).length === 0) return [];
+      return key === 'containers' && /^(?:etcd$|kube-)/.test(String(name))
+        ? fieldsOfPatch(rest)
+        : [`${path}[${String(name)}]`];
+    });
   if (!isMap(patch) || Object.keys(patch).length === 0) return [path];
   return Object.entries(patch).flatMap(([name, value]) =>
     fieldsOfPatch(value, path === '' ? name : `${path}.${name}`, name),
@@ -70,26 +73,28 @@ const MERGE_KEYS: Readonly<Record<string, string>> = {
   hostAliases: 'ip',
 };
 
+const ANY_ORDER = ['volumes', 'volumeMounts'];
+
 /** Returns the patch from one value to another; undefined if they mean the same. */
 function difference(from: unknown, to: unknown, key: string): unknown {
   if (sameManifest(JSON.stringify({ [key]: from }), JSON.stringify({ [key]: to }))) return undefined;
   const id = MERGE_KEYS[key];
   if (id !== undefined && Array.isArray(from)) {
     const [before, after] = [from.filter(isMap), Array.isArray(to) ? to.filter(isMap) : []];
+    // kubeadm puts the items of a patch first, so the patch names every item of a list whose order has changed.
+    const isReordered = !ANY_ORDER.includes(key) && after.some((item, n) => item[id] !== before[n]?.[id]);
     const changed = after.flatMap((item) => {
       const patch = difference(
         before.find((one) => one[id] === item[id]),
         item,
         '',
       );
-      return isMap(patch) ? [{ [id]: item[id], ...patch }] : [];
+      return isMap(patch) || isReordered ? [{ [id]: item[id], ...(isMap(patch) && patch) }] : [];
     });
     const gone = before.filter((item) => !after.some((one) => one[id] === item[id]));
-    // A patch that changes the order must name every item.
-    if (changed.length + gone.length === 0) return after.map((item) => ({ [id]: item[id] }));
     return [...changed, ...gone.map((item) => ({ [id]: item[id], $patch: 'delete' }))];
   }
-  if (!isMap(from) || !isMap(to)) return sameValue(from, to) ? undefined : (to ?? null);
+  if (!isMap(from) || !isMap(to)) return to ?? null;
   const fields = [...new Set([...Object.keys(to), ...Object.keys(from)])]
     .map((name) => [name, difference(from[name], to[name], name)] as const)
     .filter(([, patch]) => patch !== undefined);

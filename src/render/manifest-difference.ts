@@ -1,4 +1,5 @@
 import { isMap } from '../model/fields.ts';
+import { quantityValue } from '../model/quantity.ts';
 import { remembered } from '../model/remembered.ts';
 import { parsedFields } from './fields.ts';
 import { flagsIn } from './manifest.ts';
@@ -32,7 +33,8 @@ function commandMeaning(argv: readonly string[]): unknown {
 
 /** The values that mean the same as a missing field. Other fields, such as `allowPrivilegeEscalation`, are true when they are missing. */
 const UNSET: ReadonlyMap<string, unknown> = new Map<string, unknown>([
-  ['readOnly', false],
+  ...['readOnly', 'hostPID', 'hostIPC', 'stdin', 'tty'].map((name) => [name, false] as const),
+  ['initialDelaySeconds', 0],
   ['type', ''],
   ['value', ''],
 ]);
@@ -46,8 +48,8 @@ function normalForm(value: unknown, path: readonly string[]): unknown {
     return items.length === 0 ? undefined : items;
   }
   if (value === null || value === UNSET.get(key)) return undefined;
-  // A quantity may be written with or without quotes.
-  if (!isMap(value)) return typeof value === 'number' && path.includes('resources') ? String(value) : value;
+  // kubeadm writes the quantity 0.5 as 500m, and 1024Mi as 1Gi.
+  if (!isMap(value)) return (path.includes('resources') && quantityValue(String(value))) || value;
   const { command, args, ...others } = value;
   const words = [command, args].flatMap((list) => (Array.isArray(list) ? list.map(String) : []));
   // Only the flags of Kubernetes' components and etcd are known to work in any order.

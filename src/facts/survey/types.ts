@@ -58,7 +58,7 @@ export interface EtcdProcess {
   argv: readonly string[];
   /** The settings from arguments and from `ETCD_` variables, by the names of their flags. */
   flags: readonly NameValue[];
-  /** The systemd unit that runs it; null for a pod. */
+  /** The systemd unit that runs it, or `a container`; null for a static pod. */
   unit: string | null;
 }
 

@@ -21,8 +21,12 @@ for process in /proc/[0-9]*; do
   arguments=$(base64 -w0 "$process/cmdline") || continue
   settings=$(grep -az '^ETCD_' "$process/environ" | base64 -w0)
   unit=$(sed -n 's#.*/\([^/]*\.service\)$#\1#p' "$process/cgroup" | tail -n 1)
-  grep -q kubepods "$process/cgroup" && unit=
-  echo "etcd=$arguments|$settings|$unit"
+  if grep -q kubepods "$process/cgroup"; then
+    # A pod in the machine's network, such as the etcd of an old pod network, is a workload too.
+    grep -qs -e --data-dir /etc/kubernetes/manifests/* && echo "etcd=$arguments|$settings|"
+  else
+    echo "etcd=$arguments|$settings|${unit:-a container}"
+  fi
 done 2>/dev/null
 
 # Each file of etcd's write-ahead log begins with the ids of the member and of its cluster.
