@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { ensureBundle } from '../../lab/bundle/index.ts';
+import { ensureBundleWithoutStore } from '../../lab/bundle/index.ts';
 import { DEFAULT_VERSION } from '../model/kubernetes/minors.ts';
 import { sameManifest } from '../render/manifest-difference.ts';
 import { yamlText } from '../render/yaml.ts';
@@ -15,7 +15,7 @@ import { fieldsOfPatch, patchBetween } from './differences.ts';
 const folder = mkdtempSync(join(tmpdir(), 'keelson-patches-'));
 let kubeadm: string;
 beforeAll(async () => {
-  kubeadm = join((await ensureBundle()).dir, 'files', 'kubeadm');
+  kubeadm = join((await ensureBundleWithoutStore()).dir, 'files', 'kubeadm');
 }, 3_600_000);
 afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -1,3 +1,5 @@
+import { configDigest } from '../../config/digest.ts';
+import { inventoryIn } from '../../facts/inventory.ts';
 import { unfinishedAdoption } from '../../state/adoption.ts';
 import { needed } from '../lib/compare.ts';
 import { noParams } from '../lib/params.ts';
@@ -13,5 +15,11 @@ export const adoptionFinished = defineStep({
   title: () => 'record in the vault that keelson manages the cluster',
   reads: () => ['vault'],
   judge: (_params, view) => needed(unfinishedAdoption(view) === undefined ? [] : [{ summary: 'allow keelson apply' }]),
-  apply: (_params, { vault }) => vault.finishAdoption(),
+  apply: async (_params, { vault }, view) => {
+    const [inventory, { config }] = [inventoryIn(view), view.desired];
+    // The stored configuration tells which security flags are keelson's to remove.
+    if (inventory !== undefined)
+      await vault.saveInventory({ ...inventory, configDigest: configDigest(config) }, config);
+    await vault.finishAdoption();
+  },
 });
