@@ -7,7 +7,6 @@ import { type BackupList, doubtAbout, isNameOnTarget, listOf, newestIn } from '.
 import { isHere, type OpenTargets, openTargets } from './open-targets.ts';
 
 export { giveAccess } from './access.ts';
-export { locateBackups } from './open-targets.ts';
 export { backupToRestore } from './to-restore.ts';
 
 /** Lists the backups on all targets that this computer can read. Connects to no machine of the cluster. */
