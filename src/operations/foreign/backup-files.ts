@@ -37,9 +37,15 @@ interface Named {
 /** These are saved where they exist. A path that ends with a slash stands for the files in this directory. */
 const USUAL = [
   ...['', 'manifests/', 'patches/', 'pki/', 'pki/etcd/'].map((name) => `/etc/kubernetes/${name}`),
-  ...['/var/lib/kubelet/pki/', paths.nodeKubeletConfig, paths.kubeletFlags],
-  ...['/etc/default/kubelet', '/etc/sysconfig/kubelet', paths.haproxyConfig, paths.keepalivedConfig],
-  ...['/etc/etcd.env', '/etc/ssl/etcd/ssl/'],
+  '/var/lib/kubelet/pki/',
+  paths.nodeKubeletConfig,
+  paths.kubeletFlags,
+  '/etc/default/kubelet',
+  '/etc/sysconfig/kubelet',
+  paths.haproxyConfig,
+  paths.keepalivedConfig,
+  '/etc/etcd.env',
+  '/etc/ssl/etcd/ssl/',
 ];
 const CA_FLAG = /^--(?:(?:requestheader-)?client-ca-file|etcd-cafile|(?:peer-)?trusted-ca-file)$/;
 /** The flags of the kubelet whose files it needs. Others name files of the system, or a kubeconfig that kubeadm removes after the join. */

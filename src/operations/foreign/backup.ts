@@ -76,8 +76,16 @@ export async function backUpSurveyed(
   const createdAt = clock.now().toISOString();
   const { name, status, revision, snapshot, partial } = await snapshotOfBest(etcd, members, '', signal);
   const note: BackupNote = {
-    ...({ keelson: 'backup', version: 2, cluster, clusterUid: '', etcdClusterId: status.clusterId } as const),
-    ...{ createdAt, member: name, etcdVersion: status.version, kubernetesVersion: versionOf(holders), revision },
+    keelson: 'backup',
+    version: 2,
+    cluster,
+    clusterUid: '',
+    etcdClusterId: status.clusterId,
+    createdAt,
+    member: name,
+    etcdVersion: status.version,
+    kubernetesVersion: versionOf(holders),
+    revision,
     ...(partial && { partial }),
     holdsKeys: true,
     gaps,
