@@ -1,10 +1,12 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { type Drift, spoil } from '../../../test/scenarios/sim/drift.ts';
 import { runningCluster } from '../../../test/scenarios/sim/founded.ts';
-import { policy, type Shape, shapeOf, subjectOf } from '../../../test/scenarios/sim/world.ts';
+import { policy, type Shape, START, shapeOf, subjectOf } from '../../../test/scenarios/sim/world.ts';
 import { etcdCa } from '../../desired/certificates.ts';
 import type { HostFacts, View } from '../../facts/types.ts';
 import { hostId } from '../../model/ids.ts';
+import { Secret } from '../../model/secret.ts';
 import { parseCertificate } from '../../model/x509.ts';
 import { makePlan } from '../../operations/run/run.ts';
 import { createIssuer } from '../../pki/issuer.ts';
@@ -110,6 +112,35 @@ describe('the certificates of a running member', () => {
     const { why } = judged({ ...placed, desired: { ...placed.desired, caCertificate: short.certificate } });
     expect(why.filter((text) => text.includes('server.crt'))).toHaveLength(1);
     expect(why.filter((text) => text.includes('peer.crt'))).toEqual([]);
+  });
+
+  it('stay when their RSA key, or that of the CA, is longer than 2048 bits', async () => {
+    const view = await seen();
+    const spec = view.desired.hosts.get(on)?.certificates.find(({ certPath }) => certPath === peer);
+    if (spec === undefined) throw new Error('no peer certificate');
+    const { publicKey, privateKey } = generateKeyPairSync('rsa', {
+      modulusLength: 3072,
+      publicKeyEncoding: { type: 'spki', format: 'der' },
+      privateKeyEncoding: { type: 'pkcs1', format: 'pem' },
+    });
+    const issuer = createIssuer({
+      clock: { now: () => new Date(START), sleep: async () => {}, monotonicMs: () => 0 },
+      makeKeyPair: async () => ({ spki: new Uint8Array(publicKey), privateKey: new Secret(privateKey) }),
+    });
+    const key = { algorithm: 'rsa-2048', validitySeconds: 8760 * 3600 } as const;
+    const ca = await issuer.createCa({ commonName: 'etcd-ca', ...key });
+    const { certificate } = await issuer.issue({ ...spec, ...key }, ca);
+    const placed = withFiles(withText(view, peer, certificate), (files) => ({
+      ...files,
+      publicKeys: new Map([...files.publicKeys, [spec.keyPath, parseCertificate(certificate).publicKeySpkiSha256]]),
+    }));
+    const reasons = (algorithm: 'rsa-2048' | 'ecdsa-p256') => {
+      const { config } = placed.desired;
+      const own = { ...config, spec: { ...config.spec, pki: { ...config.spec.pki, algorithm } } };
+      const desired = { ...placed.desired, config: own, caCertificate: ca.certificate };
+      return judged({ ...placed, desired }).why.filter((text) => text.includes('peer.crt'));
+    };
+    expect([reasons('rsa-2048'), reasons('ecdsa-p256')]).toEqual([[], [expect.stringContaining('rsa-3072')]]);
   });
 
   it('are damaged when the CA’s signature on them is not right any more', async () => {
