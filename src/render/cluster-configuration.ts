@@ -26,7 +26,7 @@ export function asV1beta4(text: string): string {
     const flags = at(there, path);
     if (!isMap(flags)) return [];
     const names = Object.keys(flags).sort();
-    return [{ path, wanted: names.map((name) => ({ name, value: flags[name] === null ? '' : String(flags[name]) })) }];
+    return [{ path, wanted: names.map((name) => ({ name, value: flags[name] ?? '' })) }];
   });
   // In v1beta4 this timeout belongs to the InitConfiguration, which kubeadm does not store.
   const timeout = ['apiServer', 'timeoutForControlPlane'];
