@@ -27,7 +27,7 @@ export function availability(input: InspectInput): Answer {
     findings: [
       ...members.findings,
       ...apiServers(input),
-      ...[unseen, staticPods, copies, endpoint, nodes].flatMap((check) => check(survey)),
+      ...[unseen, onlyServer, staticPods, copies, endpoint, nodes].flatMap((check) => check(survey)),
     ],
     unchecked: [
       ...members.unchecked,
@@ -57,6 +57,15 @@ function unseen({ machines }: Survey): readonly Finding[] {
     const action = 'Check that the machine runs, and that you can log in there with the same user and key.';
     return [finding('status.out-of-reach', 'error', `${host} was not seen: ${said(seen.because)}`, { host, action })];
   });
+}
+
+/** Finds a single control plane with an external etcd. With a stacked etcd, the finding about the quorum names that machine. */
+function onlyServer(survey: Survey): readonly Finding[] {
+  const [only, ...others] = survey.machines.filter(({ role }) => role === 'control-plane');
+  const isExternal = survey.machines.some(({ role }) => role === 'etcd');
+  if (only === undefined || others.length > 0 || !isExternal || survey.api.is === 'unknown') return [];
+  const action = 'Add a control plane.';
+  return [finding('inspect.fragile', 'warning', `the loss of ${only.id} stops the API`, { host: only.id, action })];
 }
 
 function staticPods(survey: Survey): readonly Finding[] {

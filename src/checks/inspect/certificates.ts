@@ -3,11 +3,12 @@ import { paths } from '../../desired/paths.ts';
 import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
+import { minorOf } from '../../model/version.ts';
 import { type ParsedCertificate, tryParseCertificate } from '../../model/x509.ts';
 import { flagValue } from '../../render/flags.ts';
 import type { CertificateReport } from '../status/types.ts';
 import { list, plural, span } from '../text.ts';
-import { DAY_MS, fileName, hostsOf, unseenIn } from './common.ts';
+import { DAY_MS, fileName, hostsOf, serverVersions, unseenIn } from './common.ts';
 import type { Answer, InspectInput } from './types.ts';
 
 /** A certificate in a file. For one that a server presents and no file has, `path` is the server's name. */
@@ -162,11 +163,15 @@ export function certificates(input: InspectInput): Answer {
     ({ name }) => name,
   );
   const silent = [...Map.groupBy(served, ({ server, pem }) => (pem === null ? server : ''))].filter(([name]) => name);
+  const isOld = minorOf(serverVersions(survey)[0] ?? '') < 20;
   const renewal = jobs.size === 0 ? 'no renewal job found' : 'a renewal job was found';
   return {
     summary: first === undefined ? 'none could be read' : `the first ${when(first, now)}; ${renewal}`,
     findings: [
-      ...ages(all, now),
+      // Up to 1.19, the command has another name.
+      ...ages(all, now).map((one) =>
+        isOld ? { ...one, action: one.action.replace('kubeadm certs', 'kubeadm alpha certs') } : one,
+      ),
       ...renewedSinceStart(survey),
       ...[...jobs].map(([name, on]) =>
         finding('inspect.job', 'info', `${name} on ${hostsOf(on)} seems to renew certificates`, {

@@ -14,7 +14,7 @@ export function notChecked(why: string): Answer {
 /** Returns an entry for `unchecked` if machines of these roles were not seen. */
 export function unseenIn({ machines }: Survey, ...roles: readonly SurveyedMachine['role'][]): readonly string[] {
   const unseen = machines.filter(({ seen, role }) => seen.is === 'unknown' && roles.includes(role));
-  return unseen.length === 0 ? [] : [`${hostsOf(unseen)}: not seen`];
+  return unseen.length === 0 ? [] : [`${hostsOf(unseen)} (not seen)`];
 }
 
 export function hostsOf(machines: readonly { id: string }[]): string {

@@ -65,9 +65,10 @@ function lineOf({ kind, name, value, becomes }: Difference): string {
 
 function findingOf(same: readonly DroppedSetting[]): InspectedFinding {
   const [{ component, hosts }] = same as [DroppedSetting];
-  const vital = same.find(({ name }) => VITAL.test(name));
+  const vital = same.find(({ name, value }) => value !== null && VITAL.test(name));
+  const verb = same.some(({ value }) => value === null) ? 'change' : 'lose';
   const effect = vital?.name.includes('encryption') ? 'could not read its encrypted Secrets' : 'may not find its data';
-  const message = `${component} on ${list(hosts)} would lose ${same.length === 1 ? 'this setting' : 'these settings'}${vital === undefined ? '' : `, and then ${effect}`}`;
+  const message = `${component} on ${list(hosts)} would ${verb} ${same.length === 1 ? 'this setting' : 'these settings'}${vital === undefined ? '' : `, and then ${effect}`}`;
   const action =
     component === 'kubelet'
       ? 'Before an upgrade, put what all nodes share into the ConfigMap kubelet-config, and the rest into a directory for kubeadm upgrade --patches.'

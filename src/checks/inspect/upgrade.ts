@@ -44,7 +44,9 @@ export function upgrade({ survey, managed }: InspectInput): Answer {
     ...[kubeadmConfig, versions, cgroups].flatMap((check) => check(survey, next)),
     ...(isKnown ? [...refusedIn(placesOf(survey), change.to), ...etcdFlags(survey, change.to)] : []),
     ...('unread' in managed ? [] : ofManaged(survey, managed, change, isKnown)),
-    ...upgradeNotes(change, JSON.stringify(seenIn(survey).map(settingsOn))),
+    ...upgradeNotes(change, JSON.stringify(seenIn(survey).map(settingsOn))).map(
+      (note): Finding => ({ ...note, severity: 'info' }),
+    ),
   ];
   const findings = all.filter(({ code }) => code !== 'check.unknown');
   const errors = findings.filter(({ severity }) => severity === 'error').length;

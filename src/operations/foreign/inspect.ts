@@ -1,6 +1,8 @@
 import { type Inspection, inspectionOf } from '../../checks/inspect/index.ts';
 import { gatherInspection } from '../../facts/inspection.ts';
+import { asKeelsonError } from '../../model/errors.ts';
 import { quote } from '../../model/shell-word.ts';
+import { said } from '../../model/text.ts';
 import { readAsManaged } from './as-managed.ts';
 import { type Login, openReach } from './reach.ts';
 import { type Reach, surveyCluster } from './survey.ts';
@@ -40,7 +42,11 @@ export async function inspectThrough(
   const surveyed = await surveyCluster(reach, signal);
   const [facts, managed] = await Promise.all([
     gatherInspection(surveyed.survey, surveyed, signal),
-    readAsManaged(surveyed, reach.clock, signal),
+    // A layout that keelson does not expect must not cost the user the rest of the report.
+    readAsManaged(surveyed, reach.clock, signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      return { unread: said(asKeelsonError(error).message.split('\n')[0] ?? '') };
+    }),
   ]);
   return inspectionOf({ survey: surveyed.survey, ...facts, managed, login: { hosts: hosts.map(word), flags } });
 }

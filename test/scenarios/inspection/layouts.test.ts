@@ -35,13 +35,18 @@ function linesOf(cluster: Cluster, id: TopicId): string[] {
 
 /** Tests that each change adds these texts to a topic of the plain cluster. */
 function cases(id: TopicId, all: readonly (readonly [string, Change, ...string[]])[]): void {
-  it.each(all)('reports %s', async (_name, change, ...texts) => {
-    const cluster = plainCluster();
-    const before = linesOf(cluster, id).join('\n');
-    await change(cluster);
-    for (const text of texts) expect(linesOf(cluster, id).join('\n')).toContain(text);
-    expect(texts.filter((text) => !before.includes(text))).not.toEqual([]);
-  });
+  let before: string | undefined;
+  it.each(all.map(([name, change, ...texts]) => ({ name, change, texts })))(
+    'reports $name',
+    async ({ change, texts }) => {
+      const cluster = plainCluster();
+      before ??= linesOf(cluster, id).join('\n');
+      await change(cluster);
+      const after = linesOf(cluster, id).join('\n');
+      for (const text of texts) expect(after).toContain(text);
+      expect(texts.filter((text) => !before?.includes(text))).not.toEqual([]);
+    },
+  );
 }
 
 const put =
@@ -149,6 +154,8 @@ describe('The topic certificates', () => {
     await put('cp', `${PKI}/apiserver.crt`, () => leafFor(20))(cluster);
     const advice = () => reportOf(cluster).topics[0]?.findings[0]?.action;
     expect(advice()).toContain('kubeadm certs renew all');
+    version('v1.19.16')(cluster);
+    expect(advice()).toContain('kubeadm alpha certs renew all');
     each('cp', ({ seen }) => seen.files.delete(`${PKI}/ca.key`))(cluster);
     expect(advice()).toContain('kubeadm cannot renew these');
   });
@@ -258,6 +265,12 @@ describe('The topic availability', () => {
       'warning worker-0 is not Ready',
     ],
   ]);
+
+  it('names the only control plane of an external etcd', () => {
+    const cluster = plainCluster();
+    for (const one of on(cluster, 'cp').slice(1)) one.role = 'etcd';
+    expect(linesOf(cluster, 'availability')).toContain('warning the loss of cp-0 stops the API');
+  });
 
   it('says that a single control plane is all there is', () => {
     expect(linesOf(plainCluster(1), 'availability')).toContain('warning the loss of cp-0 stops etcd and the API');

@@ -1,10 +1,14 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { inspectionOf } from '../../../src/checks/inspect/index.ts';
 import { run } from '../../../src/cli/testing/run.ts';
+import { gatherInspection } from '../../../src/facts/inspection.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { readAsManaged } from '../../../src/operations/foreign/as-managed.ts';
 import type { Inspection } from '../../../src/operations/foreign/inspect.ts';
-import type { Reach } from '../../../src/operations/foreign/survey.ts';
+import { type Reach, surveyCluster } from '../../../src/operations/foreign/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { editAsUsual, editManifest, madeByHand, reachOf } from '../adoption/by-hand.ts';
+import { budget, replicaSet } from '../busy/workloads.ts';
 import { age } from '../sim/ageing.ts';
 import { shapeOf } from '../sim/world.ts';
 
@@ -36,7 +40,7 @@ function watched(reach: Reach): Reach {
             ...host,
             runAll: (commands, signal) =>
               host.runAll(
-                commands.filter(({ name }) => used.add(name)),
+                commands.filter(({ builder }) => used.add(builder)),
                 signal,
               ),
           },
@@ -68,19 +72,8 @@ describe('keelson inspect', () => {
     const { code, out } = await keelson(sim, '--ssh-key', 'my key');
     expect([code, sim.fingerprint()]).toEqual([0, before]);
     await expect(out).toMatchFileSnapshot('__golden__/simulated.txt');
-    expect([...used].sort()).toMatchInlineSnapshot(`
-      [
-        "deprecatedUses",
-        "get",
-        "list",
-        "members",
-        "readyz",
-        "servedCertificate",
-        "status",
-        "version",
-        undefined,
-      ]
-    `);
+    // The list has no dry run of kubeadm, no preview of an object, and no call that goes through etcd's log.
+    expect([...used].sort().join(' ')).toMatchInlineSnapshot(`"certificates-in deprecatedUses disk-space get inspect-files list list-directories machine members node-fitness node-state public-keys read-files read-texts readyz runtime servedCertificate status survey traits units version versions"`);
     expect(JSON.stringify(await inspected(sim))).not.toContain('s3cr3t');
   });
 
@@ -88,6 +81,36 @@ describe('keelson inspect', () => {
     const { code, topics, dropped } = await inspected(await byHand(shape));
     expect([code, dropped, topics.flatMap(({ unchecked }) => unchecked)]).toEqual([0, [], []]);
     expect(JSON.stringify(topics.slice(0, -1))).not.toMatch(/cluster\.yaml|spec\.|keelson apply/);
+  });
+
+  it('names a budget that blocks drains, and the holds of an adoption', async () => {
+    const sim = await byHand('stacked-1+1');
+    const [store] = sim.kube.stores();
+    for (const object of [replicaSet('web', 1), budget('web', 0)]) store?.put(object, 'a user');
+    // The simulation starts a pod only some time after somebody has asked.
+    sim.kube.settle();
+    await sim.clock.advance(30_000);
+    sim.kube.settle();
+    const { code, out } = await keelson(sim);
+    expect(code).toBe(0);
+    expect(out).toMatch(/✖ PodDisruptionBudget default\/web allows no eviction.*\n +next: Add a replica, or change/);
+    expect(out).toMatch(/hold no-endpoint: .*\n +keelson may refuse: joining a control plane/);
+  });
+
+  it('checks drains and production for a version and for names that keelson does not support', async () => {
+    const sim = await byHand('stacked-1+1');
+    const { signal } = new AbortController();
+    const reach = reachOf(sim);
+    const surveyed = await sim.clock.drive(surveyCluster(reach, signal));
+    const [server, worker] = surveyed.survey.machines;
+    const manifests = (server?.seen.is === 'known' ? server.seen.value.manifests : null) as Map<string, string>;
+    for (const [path, text] of manifests) manifests.set(path, text.replace(/:v1\.\d+\.\d+/, ':v1.19.16'));
+    Object.assign(worker ?? {}, { id: 'w0.example.com' });
+    const managed = await sim.clock.drive(readAsManaged(surveyed, reach.clock, signal));
+    const facts = await sim.clock.drive(gatherInspection(surveyed.survey, surveyed, signal));
+    const { topics } = inspectionOf({ ...facts, survey: surveyed.survey, managed, login: { hosts: [], flags: [] } });
+    expect(topics[4]?.unchecked).toEqual([expect.stringContaining('removed flags and feature gates')]);
+    expect(topics[5]?.findings[0]?.message).toContain('the support for v1.19.16 has ended');
   });
 
   it('exits with 3 when a control plane is down, and still checks the rest', async () => {

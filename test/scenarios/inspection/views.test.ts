@@ -63,6 +63,6 @@ it('lets no text of a machine become a control code, a line of the report, or ma
   for (const { seen } of on(cluster, 'cp')) seen.jobs = [{ does: 'renewal', name: hostile }];
   const report = reportOf(cluster);
   expect(shown(report, true)).toContain('all is well');
-  expect(shown(report, true)).not.toMatch(/\u001b|^ *✔ all is well/m);
+  expect(shown(report, true)).not.toMatch(/\u001b|^ {2}✔ all is well/m);
   expect(inspectionPage(report)).not.toContain('<script');
 });

@@ -4,7 +4,7 @@ import { certificateRows, certificatesSection } from './certificates.ts';
 import { type Content, type Html, html } from './html.ts';
 import { machinesPicture, type Tile } from './machines.ts';
 import { page } from './page.ts';
-import { capital, entries, entry, nextAction, section } from './parts.ts';
+import { entries, entry, nextAction, section } from './parts.ts';
 import { supportRows, timeLine } from './time-line.ts';
 
 const TONES = { error: 'bad', warning: 'warn', unknown: 'warn', good: 'good', info: 'plain' } as const;
@@ -46,7 +46,7 @@ function topicSection(topic: Topic): Content {
 function findingEntry({ severity, message, details = [], action }: InspectedFinding): Html {
   return entry(TONES[severity], [
     html`<p>${message}</p>`,
-    details.map((detail) => html`<p class="small"><code>${detail}</code></p>`),
+    details.map((detail) => html`<p><code>${detail}</code></p>`),
     nextAction(action),
   ]);
 }
@@ -57,7 +57,7 @@ function tileOf({ name, address, role, isMember, zone, kubelet, os, unseen }: In
     place: address,
     zone,
     roles: [...new Set([role.replace('-', ' '), ...(isMember ? ['etcd'] : [])])],
-    versions: [kubelet, os, unseen && capital(unseen)].flatMap((text) => text ?? []),
+    versions: [kubelet, os, unseen].flatMap((text) => text ?? []),
     ...(unseen !== null && { state: { text: 'not seen', tone: 'warn' } }),
   };
 }

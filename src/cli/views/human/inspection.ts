@@ -36,11 +36,11 @@ export function subjectOf({ cluster, versions, machines, hasAllMachines, install
 }
 
 export function verdictOf({ healthy, topics }: Inspection): string {
-  if (!healthy) return 'Something needs your attention now.';
   const isPartial = topics.some(({ id, unchecked }) => ['certificates', 'availability'].includes(id) && unchecked[0]);
   const seen = isPartial ? 'Nothing urgent was found, but not everything was seen.' : 'Nothing urgent was found.';
+  const verdict = healthy ? seen : 'Something needs your attention now.';
   const isRisky = topics.some(({ id, is }) => id === 'dropped' && is === 'error');
-  return isRisky ? `${seen} Do not run kubeadm upgrade before you have read on.` : seen;
+  return isRisky ? `${verdict} Do not run kubeadm upgrade before you have read on.` : verdict;
 }
 
 export function summaryOf(topic: Topic): string {
@@ -54,7 +54,7 @@ export function gapsOf({ summary, unchecked }: Topic): readonly string[] {
 
 export function borrowedText({ borrowed }: Inspection): string {
   const files = list(borrowed.map(({ host, path }) => `${path} of ${host}`));
-  return `keelson has changed nothing.${borrowed.length === 0 ? '' : ` It has borrowed ${files}, and has kept no copy.`}`;
+  return `Nothing was changed.${borrowed.length === 0 ? '' : ` keelson has borrowed ${files}, and has kept no copy.`}`;
 }
 
 export function inspectionLines(given: Inspection, screen: Screen): string[] {
