@@ -8,7 +8,7 @@ import type { Inspection } from '../../../src/operations/foreign/inspect.ts';
 import { type Reach, surveyCluster } from '../../../src/operations/foreign/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { editAsUsual, editManifest, madeByHand, reachOf } from '../adoption/by-hand.ts';
-import { budget, replicaSet } from '../busy/workloads.ts';
+import { budget, deploy, readyOn, replicaSet } from '../busy/workloads.ts';
 import { age } from '../sim/ageing.ts';
 import { shapeOf } from '../sim/world.ts';
 
@@ -73,7 +73,9 @@ describe('keelson inspect', () => {
     expect([code, sim.fingerprint()]).toEqual([0, before]);
     await expect(out).toMatchFileSnapshot('__golden__/simulated.txt');
     // The list has no dry run of kubeadm, no preview of an object, and no call that goes through etcd's log.
-    expect([...used].sort().join(' ')).toMatchInlineSnapshot(`"certificates-in deprecatedUses disk-space get inspect-files list list-directories machine members node-fitness node-state public-keys read-files read-texts readyz runtime servedCertificate status survey traits units version versions"`);
+    expect([...used].sort().join(' ')).toMatchInlineSnapshot(
+      `"certificates-in deprecatedUses disk-space get inspect-files list list-directories machine members node-fitness node-state public-keys read-files read-texts readyz runtime servedCertificate status survey traits units version versions"`,
+    );
     expect(JSON.stringify(await inspected(sim))).not.toContain('s3cr3t');
   });
 
@@ -85,12 +87,8 @@ describe('keelson inspect', () => {
 
   it('names a budget that blocks drains, and the holds of an adoption', async () => {
     const sim = await byHand('stacked-1+1');
-    const [store] = sim.kube.stores();
-    for (const object of [replicaSet('web', 1), budget('web', 0)]) store?.put(object, 'a user');
-    // The simulation starts a pod only some time after somebody has asked.
-    sim.kube.settle();
-    await sim.clock.advance(30_000);
-    sim.kube.settle();
+    await deploy(sim, replicaSet('web', 1), budget('web', 0));
+    expect(readyOn(sim, 'web')).toEqual(['worker-0']);
     const { code, out } = await keelson(sim);
     expect(code).toBe(0);
     expect(out).toMatch(/✖ PodDisruptionBudget default\/web allows no eviction.*\n +next: Add a replica, or change/);
