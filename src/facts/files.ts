@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { managedPaths, ownFolders } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
+import { plainPaths } from '../desired/release.ts';
 import { SURVIVOR_COPY } from '../desired/survivor.ts';
 import type { FileFact } from '../model/file.ts';
 import { parseHostRecord } from '../model/host-record.ts';
@@ -27,7 +28,7 @@ export const filesProbe = defineProbe<FilesFact>({
     return [
       inspectFiles([...text, ...plain, ...keys, ...folders]),
       readFiles(text),
-      listDirectories(ownFolders),
+      listDirectories(desired.files.released === true ? [...ownFolders, plainPaths.patchDirectory] : ownFolders),
       publicKeys(keys),
       ...(plain.length === 0 ? [] : [readTexts(plain)]),
     ];

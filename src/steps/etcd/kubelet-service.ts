@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { programOf } from '../../desired/bundle.ts';
 import { paths } from '../../desired/paths.ts';
+import { placeOf } from '../../desired/release.ts';
 import { KUBELET } from '../../desired/units.ts';
 import { askFact } from '../../facts/probe.ts';
 import { unitsProbe } from '../../facts/services.ts';
@@ -131,7 +132,7 @@ function overriding(view: View, on: HostId, unit: UnitFacts | undefined, files?:
 
 function runsOurs(view: View, on: HostId, execStart: string): boolean {
   const commands = [...execStart.matchAll(/argv\[\]=(.*?) ; /g)].map(([, argv]) => argv);
-  return commands.length === 1 && commands[0] === `${kubeletProgram(view, on)} ${CONFIG_FLAG}`;
+  return commands.length === 1 && commands[0] === `${kubeletProgram(view, on)} --config=${configPath(view)}`;
 }
 
 function overridden(on: HostId, by: string): Finding {
@@ -157,14 +158,16 @@ function stale(view: View, on: HostId): boolean {
   const files = factOf(view, on, 'files');
   const unit = factOf(view, on, 'units').get(KUBELET);
   if (unit === undefined) return true;
-  const written = [paths.kubeletConfig, paths.kubeletDropIn].some((path) => newerThan(files, path, unit.startedAt));
+  const written = [configPath(view), paths.kubeletDropIn].some((path) => newerThan(files, path, unit.startedAt));
   // The program may be a wrapper script, so only the flags are compared.
   const flags = unit.argv.filter((arg) => arg.startsWith('-'));
-  const otherFlags = unit.argv.length > 0 && flags.join(' ') !== CONFIG_FLAG;
+  const otherFlags = unit.argv.length > 0 && flags.join(' ') !== `--config=${configPath(view)}`;
   return written || unit.needsReload || otherFlags;
 }
 
-const CONFIG_FLAG = `--config=${paths.kubeletConfig}`;
+function configPath({ desired }: View): string {
+  return placeOf(desired.files, 'kubeletConfig');
+}
 
 function kubeletProgram(view: View, on: HostId): string {
   const { software } = view.desired;
@@ -186,9 +189,9 @@ function configFile(view: View, on: HostId): FileSpec & { content: string } {
   });
   // If cluster.yaml lists the same fields in another order, the kubelet need not restart.
   const files = view.facts.hosts.get(on)?.files;
-  const there = files?.is === 'known' ? files.value.text.get(paths.kubeletConfig) : undefined;
+  const there = files?.is === 'known' ? files.value.text.get(configPath(view)) : undefined;
   const content = there !== undefined && isReordered(there, wanted) ? there : wanted;
-  return { path: paths.kubeletConfig, mode: '600', content };
+  return { path: configPath(view), mode: '600', content };
 }
 
 function isReordered(one: string, other: string): boolean {
@@ -200,6 +203,6 @@ export function kubeletFiles(view: View, on: HostId): FileSpec[] {
   if (isOwners(view, on)) return [];
   return [
     configFile(view, on),
-    { path: paths.kubeletDropIn, mode: '644', content: kubeletDropIn(kubeletProgram(view, on), paths.kubeletConfig) },
+    { path: paths.kubeletDropIn, mode: '644', content: kubeletDropIn(kubeletProgram(view, on), configPath(view)) },
   ];
 }

@@ -23,6 +23,7 @@ const TITLES = {
   apply: 'Plan',
   adopt: 'Adoption',
   reset: 'Reset',
+  release: 'Release',
   reboot: 'Reboot',
   rotate: 'Rotation',
   restore: 'Restore',
