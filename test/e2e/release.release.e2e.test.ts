@@ -2,9 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ensureBundle } from '../../lab/bundle/index.ts';
-import { newestKubernetesVersion as NEWEST } from '../../lab/bundle/versions.ts';
+import { defaultKubernetesVersion as NEWEST, olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { BundleManifest } from '../../src/desired/bundle.ts';
-import { minors } from '../../src/model/kubernetes/minors.ts';
 import type { TestCluster } from './harness.ts';
 import { createNodes, kubectl } from './nodes.ts';
 
@@ -20,7 +19,7 @@ describe('a control plane and a worker with encryption, an audit log and a patch
     cluster = await createNodes({
       name: 'e2e-release',
       source: 'bundle',
-      kubernetesVersion: minors.at(-2)?.release ?? '',
+      kubernetesVersion: olderKubernetesVersion,
       machines: [{ name: 'cp-0' }, { name: 'worker-0' }],
     });
     const patches = join(cluster.folder, 'patches');
@@ -43,9 +42,9 @@ describe('a control plane and a worker with encryption, an audit log and a patch
     upgrade = handover.upgrade;
     expect(await secret('before')).toBe(btoa('horse'));
     const left = `
-      ls -d /etc/keelson /etc/systemd/system/keelson-* 2>/dev/null || :
+      ls -d /etc/keelson /etc/systemd/system/keelson-* 2>/dev/null | grep -v keelson-lab || :
       ls /var/lib/keelson | grep -vx -e fence -e last || :
-      systemctl list-units --all --plain --no-legend 'keelson-[a-z]*'
+      systemctl list-units --all --plain --no-legend 'keelson-[a-z]*' | grep -v keelson-lab || :
       grep -rlsx '# Written by keelson.' /etc || :`;
     for (const name of ['cp-0', 'worker-0']) expect(await sh(name, left)).toBe('');
     expect((await cluster.keelsonEnds(5, ['apply', '--yes'])).stderr).toContain('safety.foreign-');
@@ -55,7 +54,7 @@ describe('a control plane and a worker with encryption, an audit log and a patch
   it('are upgraded by plain kubeadm with the printed commands, and keep their settings', {
     timeout: 900_000,
   }, async () => {
-    const { dir } = await ensureBundle({ content: 'cluster', kubernetesVersion: NEWEST });
+    const { dir } = await ensureBundle({ content: 'cluster' });
     const { files, images } = BundleManifest.parse(JSON.parse(readFileSync(join(dir, 'bundle.json'), 'utf8')));
     for (const machine of cluster.machines()) {
       for (const { path, install } of files.filter(({ name }) => name === 'kubeadm'))

@@ -71,7 +71,7 @@ function traces(sim: SimCluster): string[] {
       [
         ...[...files].filter(([path, { content }]) => own.test(path) || own.test(content) || hasMark(content)),
         ...[...units].filter(([name, { state, enabled }]) => own.test(name) && (enabled || state === 'active')),
-        ...[...units].filter(([, { argv = [] }]) => own.test(argv.join())),
+        ...[...units].filter(([, { argv }]) => own.test(argv.join())),
       ].map(([name]) => `${id} has ${name}`),
     ),
     ...[...new Map(log.map(({ key, value }) => [key, value]))].flatMap(([key, value]) =>

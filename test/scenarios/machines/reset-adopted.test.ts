@@ -18,7 +18,7 @@ async function adopted(shape: Shape, hosts: RegExp = /./): Promise<SimCluster> {
   for (const machine of [...sim.machines.values()].filter(({ id }) => hosts.test(id))) {
     for (const path of [paths.nodeSysctls, paths.nodeModules, paths.kubeletEnvironment]) machine.remove(path);
     const found = new Map(machine.foreign);
-    for (const [path, { content, mode }] of [...machine.files]) {
+    for (const [path, { content, mode }] of machine.files) {
       if (path.startsWith('/etc/keelson/') || !/\.(?:service|conf|toml)$|\/bin\/./.test(path)) continue;
       if (path.startsWith('/etc/kubernetes/')) continue;
       const theirs = hasMark(content) ? content.slice(content.indexOf('\n') + 1) : content;
