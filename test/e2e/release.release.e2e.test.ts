@@ -60,7 +60,7 @@ describe('a control plane and a worker with encryption, an audit log and a patch
       for (const { path, install } of files.filter(({ name }) => name === 'kubeadm'))
         await machine.writeFile(install, readFileSync(join(dir, path)), 0o755);
       for (const { path } of images)
-        await machine.exec(['ctr', '-n', 'k8s.io', 'images', 'import', '-'], {
+        await machine.exec(['ctr', '-n', 'k8s.io', 'images', 'import', '--local', '-'], {
           stdin: readFileSync(join(dir, path)),
           timeoutMs: 300_000,
         });
