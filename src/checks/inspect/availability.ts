@@ -11,6 +11,7 @@ import { argumentsDigest } from '../../state/arguments-digest.ts';
 import { list, said } from '../text.ts';
 import { fileName, hostsOf, unseenIn } from './common.ts';
 import { etcd } from './etcd.ts';
+import { textOf } from './kubeadm-gives.ts';
 import type { Answer, InspectInput } from './types.ts';
 
 const LOGS = 'Run crictl ps -a, crictl logs and journalctl -u kubelet there to see why.';
@@ -101,7 +102,8 @@ function endpoint(survey: Survey): readonly Finding[] {
   const servers = survey.machines.filter(({ role }) => role === 'control-plane');
   const machineAt = (url: string | undefined): SurveyedMachine | undefined =>
     servers.find(({ id, address }) => [id, address].includes(placesIn(url)[0]?.address ?? ''));
-  const { kind, controlPlaneEndpoint: name } = kubeadmConfigIn(survey);
+  const { kind, controlPlaneEndpoint } = kubeadmConfigIn(survey);
+  const name = textOf(controlPlaneEndpoint);
   const fragile = (message: string, action: string): Finding =>
     finding('inspect.fragile', 'warning', message, { action });
   if (kind !== undefined && !name) {
@@ -117,7 +119,7 @@ function endpoint(survey: Survey): readonly Finding[] {
           'Put a load balancer in front of the API servers, add its name to their certificates, and name it in kubelet.conf.',
         ),
   );
-  const [place] = placesIn(`https://${name ?? ''}`);
+  const [place] = placesIn(`https://${name}`);
   if (place === undefined || bound.length > 0) return bound;
   const own = machineAt(`https://${name}`);
   if (own !== undefined) {

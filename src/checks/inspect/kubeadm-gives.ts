@@ -27,12 +27,17 @@ export function sectionOf(config: Fields, pod: StaticPod, field: string): unknow
 export function extraArgsIn(config: Fields, pod: StaticPod): readonly NameValue[] {
   const given = sectionOf(config, pod, 'extraArgs');
   const pairs = isMap(given) ? Object.entries(given) : mapsIn(given).map(({ name, value }) => [name, value]);
-  return pairs.map(([name, value]) => ({ name: String(name), value: String(value ?? '') }));
+  return pairs.map(([name, value]) => ({ name: String(name), value: textOf(value) }));
 }
 
 function textAt(config: Fields, ...path: readonly string[]): string | undefined {
-  const value = at(config, path);
-  return value === undefined || value === null || value === '' ? undefined : String(value);
+  return textOf(at(config, path)) || undefined;
+}
+
+/** Returns a value as a flag has it. A list is joined by commas, and a missing value is empty. */
+export function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.map(textOf).join();
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? String(value) : '';
 }
 
 function directoriesOf(config: Fields): { pki: string; data: string } {

@@ -18,7 +18,7 @@ import { deprecated } from '../upgrade/deprecated.ts';
 import { runtime } from '../upgrade/runtime.ts';
 import { type Place, refusedIn, settings } from '../upgrade/settings.ts';
 import { hostsOf, notChecked, serverVersions, unseenIn } from './common.ts';
-import { extraArgsIn } from './kubeadm-gives.ts';
+import { extraArgsIn, textOf } from './kubeadm-gives.ts';
 import type { Answer, AsManaged, InspectInput } from './types.ts';
 
 /** Replaces the advice that names cluster.yaml or keelson's commands. */
@@ -134,7 +134,7 @@ function kubeadmConfig(survey: Survey, next: number): readonly Finding[] {
     const action = 'Write a ClusterConfiguration, and upload it with kubeadm init phase upload-config kubeadm.';
     return [finding('upgrade.setting', 'error', 'the ConfigMap kubeadm-config is missing or invalid', { action })];
   }
-  if (next < REFUSES_V1BETA3 || !/v1beta[1-3]$/.test(String(apiVersion))) return [];
+  if (next < REFUSES_V1BETA3 || !/v1beta[1-3]$/.test(textOf(apiVersion))) return [];
   const message = `kubeadm-config is older than v1beta4, which kubeadm 1.${next} requires`;
   const action = 'Convert it with the present kubeadm: kubeadm config migrate, and kubeadm init phase upload-config.';
   return [finding('upgrade.setting', 'error', message, { action })];

@@ -486,7 +486,7 @@ describe('The layout', () => {
       etcd: { external: { ...external, endpoints } },
     });
     const flags = Object.entries(external).map(([name, path]) => `--etcd-${name.toLowerCase()}=${path}`);
-    setFlags(on(cluster, 'cp'), 'kube-apiserver', ...flags, `--etcd-servers=${endpoints}`);
+    setFlags(on(cluster, 'cp'), 'kube-apiserver', ...flags, `--etcd-servers=${endpoints.join()}`);
     edit(on(cluster, 'cp'), 'kube-apiserver', (own, pod) => {
       own.volumeMounts.push({ name: 'etcd-certs-0', mountPath: ssl });
       pod.spec.volumes.push({ name: 'etcd-certs-0', hostPath: { path: ssl } });
