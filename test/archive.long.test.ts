@@ -65,6 +65,7 @@ it('runs without Node, npm and a network', async () => {
 const reading: Readonly<Record<string, readonly string[] | null>> = {
   init: ['--file', 'made.yaml', '--force', '--name', 'lab', '--host', 'etcd-0=10.77.0.10'],
   inspect: ['no such host'],
+  adopt: ['no such host'],
   validate: [],
   'hosts trust': null,
   check: [],

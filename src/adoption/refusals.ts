@@ -110,8 +110,10 @@ const laidOutOtherwise: Reason = (survey) =>
 const unseen: Reason = (survey) => [
   ...survey.machines.flatMap(({ id, role, seen }) => {
     if (role === 'worker' || seen.is === 'known') return [];
-    const action =
-      'Bring the machine back, or make its login work. If it is permanently lost, remove its Node and its etcd member first.';
+    const renew = hasExpired(survey)
+      ? 'run kubeadm certs renew all on the others, restart their static pods, and '
+      : '';
+    const action = `Bring the machine back, or make its login work. If it is permanently lost, ${renew}remove its Node and its etcd member first.`;
     return [notAdopted(`${id} was not seen: ${seen.because}`, action, id)];
   }),
   ...(survey.api.is === 'unknown' && !hasExpired(survey)

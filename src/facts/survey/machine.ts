@@ -77,6 +77,7 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
     files: parseInspected(more[1]?.stdout ?? ''),
     etcd,
     etcdClusterId: clusterIdInLog(Buffer.from(found.get('log')?.[0] ?? '', 'base64')),
+    storedMembers: found.get('member') ?? [],
     jobs: (found.get('job') ?? []).map((line) => ({
       does: line.startsWith('backup|') ? 'backup' : 'renewal',
       name: line.slice(line.indexOf('|') + 1),

@@ -42,8 +42,10 @@ export function furtherMachines(survey: Pick<Survey, 'machines' | 'api' | 'membe
     ? 'control-plane'
     : 'etcd';
   const listed = survey.members.flatMap(({ members }) => members);
-  // `--initial-cluster` may name members that have left long ago, so it counts only if no member answers.
-  const initial = listed.length > 0 ? [] : flags('etcd', 'initial-cluster').flatMap((list) => list.split(','));
+  const stored = seen.flatMap((one) => one.seen.storedMembers ?? []);
+  // `--initial-cluster` may name members that have left long ago, so it comes last.
+  const unasked = stored.length > 0 ? stored : flags('etcd', 'initial-cluster').flatMap((list) => list.split(','));
+  const initial = listed.length > 0 ? [] : unasked;
   const member = (name: string, urls: string): Mention[] =>
     placesIn(urls)
       .slice(0, 1)

@@ -50,6 +50,8 @@ export interface SeenMachine {
   etcd: EtcdProcess | null;
   /** The id of the etcd cluster whose data the machine has, in hexadecimal; null if it has none. */
   etcdClusterId: string | null;
+  /** The members that etcd's database names, as `NAME=PEER_URL`. It is read only if etcd's certificate has expired. */
+  storedMembers?: readonly string[];
   /** The cron files and timers that save etcd's data or renew certificates. */
   jobs: readonly { does: 'backup' | 'renewal'; name: string }[];
 }

@@ -35,6 +35,13 @@ for file in "${data:-/var/lib/etcd}"/member/wal/*.wal; do
   [ -f "$file" ] && start=$(head -c 128 -- "$file" | base64 -w0) && echo "log=$start" && break
 done
 
+# A member with an expired certificate cannot be asked for the others, but its database names them.
+database=${data:-/var/lib/etcd}/member/snap/db
+if [ -f "$database" ] && ! openssl x509 -checkend 0 -noout -in /etc/kubernetes/pki/etcd/server.crt >/dev/null 2>&1; then
+  LC_ALL=C timeout 10 grep -aoE '\{"id":[0-9]+,"peerURLs":\["[^"]+"[^]]*\],"name":"[^"]+"' -- "$database" |
+    sed 's/.*"peerURLs":\["\([^"]*\)".*"name":"\(.*\)"/member=\2=\1/' | sort -u | head -n 20
+fi
+
 # Only the names of jobs are printed, because their commands may contain passwords.
 job_of() {
   # A job often calls a script, so the small files that it names are searched too.

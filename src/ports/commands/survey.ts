@@ -7,6 +7,7 @@ import { type ReadCommand, readCommand, script } from '../command.ts';
  * - `server=KUBECONFIG|URL` for kubelet.conf and admin.conf
  * - `etcd=ARGUMENTS|VARIABLES|UNIT` for each etcd process, the first two in base64. UNIT is empty for a pod.
  * - `log=BASE64` with the first bytes of etcd's write-ahead log
+ * - `member=NAME=PEER_URL` for each member in etcd's database, if etcd's certificate has expired
  * - `job=backup|NAME` and `job=renewal|NAME` for each cron file or timer that saves etcd's data or renews certificates
  */
 export function survey(): ReadCommand {

@@ -1,15 +1,19 @@
+import { hasEnded } from '../../model/authority.ts';
 import { base64, type HandlerWorld, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
 
 /** Returns what the command `survey` prints. A simulated machine has jobs only in /etc/cron.d, and only pods run etcd there. */
-export function surveyOf(m: SimMachine, { etcd }: HandlerWorld): string {
+export function surveyOf(m: SimMachine, { etcd, wallMs }: HandlerWorld): string {
   const manifests = [...m.files].filter(([path]) => /^\/etc\/kubernetes\/manifests\/[^./][^/]*$/.test(path));
   const servers = ['kubelet', 'admin'].flatMap((name) => {
     const url = /^ *server: *(\S+)/m.exec(m.files.get(`/etc/kubernetes/${name}.conf`)?.content ?? '')?.[1];
     return url === undefined ? [] : [`server=${name}|${url}`];
   });
   const [process, data] = [etcd.process(m.id), etcd.data(m.id)];
+  const certificate = m.files.get('/etc/kubernetes/pki/etcd/server.crt')?.content;
+  const stored = certificate !== undefined && hasEnded(certificate, new Date(wallMs())) ? (data?.members ?? []) : [];
   return text([
+    ...stored.map(({ name, peerUrl }) => `member=${name}=${peerUrl}`),
     ...manifests.map(([path, { content }]) => `manifest=${path}|${base64(content)}`),
     ...servers,
     ...m

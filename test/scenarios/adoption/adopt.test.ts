@@ -143,6 +143,13 @@ describe('keelson adopt', () => {
     expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
   });
 
+  it('finds all control planes of an expired cluster, although each manifest lists only its own member', async () => {
+    const sim = await byHand('stacked-3+1');
+    await age(sim, 400);
+    const report = await adoptIn(sim, newFile());
+    expect(report?.hosts.map(({ name }) => name)).toEqual(['cp-0', 'cp-1', 'cp-2']);
+  });
+
   it('refuses a cluster that keelson manages', async () => {
     const sim = await byHand();
     await adopted(sim);
