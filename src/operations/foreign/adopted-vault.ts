@@ -40,8 +40,8 @@ export async function adoptedVault(
       ),
     ]);
   const now = ports.clock.now().toISOString();
-  // A shutdown delay of an adopted API server is one of its extraArgs.
-  const running = { ...runningSettings(view, own), drains: false };
+  // A shutdown delay of an adopted API server is one of its extraArgs. etcd's keys may be of another kind than the API servers' keys.
+  const running = { ...runningSettings(view, own), drains: false, algorithm: subject.config.spec.pki.algorithm };
   const [clusterId = ''] = seenIn(survey).flatMap(
     ({ id, seen }) => (view.desired.hosts.has(id) && seen.etcdClusterId) || [],
   );

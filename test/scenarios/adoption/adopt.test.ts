@@ -76,7 +76,7 @@ describe('keelson adopt', () => {
   it('gives a host the flags and patches that only its manifests have', async () => {
     const sim = await byHand('stacked-3+1');
     await editManifest(sim, 'cp-1', 'kube-controller-manager', (container) => {
-      container.command = [...container.command.filter((word: string) => !word.startsWith('--controllers')), '--v=4'];
+      container.command = [...container.command.filter((word: string) => !word.startsWith('--bind-address')), '--v=4'];
       container.env = [{ name: 'HTTPS_PROXY', value: 'http://user:password@proxy:3128' }];
     });
     const file = newFile();
@@ -85,7 +85,9 @@ describe('keelson adopt', () => {
       what: 'patches/cp-1/kube-controller-manager+strategic.yaml',
       names: ['env[HTTPS_PROXY]'],
     });
-    expect(readFileSync(file, 'utf8')).toMatch(/name: cp-1,.*controllerManager: \[\{name: v, value: "4"\}/);
+    expect(readFileSync(file, 'utf8')).toMatch(
+      /name: cp-1,.*controllerManager: \[\{name: v, value: "4"\}, \{name: bind-address, omit: true\}/,
+    );
     expect(JSON.stringify(report)).not.toContain('password');
   });
 

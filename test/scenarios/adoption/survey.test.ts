@@ -68,8 +68,8 @@ describe.each(usualShapes)('A cluster made by hand, %s', (shape) => {
     sim.stopClients();
     const survey = await surveyOf(sim);
     expect([hasExpired(survey), survey.api.is, survey.borrowed]).toEqual([true, 'unknown', []]);
-    // Only the machines that flags name can be found.
-    const found = shape.startsWith('external') ? /^(?:cp-0|etcd-)/ : /^cp-0/;
+    // Only the machines that flags or etcd's database name can be found.
+    const found = shape.startsWith('external') ? /^(?:cp-0|etcd-)/ : /^cp-/;
     expect(machinesIn(survey).sort()).toEqual(
       listed(sim)
         .filter((one) => found.test(one))

@@ -7,6 +7,7 @@ import { list } from '../../../model/text.ts';
 import { BEFORE_RESTORE } from '../../../ports/commands/etcd/restore.ts';
 import { isStolen } from '../../../ports/history.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
+import { unfinishedAdoption } from '../../../state/adoption.ts';
 import { factOf } from '../../../state/fact.ts';
 import { historyOf, historyOn } from '../../../state/history.ts';
 import { hasLostRecord, isKnownMachine } from '../../../state/known-machine.ts';
@@ -121,7 +122,8 @@ function beforeRelease(view: View): Finding[] {
       record?.is === 'known' && record.value.is === 'absent' && isKnownMachine(view, on) && !hasLostRecord(view, on)
     );
   };
-  if (!machines.every(({ id }) => isLeft(id))) return [];
+  // The machines get their first records when the adoption is finished.
+  if (unfinishedAdoption(view) !== undefined || !machines.every(({ id }) => isLeft(id))) return [];
   if (!members.some(({ host }) => factOf(view, host, 'files').text.get(etcdCa.certPath) === caCertificate)) return [];
   const message = `no machine of ${cluster.name} has keelson’s record any more: the cluster was released after this copy of the vault was made`;
   const action = 'To manage the cluster again, move this vault away, and adopt the cluster.';
