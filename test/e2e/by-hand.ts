@@ -42,11 +42,21 @@ export async function createByHand(
     await initAndJoin(cluster.lab, olderKubernetesVersion);
     await editByHand(cluster.lab);
     if (inUse) await putToUse(cluster);
+    await allPodsRun(cluster.machine('cp-0'));
     return cluster;
   } catch (error) {
     await cluster[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+/** Waits until no pod starts or ends any more, because the tests compare the containers. */
+async function allPodsRun(first: Machine): Promise<void> {
+  await kubectl(first, '-n', 'kube-system', 'rollout', 'status', 'deployment/coredns', '--timeout=600s');
+  await vi.waitFor(async () => {
+    const pods = (await kubectl(first, 'get', 'pods', '--all-namespaces', '--no-headers')).trim().split('\n');
+    expect(pods.filter((line) => !/ (\d+)\/\1 +Running /.test(line))).toEqual([]);
+  }, PATIENT);
 }
 
 /** Makes the edits, waits until they are in effect, and stores an encrypted Secret. */
