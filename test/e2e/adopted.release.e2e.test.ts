@@ -20,12 +20,16 @@ describe('an adopted cluster in use', { timeout: 1_500_000 }, () => {
   };
   beforeAll(async () => {
     cluster = await createByHand('e2e-adopted', 'single');
-    expect(await adopt(cluster)).toMatchObject({ kubernetesVersion: olderKubernetesVersion, holds: [] });
+    expect(await adopt(cluster)).toMatchObject({ kubernetesVersion: olderKubernetesVersion });
     await finish(cluster);
     configureAdopted(cluster);
     await cluster.keelsonEnds(0, ['apply', '--yes'], LONG);
   }, 1_800_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+  it('is healthy, and cannot get a further control plane without an endpoint', async () => {
+    expect((await cluster.document(0, ['status'])).holds).toMatchObject([{ name: 'no-endpoint' }]);
+  });
 
   it('gets new keys', async () => {
     const former = halvesIn(cluster);
