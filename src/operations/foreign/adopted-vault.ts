@@ -1,9 +1,16 @@
 import { notAdopted } from '../../adoption/refusals.ts';
+import { etcdCa } from '../../desired/certificates.ts';
+import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
 import type { Ports } from '../../engine/types.ts';
 import { seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
+import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import type { Finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { publicHalvesIn } from '../../model/trusted.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
+import { textOn } from '../../state/adopted.ts';
 import { settingsDigest } from '../../state/adoption.ts';
 import type { RecoveredVault } from '../../vault/recover.ts';
 import { contentsOf } from '../recover/contents.ts';
@@ -13,6 +20,19 @@ import { runningSettings } from '../recover/running.ts';
 import { readAll, refused, type Subject } from '../run/run.ts';
 
 const NO_VAULT = { identity: null, inventory: null, etcdCa: null, joining: [], told: null, backupAccess: new Map() };
+
+/** Refuses a file with several CAs or service account keys. The vault has one of each, so the first apply would remove the others. */
+function severalKeys(view: View, host: HostId): readonly Finding[] {
+  const { controlPlanes, hosts } = view.desired;
+  const shared = controlPlanes.has(host) ? clusterKeyFiles.map((file) => file.public) : [];
+  return [...shared, ...(controlPlanes.has(host) || hosts.has(host) ? [etcdCa.certPath] : [])].flatMap((path) => {
+    const { length } = publicHalvesIn(textOn(view, host, path) ?? '');
+    const message = `${path} on ${host} has ${length} certificates or keys, and keelson would keep only the first`;
+    const action =
+      'Finish any rotation first. Remove the others only if no client needs them: tokens and certificates that they have signed stop working, and OpenSSL needs the root of an intermediate CA.';
+    return length > 1 ? [notAdopted(message, action, host)] : [];
+  });
+}
 
 /** Returns the vault of a cluster that cluster.yaml describes already. Its keys come from the machines, as in a recovery. */
 export async function adoptedVault(
@@ -32,13 +52,8 @@ export async function adoptedVault(
   const { keys, problems, rotation } = keysOf(view, own);
   const ca = keys.find(({ name }) => name === 'etcd-ca');
   if (problems.length > 0 || ca === undefined) throw refused(problems);
-  if (rotation !== null)
-    throw refused([
-      notAdopted(
-        'the control planes trust two CAs or service account keys',
-        'Finish the rotation of these keys first.',
-      ),
-    ]);
+  const bundles = own.flatMap((host) => severalKeys(view, host));
+  if (bundles.length > 0) throw refused(bundles);
   const now = ports.clock.now().toISOString();
   // A shutdown delay of an adopted API server is one of its extraArgs. etcd's keys may be of another kind than the API servers' keys.
   const running = { ...runningSettings(view, own), drains: false, algorithm: subject.config.spec.pki.algorithm };

@@ -203,6 +203,17 @@ describe('keelson adopt', () => {
         ),
       'kube-scheduler on cp-1 runs example.com/scheduler:v1.36.3',
     ],
+    ...['ca.crt', 'etcd/ca.crt', 'sa.pub'].map((name): [string, (sim: SimCluster) => unknown, string] => {
+      const path = `${paths.pkiDirectory}/${name}`;
+      const addKey = async (sim: SimCluster) => {
+        const ca = { commonName: 'other', algorithm: 'ecdsa-p256', validitySeconds: 86_400 } as const;
+        const other = name.endsWith('.pub')
+          ? (await sim.clock.drive(sim.issuer.createKeyPair(ca.algorithm))).public
+          : (await sim.clock.drive(sim.issuer.createCa(ca))).certificate;
+        putByHand(sim, 'cp-1', path, textOn(sim, 'cp-1', path) + other);
+      };
+      return [`a second key in ${name}`, addKey, `${path} on cp-1 has 2 certificates or keys`];
+    }),
   ])('refuses %s, and writes nothing', async (_name, change, message) => {
     const sim = await byHand('stacked-3+1');
     await change(sim);
