@@ -2,7 +2,10 @@ import { type PatchFile, patchProblems } from '../config/fields/kubeadm-patches.
 import { refusedArgument } from '../config/refused-argument.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { componentFields } from '../desired/components.ts';
+import { paths } from '../desired/paths.ts';
+import { secretKeysFile } from '../desired/secret-keys.ts';
 import { manifestPaths, type Seen, type StaticPod } from '../facts/survey/cluster.ts';
+import { encryptionFileOn } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import type { Fields } from '../model/fields.ts';
 import type { Finding } from '../model/finding.ts';
@@ -96,7 +99,7 @@ export async function describeCluster(
   );
   const third = await attempt(withPatchFolders(flagged, [...placed.keys()]), patches);
   if (!third.ok) return third;
-  const unproven = third.pairs.flatMap(remaining);
+  const unproven = [...third.pairs.flatMap(remaining), ...machines.flatMap((one) => lostKeys(one, third.config))];
   if (unproven.length > 0) return { refusals: unproven };
   return {
     text: third.text,
@@ -164,6 +167,15 @@ function remaining({ machine: { id }, pod, made, running }: Pair): readonly Find
       ];
 }
 
+/** Refuses an encryption configuration that only a host's flag or a patch leads to. No backup and no new control plane would get its keys. */
+function lostKeys({ id, seen }: Seen, config: ClusterConfig): readonly Finding[] {
+  const path = encryptionFileOn(seen);
+  if (path === undefined || path === secretKeysFile(config)) return [];
+  const message = `keelson could not back up ${path} on ${id}, which has the keys that encrypt Secrets`;
+  const action = `Put the file into ${paths.pkiDirectory}, or mount it on all control planes with only a name, a mountPath and readOnly. ${CHANGE_BY_HAND}`;
+  return [notAdopted(message, action, id)];
+}
+
 /** Adds the flags, volumes and etcd's image. A setting goes to the common section if all machines have it, and otherwise to the host. */
 function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
   const entries = (flags: readonly OwnFlag[]) =>
@@ -181,7 +193,11 @@ function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
             controlPlane: {
               [OWNERS[pod]]: {
                 ...section,
-                extraVolumes: shared(all.map(({ made, running }) => ownVolumes(made, running))),
+                // A patch restores the name or the type that a volume has on a single machine.
+                extraVolumes: shared(
+                  all.map(({ made, running }) => ownVolumes(made, running)),
+                  ({ hostPath, mountPath }) => [hostPath, mountPath],
+                ),
               },
             },
           };
@@ -205,9 +221,12 @@ function etcdImage(members: readonly Pair[]): Fields {
   };
 }
 
-/** Returns the items that all lists have. */
-function shared<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
-  return first.filter((item) => others.every((list) => list.some((one) => sameValue(one, item))));
+/** Returns the items that all lists have, compared by `keyOf`. */
+function shared<T>(
+  [first = [], ...others]: readonly (readonly T[])[],
+  keyOf = (item: T): unknown => item,
+): readonly T[] {
+  return first.filter((item) => others.every((list) => list.some((one) => sameValue(keyOf(one), keyOf(item)))));
 }
 
 function fileOf({ pod, fields }: Patch): PatchFile {

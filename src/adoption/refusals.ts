@@ -1,7 +1,7 @@
 import { components } from '../desired/components.ts';
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
-import { installerMarks, namedFiles } from '../facts/survey/machine.ts';
+import { encryptionFileOn, installerMarks } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { hasEnded } from '../model/authority.ts';
 import { type Finding, finding } from '../model/finding.ts';
@@ -211,9 +211,7 @@ const keys: Reason = (survey) => {
     ];
   });
   const encryption = differing('encryption configurations', servers, ({ seen }) => {
-    const file = seen.files.get(
-      namedFiles(seen.manifests).find(({ flag }) => flag === 'encryption-provider-config')?.path ?? '',
-    );
+    const file = seen.files.get(encryptionFileOn(seen) ?? '');
     return file?.is === 'file' ? file.sha256 : undefined;
   });
   return [...authorities, ...encryption];

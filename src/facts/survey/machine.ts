@@ -105,6 +105,11 @@ export function namedFiles(
   });
 }
 
+/** Returns the path of the API server's encryption configuration on the machine; undefined if it has none. */
+export function encryptionFileOn({ manifests }: SeenMachine): string | undefined {
+  return namedFiles(manifests).findLast(({ flag }) => flag === 'encryption-provider-config')?.path;
+}
+
 function etcdIn(lines: readonly string[]): EtcdProcess | null {
   const all = lines.map((line): EtcdProcess => {
     const [argv = [], variables = []] = line.split('|', 2).map(words);

@@ -152,6 +152,18 @@ describe('keelson adopt', () => {
     expect(report?.hosts.map(({ name }) => name)).toEqual(['cp-0', 'cp-1', 'cp-2']);
   });
 
+  it('backs up the encryption keys, although their volume has another name on one control plane', async () => {
+    const sim = await byHand('stacked-3+1');
+    await editAsUsual(sim);
+    await editManifest(sim, 'cp-1', 'kube-apiserver', ({ volumeMounts }, { spec }) => {
+      for (const list of [volumeMounts, spec.volumes]) list.at(-1).name = 'keys';
+    });
+    const before = manifestOn(sim, 'cp-1', 'kube-apiserver');
+    const file = await adopted(sim);
+    expect(JSON.stringify(await planIn(sim, file))).toContain('include the keys that encrypt Secrets in backups');
+    expect([await applyIn(sim, file), manifestOn(sim, 'cp-1', 'kube-apiserver')]).toEqual(['done', before]);
+  });
+
   it('refuses a cluster that keelson manages', async () => {
     const sim = await byHand();
     await adopted(sim);
@@ -214,6 +226,16 @@ describe('keelson adopt', () => {
       };
       return [`a second key in ${name}`, addKey, `${path} on cp-1 has 2 certificates or keys`];
     }),
+    [
+      'encryption keys that only a patch could mount',
+      async (sim) => {
+        await editAsUsual(sim);
+        await editManifest(sim, 'cp-0', 'kube-apiserver', ({ volumeMounts }) => {
+          volumeMounts.at(-1).mountPropagation = 'HostToContainer';
+        });
+      },
+      'keelson could not back up /etc/kubernetes/enc/enc.yaml on cp-0',
+    ],
   ])('refuses %s, and writes nothing', async (_name, change, message) => {
     const sim = await byHand('stacked-3+1');
     await change(sim);
