@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { paths } from '../../../src/desired/paths.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
 import { undoAdoption } from '../../../src/operations/foreign/end-adoption.ts';
@@ -18,6 +19,7 @@ import {
   usualEdits,
   usualShapes,
 } from './by-hand.ts';
+import { editObject, editSpec } from './owner.ts';
 
 const byHand = (shape = 'stacked-1+1') => madeByHand(shapeOf(shape, 'preinstalled'));
 const textOn = (sim: SimCluster, host: string, path: string) => machineIn(sim, host).files.get(path)?.content ?? '';
@@ -162,6 +164,27 @@ describe('keelson adopt', () => {
     const file = await adopted(sim);
     expect(JSON.stringify(await planIn(sim, file))).toContain('include the keys that encrypt Secrets in backups');
     expect([await applyIn(sim, file), manifestOn(sim, 'cp-1', 'kube-apiserver')]).toEqual(['done', before]);
+  });
+
+  it('gives kubeadm-config the networks and the registry that somebody has changed only on the machines', async () => {
+    const sim = await byHand();
+    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) => {
+      const networking = { serviceSubnet: '10.96.0.0/16', dnsDomain: 'old.local' };
+      const stored = { ...parse(data.ClusterConfiguration), networking, imageRepository: 'k8s.gcr.io' };
+      data.ClusterConfiguration = stringify(stored);
+    });
+    const before = manifestOn(sim, 'cp-0', 'kube-controller-manager');
+    const file = await adopted(sim);
+    const undo = editSpec(file, ({ network }) => Object.assign(network, { podSubnet: '10.245.0.0/16' }));
+    expect(await applyIn(sim, file)).toMatch(/^change.network/);
+    undo();
+    expect([await applyIn(sim, file), manifestOn(sim, 'cp-0', 'kube-controller-manager')]).toEqual(['done', before]);
+    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) =>
+      expect(parse(data.ClusterConfiguration)).toMatchObject({
+        networking: { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12', dnsDomain: 'cluster.local' },
+        imageRepository: 'registry.k8s.io',
+      }),
+    );
   });
 
   it('refuses a cluster that keelson manages', async () => {

@@ -6,6 +6,7 @@ import type { View } from '../../../facts/types.ts';
 import { refusal } from '../../../model/finding.ts';
 import { kubeadmNetworking } from '../../../render/cluster-configuration.ts';
 import { isAdopted, traitsOn } from '../../../state/adopted.ts';
+import { withRunningSettings } from '../../../state/running-settings.ts';
 import type { PlanRefusal } from '../types.ts';
 
 const fields = [
@@ -30,7 +31,7 @@ export const clusterChanges: PlanRefusal = (view) => {
   const { desired, facts } = view;
   if (facts.kube.is !== 'known') return [];
   const text = facts.kube.value.cluster?.kubeadmConfig ?? null;
-  const found = text === null ? null : kubeadmNetworking(text);
+  const found = text === null ? null : kubeadmNetworking(withRunningSettings(view, text));
   if (found === null) return [];
   const there = { ...found, podSubnet: found.podSubnet || NO_POD_SUBNET };
   const { networking, controlPlaneEndpoint } = kubeadmClusterOf(desired.config);

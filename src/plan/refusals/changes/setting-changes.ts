@@ -12,6 +12,7 @@ import { manifestCommand } from '../../../render/manifest.ts';
 import { hasOtherRuntime, isAdopted } from '../../../state/adopted.ts';
 import { lastApplied, possiblyApplied } from '../../../state/last-applied.ts';
 import { isMarked } from '../../../state/owner.ts';
+import { withRunningSettings } from '../../../state/running-settings.ts';
 import { workedOut } from '../../../steps/kubernetes/kubelet/kubelet-config.ts';
 import type { PlanRefusal } from '../types.ts';
 
@@ -30,7 +31,8 @@ export const settingChanges: PlanRefusal = (view) => {
 };
 
 /** Compares cluster.yaml with the ClusterConfiguration that kubeadm stores in the cluster. */
-function ofKubeadm({ desired, facts }: View): Finding[] {
+function ofKubeadm(view: View): Finding[] {
+  const { desired, facts } = view;
   const text = facts.kube.is === 'known' ? (facts.kube.value.cluster?.kubeadmConfig ?? null) : null;
   if (text === null) return [];
   const { imageRepository = KUBEADM_IMAGES, etcd } = kubeadmClusterOf(desired.config);
@@ -48,7 +50,7 @@ function ofKubeadm({ desired, facts }: View): Finding[] {
         }))),
   ];
   return fields.flatMap(({ path, wanted, none, where }) => {
-    const told = settingIn(text, path) ?? none;
+    const told = settingIn(withRunningSettings(view, text), path) ?? none;
     return sameValue(told, wanted) ? [] : [changed(where, told, wanted)];
   });
 }

@@ -2,6 +2,7 @@ import { kubeadmClusterOf, withExistingEtcd } from '../../../desired/kubeadm-clu
 import type { View } from '../../../facts/types.ts';
 import { withSettings } from '../../../render/cluster-configuration.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { withRunningSettings } from '../../../state/running-settings.ts';
 import { needed } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
@@ -40,6 +41,7 @@ export const kubeadmConfigSettings = defineStep({
 });
 
 /** Returns the ClusterConfiguration `text` with the settings of cluster.yaml. */
-export function wantedKubeadmConfig({ desired }: View, text: string): string {
-  return withSettings(text, withExistingEtcd(kubeadmClusterOf(desired.config, desired)));
+export function wantedKubeadmConfig(view: View, text: string): string {
+  const { desired } = view;
+  return withSettings(withRunningSettings(view, text), withExistingEtcd(kubeadmClusterOf(desired.config, desired)));
 }

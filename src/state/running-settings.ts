@@ -1,0 +1,38 @@
+import { componentManifests } from '../desired/components.ts';
+import { KUBEADM_IMAGES, kubeadmClusterOf } from '../desired/kubeadm-cluster.ts';
+import { paths } from '../desired/paths.ts';
+import type { View } from '../facts/types.ts';
+import { settingIn } from '../render/cluster-configuration.ts';
+import { withFields } from '../render/fields.ts';
+import { flagsOf, flagValue } from '../render/flags.ts';
+import { manifestCommand, manifestImage } from '../render/manifest.ts';
+import { isAdopted, textOn } from './adopted.ts';
+
+const flag = (name: string) => (text: string) => flagValue(flagsOf(manifestCommand(text)), name);
+
+/**
+ * Corrects the fixed settings in an adopted cluster's ClusterConfiguration, which its owner may have changed only on the machines. A setting is corrected if
+ * cluster.yaml has the value that all reachable control planes run with.
+ */
+export function withRunningSettings(view: View, text: string): string {
+  if (!isAdopted(view)) return text;
+  const { networking, imageRepository = KUBEADM_IMAGES } = kubeadmClusterOf(view.desired.config);
+  const [server, manager] = [paths.apiServerManifest, componentManifests['kube-controller-manager']];
+  const settings = [
+    [['networking', 'podSubnet'], networking.podSubnet, manager, flag('cluster-cidr')],
+    [['networking', 'serviceSubnet'], networking.serviceSubnet, server, flag('service-cluster-ip-range')],
+    [
+      ['networking', 'dnsDomain'],
+      networking.dnsDomain,
+      paths.nodeKubeletConfig,
+      (own: string) => settingIn(own, ['clusterDomain']),
+    ],
+    [['imageRepository'], imageRepository, server, (own: string) => manifestImage(own)?.replace(/\/[^/]+$/, '')],
+  ] as const;
+  const outdated = settings.flatMap(([path, wanted, file, read]) => {
+    const texts = [...view.desired.controlPlanes.keys()].flatMap((on) => textOn(view, on, file) ?? []);
+    const runs = wanted !== undefined && texts.length > 0 && texts.every((own) => read(own) === wanted);
+    return runs && settingIn(text, path) !== wanted ? [{ path, wanted }] : [];
+  });
+  return outdated.length === 0 ? text : withFields(text, outdated);
+}
