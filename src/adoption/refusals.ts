@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { components } from '../desired/components.ts';
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
@@ -12,6 +13,7 @@ import { minorOf } from '../model/version.ts';
 import { publicKeySha256 } from '../model/x509.ts';
 import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
+import { hostPathIn } from '../render/manifest.ts';
 import { argumentsDigest } from '../state/arguments-digest.ts';
 import { controllerOf, listedIn, serverVersion } from './draft.ts';
 
@@ -24,7 +26,7 @@ export function notAdopted(message: string, action: string, host?: HostId): Find
 /** Returns why keelson cannot adopt the cluster, as far as a survey shows it. kubeadm's dry run may find further reasons. */
 export function adoptionRefusals(survey: Survey): readonly Finding[] {
   // Each of these makes the other reasons pointless.
-  const final = [recorded, controlled, unsupported, laidOutOtherwise]
+  const final = [recorded, controlled, unsupported, laidOutOtherwise, movedData]
     .map((reason) => reason(survey))
     .find((found) => found.length > 0);
   return (
@@ -106,6 +108,16 @@ const laidOutOtherwise: Reason = (survey) =>
       return client?.startsWith('https') ? [] : [notAdopted(`etcd on ${id} serves clients without TLS`, way, id)];
     })
     .slice(0, 1);
+
+/** The guide for a restore on kubernetes.io changes only the hostPath of etcd's volume. The old data then stays at the path that `--data-dir` names. */
+const movedData: Reason = (survey) =>
+  ofControlPlane(survey).flatMap(({ id, seen }) => {
+    const named = flagValue(flagsOn(seen, 'etcd'), 'data-dir');
+    const real = named === undefined ? null : hostPathIn(seen.manifests.get(paths.manifest) ?? '', named);
+    if (real === null || posix.relative(named ?? '', real) === '') return [];
+    const action = `In ${paths.manifest}, set --data-dir and the volume’s mountPath to ${real}, on one machine at a time. Keep the hostPath: ${named} on the machine may have old data.`;
+    return [notAdopted(`etcd on ${id} has its data in ${real}, but its --data-dir is ${named}`, action, id)];
+  });
 
 const unseen: Reason = (survey) => [
   ...survey.machines.flatMap(({ id, role, seen }) => {

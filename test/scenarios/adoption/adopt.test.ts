@@ -259,6 +259,14 @@ describe('keelson adopt', () => {
       },
       'keelson could not back up /etc/kubernetes/enc/enc.yaml on cp-0',
     ],
+    [
+      'etcd’s data in another directory than its flag names',
+      (sim) =>
+        editManifest(sim, 'cp-1', 'etcd', (_container, { spec }) => {
+          spec.volumes.find(({ name }: { name: string }) => name === 'etcd-data').hostPath.path = '/var/lib/restored';
+        }),
+      'etcd on cp-1 has its data in /var/lib/restored, but its --data-dir is /var/lib/etcd',
+    ],
   ])('refuses %s, and writes nothing', async (_name, change, message) => {
     const sim = await byHand('stacked-3+1');
     await change(sim);
