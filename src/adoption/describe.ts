@@ -1,3 +1,4 @@
+import { parseEndpoint } from '../config/fields/address.ts';
 import { type PatchFile, patchProblems } from '../config/fields/kubeadm-patches.ts';
 import { refusedArgument } from '../config/refused-argument.ts';
 import type { ClusterConfig } from '../config/schema.ts';
@@ -9,7 +10,7 @@ import { encryptionFileOn } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import type { Fields } from '../model/fields.ts';
 import type { Finding } from '../model/finding.ts';
-import type { HostId } from '../model/ids.ts';
+import { type HostId, hostId } from '../model/ids.ts';
 import { sameValue } from '../render/fields.ts';
 import { manifestImage } from '../render/manifest.ts';
 import { merge } from '../render/merge.ts';
@@ -77,7 +78,7 @@ export async function describeCluster(
   const plain = draftOf(survey, options);
   const first = await attempt(plain, []);
   if (!first.ok) return first;
-  const unsayable = first.pairs.flatMap(refusedFlags);
+  const unsayable = [...movingLogins(first.config), ...first.pairs.flatMap(refusedFlags)];
   if (unsayable.length > 0) return { refusals: unsayable };
 
   const flagged = withFields(plain, first.pairs);
@@ -111,6 +112,18 @@ export async function describeCluster(
 }
 
 const CHANGE_BY_HAND = 'Change the manifest by hand first, on one machine at a time. The pod restarts then.';
+
+/** Refuses a login through the endpoint. A virtual IP leads to another control plane as soon as this one restarts. */
+function movingLogins({ spec }: ClusterConfig): readonly Finding[] {
+  const { host } = parseEndpoint(spec.controlPlane?.endpoint ?? '') ?? {};
+  const servers = spec.hosts.filter(({ roles }) => roles.includes('control-plane'));
+  return servers.flatMap(({ name, address, ssh }) => {
+    if (servers.length === 1 || host === undefined || host === name || ssh.address !== host) return [];
+    const message = `keelson has reached ${name} through the endpoint ${host}, which may move to another machine`;
+    const action = `Name the machine by its own address, such as ${address}, or by a Host of your ssh_config.`;
+    return [notAdopted(message, action, hostId(name))];
+  });
+}
 
 function refusedFlags({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
   return ownFlags(made, running).flatMap(({ name, values }) => {

@@ -16,6 +16,7 @@ import {
   machineIn,
   madeByHand,
   putByHand,
+  reachOf,
   usualEdits,
   usualShapes,
 } from './by-hand.ts';
@@ -184,6 +185,21 @@ describe('keelson adopt', () => {
         networking: { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12', dnsDomain: 'cluster.local' },
         imageRepository: 'registry.k8s.io',
       }),
+    );
+  });
+
+  it('does not record the virtual IP as a control plane’s SSH address', async () => {
+    const sim = await byHand('stacked-3+1');
+    const [usual, virtual, { address }] = [reachOf(sim), '10.77.0.100', machineIn(sim, 'cp-0')];
+    const logIn: typeof usual.logIn = async (machines, ...rest) => {
+      const hosts = await usual.logIn(
+        machines.map((one) => (one.address === virtual ? { ...one, address } : one)),
+        ...rest,
+      );
+      return new Map([...hosts].map(([at, host]) => [at === address ? virtual : at, host]));
+    };
+    await expect(adoptIn(sim, newFile(), { reach: { ...usual, given: [virtual], logIn } })).rejects.toThrow(
+      `keelson has reached cp-0 through the endpoint ${virtual}`,
     );
   });
 

@@ -9,6 +9,7 @@ import type { BackupReport } from '../../../src/operations/backup/create.ts';
 import { type AdoptionMeans, adoptWith } from '../../../src/operations/foreign/adopt.ts';
 import type { AdoptionReport } from '../../../src/operations/foreign/adoption-report.ts';
 import { finishAdoption } from '../../../src/operations/foreign/end-adoption.ts';
+import type { Reach } from '../../../src/operations/foreign/survey.ts';
 import { readConfig } from '../../../src/operations/open/context.ts';
 import { filesOf } from '../../../src/operations/open/operator-files.ts';
 import { makePlan, type Subject } from '../../../src/operations/run/run.ts';
@@ -42,6 +43,7 @@ export async function subjectIn(sim: SimCluster, file: string): Promise<Subject>
 export interface Adopting {
   named?: readonly string[];
   confirm?: boolean;
+  reach?: Reach;
   process?: SimProcess;
 }
 
@@ -49,11 +51,11 @@ export interface Adopting {
 export async function adoptIn(
   sim: SimCluster,
   file: string,
-  { named, confirm = true, process = sim.process() }: Adopting = {},
+  { named, confirm = true, process = sim.process(), reach = reachOf(sim, named, process) }: Adopting = {},
 ): Promise<AdoptionReport | null> {
   const means: AdoptionMeans = {
     reach: {
-      ...reachOf(sim, named, process),
+      ...reach,
       targetOf: (address) => ({ id: hostId(address), address, user: 'root', port: 22 }),
       hostKeys: async () => [],
     },
