@@ -44,9 +44,9 @@ function chosenIn(text: string): Fields {
     ([name, value]) =>
       !reservedKubeletFields.has(name) && !OF_THE_MACHINE.includes(name) && KUBEADM_GIVES[name] !== value,
   );
-  // kubeadm derives the tenth address of the Services' network.
+  // kubeadm derives the tenth address of the Services' network. A node-local DNS cache has a link-local address, which often ends the same way.
   return Object.fromEntries(
-    fields.filter(([name, value]) => name !== 'clusterDNS' || !/^[^,]*(?:\.10|:a)$/.test(String(value))),
+    fields.filter(([name, value]) => name !== 'clusterDNS' || !/^(?!169\.254\.)[^,]*(?:\.10|:a)$/.test(String(value))),
   );
 }
 

@@ -203,6 +203,15 @@ describe('keelson adopt', () => {
     );
   });
 
+  it('keeps the address of a node-local DNS cache for new nodes', async () => {
+    const sim = await byHand();
+    for (const host of ['cp-0', 'worker-0']) await editKubelet(sim, host, { clusterDNS: ['169.254.20.10'] });
+    const file = await adopted(sim);
+    editSpec(file, ({ hosts }) => hosts.push({ name: 'worker-1', address: '10.77.0.31', roles: ['worker'] }));
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(textOn(sim, 'worker-1', paths.nodeKubeletConfig)).toContain('169.254.20.10');
+  });
+
   it('refuses a cluster that keelson manages', async () => {
     const sim = await byHand();
     await adopted(sim);
