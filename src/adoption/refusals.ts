@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { components } from '../desired/components.ts';
+import { KUBELET_CERTIFICATE } from '../desired/node-certificates.ts';
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
 import { encryptionFileOn, installerMarks } from '../facts/survey/machine.ts';
@@ -19,6 +20,8 @@ import { controllerOf, listedIn, serverVersion } from './draft.ts';
 
 type Reason = (survey: Survey) => readonly Finding[];
 
+export const UNEMBED = `In kubelet.conf, replace client-certificate-data and client-key-data by client-certificate and client-key, both with the path ${KUBELET_CERTIFICATE}. Check that this file exists, and restart the kubelet.`;
+
 export function notAdopted(message: string, action: string, host?: HostId): Finding {
   return finding('adopt.refused', 'error', message, { action, ...(host !== undefined && { host }) });
 }
@@ -31,7 +34,9 @@ export function adoptionRefusals(survey: Survey): readonly Finding[] {
     .find((found) => found.length > 0);
   return (
     final ??
-    [unseen, sameMachineIds, copies, otherArguments, otherKubeadm, keys, members].flatMap((reason) => reason(survey))
+    [unseen, sameMachineIds, copies, embeddedCertificates, otherArguments, otherKubeadm, keys, members].flatMap(
+      (reason) => reason(survey),
+    )
   );
 }
 
@@ -168,6 +173,17 @@ const copies: Reason = (survey) =>
       ),
     ),
   );
+
+const embeddedCertificates: Reason = (survey) =>
+  listedIn(survey)
+    .filter(({ role, seen }) => role !== 'etcd' && seen.certificates.has('/etc/kubernetes/kubelet.conf'))
+    .map(({ id }) =>
+      notAdopted(
+        `kubelet.conf on ${id} embeds a certificate that nothing renews, and the kubelet does not start after it has expired`,
+        UNEMBED,
+        id,
+      ),
+    );
 
 const otherArguments: Reason = (survey) =>
   seenIn(survey, 'control-plane').flatMap(({ id, seen }) =>

@@ -1,3 +1,4 @@
+import { UNEMBED } from '../../adoption/refusals.ts';
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { paths } from '../../desired/paths.ts';
 import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
@@ -37,7 +38,7 @@ const RESTART =
 const ACTIONS: Readonly<Record<Kind, string>> = {
   kubeadm: `On one machine at a time, run kubeadm certs renew all. Then ${RESTART}.`,
   kubelet: 'The kubelet should have renewed it by now. Run journalctl -u kubelet there to see why it has not.',
-  embedded: `In kubelet.conf, replace client-certificate-data and client-key-data by client-certificate and client-key, both with the path ${KUBELET_CERTIFICATE}. Check that this file exists, and restart the kubelet.`,
+  embedded: UNEMBED,
   unverified:
     'The API servers do not verify it, so only other clients may fail. To renew it, delete kubelet.crt and kubelet.key, and restart the kubelet.',
   served: 'Restart that server, on one machine at a time, so that it loads its certificate file again.',

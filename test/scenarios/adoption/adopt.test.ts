@@ -292,6 +292,17 @@ describe('keelson adopt', () => {
         }),
       'etcd on cp-1 has its data in /var/lib/restored, but its --data-dir is /var/lib/etcd',
     ],
+    [
+      'a certificate embedded in kubelet.conf',
+      (sim) => {
+        const [path, pem] = [
+          '/etc/kubernetes/kubelet.conf',
+          textOn(sim, 'cp-1', `${paths.pkiDirectory}/apiserver.crt`),
+        ];
+        putByHand(sim, 'cp-1', path, `${textOn(sim, 'cp-1', path)}    client-certificate-data: ${btoa(pem)}\n`);
+      },
+      'kubelet.conf on cp-1 embeds a certificate',
+    ],
   ])('refuses %s, and writes nothing', async (_name, change, message) => {
     const sim = await byHand('stacked-3+1');
     await change(sim);
