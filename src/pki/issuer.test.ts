@@ -162,6 +162,13 @@ describe('a leaf certificate', () => {
     expect(openssl(['asn1parse'], certificate)).toContain(encoded);
   });
 
+  it('can be that of a kubelet whose node has the longest name', async () => {
+    const commonName = `system:node:${'n'.repeat(63)}`;
+    const { certificate } = await issuer.issue(leaf({ commonName }), ca);
+    expect(openssl(['x509', '-noout', '-subject'], certificate)).toContain(commonName);
+    expect(chainsTo(certificate, ca.certificate)).toBe(true);
+  });
+
   it('carries any names and addresses unchanged', async () => {
     const names = fc.uniqueArray(fc.domain({ size: 'small' }), { maxLength: 4 });
     const addresses = fc.array(fc.oneof(fc.ipV4(), fc.ipV6()), { maxLength: 4 });

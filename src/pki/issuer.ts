@@ -174,7 +174,9 @@ function validity(now: Date, seconds: number, backdateSeconds: number): { notBef
 }
 
 function checkLeaf(spec: LeafSpec): void {
-  for (const name of [spec.commonName, ...(spec.organizations ?? [])]) checkName(name);
+  // A node's name may have 63 characters. Kubernetes itself then issues a longer common name than X.520 allows.
+  for (const name of [spec.commonName.replace(/^system:node:(?=.)/, ''), ...(spec.organizations ?? [])])
+    checkName(name);
   for (const name of spec.dns) {
     if (!/^[\x21-\x7e]{1,253}$/.test(name)) throw refused(`the DNS name ${JSON.stringify(name)}`);
   }
