@@ -107,8 +107,11 @@ async function differencesOn(host: ReadHost, view: View, shared: string, signal:
 function difference(on: HostId, name: string, running: string, next: string): Finding[] {
   if (running === '' || sameManifest(running, next)) return [];
   const lines = (text: string): string[] => text.split('\n').map((line) => line.replace(/^\s*(?:- )?|["']/g, ''));
+  // The value of a variable may be a password, such as that of a proxy.
   const only = (a: string, b: string): string[] =>
-    lines(a).filter((line) => /^[^#]/.test(line) && !lines(b).includes(line));
+    lines(a)
+      .filter((line) => /^[^#]/.test(line) && !lines(b).includes(line))
+      .map((line) => line.replace(/\bvalue: .*/, 'value: (hidden)'));
   const parts = Object.entries({ drop: only(running, next), add: only(next, running) }).filter(
     ([, some]) => some.length > 0,
   );

@@ -7,8 +7,9 @@ import { KeelsonError } from '../../../src/model/errors.ts';
 import { undoAdoption } from '../../../src/operations/foreign/end-adoption.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age, endedCertificates } from '../sim/ageing.ts';
+import { releaseOnce } from '../sim/release.ts';
 import { shapeOf } from '../sim/world.ts';
-import { adopted, adoptIn, applyIn, finishIn, newFile, planIn } from './adopting.ts';
+import { adopted, adoptIn, applyIn, finishIn, newFile, planIn, subjectIn } from './adopting.ts';
 import {
   editAsUsual,
   editKubelet,
@@ -210,6 +211,17 @@ describe('keelson adopt', () => {
     editSpec(file, ({ hosts }) => hosts.push({ name: 'worker-1', address: '10.77.0.31', roles: ['worker'] }));
     expect(await applyIn(sim, file)).toBe('done');
     expect(textOn(sim, 'worker-1', paths.nodeKubeletConfig)).toContain('169.254.20.10');
+  });
+
+  it('a later release names a variable that kubeadm would drop, but not its value', async () => {
+    const sim = await byHand();
+    const file = await adopted(sim);
+    await editManifest(sim, 'cp-0', 'kube-scheduler', (container) => {
+      container.env = [{ name: 'HTTPS_PROXY', value: 'http://user:hunter2@proxy:3128' }];
+    });
+    const report = JSON.stringify(await releaseOnce(sim, await subjectIn(sim, file)));
+    expect(report).toContain('name: HTTPS_PROXY');
+    expect(report).not.toContain('hunter2');
   });
 
   it('refuses a cluster that keelson manages', async () => {
