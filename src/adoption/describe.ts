@@ -1,12 +1,16 @@
+import { parseEndpoint } from '../config/fields/address.ts';
 import { type PatchFile, patchProblems } from '../config/fields/kubeadm-patches.ts';
 import { refusedArgument } from '../config/refused-argument.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { componentFields } from '../desired/components.ts';
+import { paths } from '../desired/paths.ts';
+import { secretKeysFile } from '../desired/secret-keys.ts';
 import { manifestPaths, type Seen, type StaticPod } from '../facts/survey/cluster.ts';
+import { encryptionFileOn } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import type { Fields } from '../model/fields.ts';
 import type { Finding } from '../model/finding.ts';
-import type { HostId } from '../model/ids.ts';
+import { type HostId, hostId } from '../model/ids.ts';
 import { sameValue } from '../render/fields.ts';
 import { manifestImage } from '../render/manifest.ts';
 import { merge } from '../render/merge.ts';
@@ -74,7 +78,7 @@ export async function describeCluster(
   const plain = draftOf(survey, options);
   const first = await attempt(plain, []);
   if (!first.ok) return first;
-  const unsayable = first.pairs.flatMap(refusedFlags);
+  const unsayable = [...movingLogins(first.config), ...first.pairs.flatMap(refusedFlags)];
   if (unsayable.length > 0) return { refusals: unsayable };
 
   const flagged = withFields(plain, first.pairs);
@@ -96,7 +100,7 @@ export async function describeCluster(
   );
   const third = await attempt(withPatchFolders(flagged, [...placed.keys()]), patches);
   if (!third.ok) return third;
-  const unproven = third.pairs.flatMap(remaining);
+  const unproven = [...third.pairs.flatMap(remaining), ...machines.flatMap((one) => lostKeys(one, third.config))];
   if (unproven.length > 0) return { refusals: unproven };
   return {
     text: third.text,
@@ -108,6 +112,18 @@ export async function describeCluster(
 }
 
 const CHANGE_BY_HAND = 'Change the manifest by hand first, on one machine at a time. The pod restarts then.';
+
+/** Refuses a login through the endpoint. A virtual IP leads to another control plane as soon as this one restarts. */
+function movingLogins({ spec }: ClusterConfig): readonly Finding[] {
+  const { host } = parseEndpoint(spec.controlPlane?.endpoint ?? '') ?? {};
+  const servers = spec.hosts.filter(({ roles }) => roles.includes('control-plane'));
+  return servers.flatMap(({ name, address, ssh }) => {
+    if (servers.length === 1 || host === undefined || host === name || ssh.address !== host) return [];
+    const message = `keelson has reached ${name} through the endpoint ${host}, which may move to another machine`;
+    const action = `Name the machine by its own address, such as ${address}, or by a Host of your ssh_config.`;
+    return [notAdopted(message, action, hostId(name))];
+  });
+}
 
 function refusedFlags({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
   return ownFlags(made, running).flatMap(({ name, values }) => {
@@ -164,6 +180,15 @@ function remaining({ machine: { id }, pod, made, running }: Pair): readonly Find
       ];
 }
 
+/** Refuses an encryption configuration that only a host's flag or a patch leads to. No backup and no new control plane would get its keys. */
+function lostKeys({ id, seen }: Seen, config: ClusterConfig): readonly Finding[] {
+  const path = encryptionFileOn(seen);
+  if (path === undefined || path === secretKeysFile(config)) return [];
+  const message = `keelson could not back up ${path} on ${id}, which has the keys that encrypt Secrets`;
+  const action = `Put the file into ${paths.pkiDirectory}, or mount it on all control planes with only a name, a mountPath and readOnly. ${CHANGE_BY_HAND}`;
+  return [notAdopted(message, action, id)];
+}
+
 /** Adds the flags, volumes and etcd's image. A setting goes to the common section if all machines have it, and otherwise to the host. */
 function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
   const entries = (flags: readonly OwnFlag[]) =>
@@ -181,7 +206,11 @@ function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
             controlPlane: {
               [OWNERS[pod]]: {
                 ...section,
-                extraVolumes: shared(all.map(({ made, running }) => ownVolumes(made, running))),
+                // A patch restores the name or the type that a volume has on a single machine.
+                extraVolumes: shared(
+                  all.map(({ made, running }) => ownVolumes(made, running)),
+                  ({ hostPath, mountPath }) => [hostPath, mountPath],
+                ),
               },
             },
           };
@@ -205,9 +234,12 @@ function etcdImage(members: readonly Pair[]): Fields {
   };
 }
 
-/** Returns the items that all lists have. */
-function shared<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
-  return first.filter((item) => others.every((list) => list.some((one) => sameValue(one, item))));
+/** Returns the items that all lists have, compared by `keyOf`. */
+function shared<T>(
+  [first = [], ...others]: readonly (readonly T[])[],
+  keyOf = (item: T): unknown => item,
+): readonly T[] {
+  return first.filter((item) => others.every((list) => list.some((one) => sameValue(keyOf(one), keyOf(item)))));
 }
 
 function fileOf({ pod, fields }: Patch): PatchFile {

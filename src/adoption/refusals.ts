@@ -1,7 +1,9 @@
+import { posix } from 'node:path';
 import { components } from '../desired/components.ts';
+import { KUBELET_CERTIFICATE } from '../desired/node-certificates.ts';
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
-import { installerMarks, namedFiles } from '../facts/survey/machine.ts';
+import { encryptionFileOn, installerMarks } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { hasEnded } from '../model/authority.ts';
 import { type Finding, finding } from '../model/finding.ts';
@@ -12,10 +14,13 @@ import { minorOf } from '../model/version.ts';
 import { publicKeySha256 } from '../model/x509.ts';
 import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
+import { hostPathIn } from '../render/manifest.ts';
 import { argumentsDigest } from '../state/arguments-digest.ts';
 import { controllerOf, listedIn, serverVersion } from './draft.ts';
 
 type Reason = (survey: Survey) => readonly Finding[];
+
+export const UNEMBED = `In kubelet.conf, replace client-certificate-data and client-key-data by client-certificate and client-key, both with the path ${KUBELET_CERTIFICATE}. Check that this file exists, and restart the kubelet.`;
 
 export function notAdopted(message: string, action: string, host?: HostId): Finding {
   return finding('adopt.refused', 'error', message, { action, ...(host !== undefined && { host }) });
@@ -24,12 +29,14 @@ export function notAdopted(message: string, action: string, host?: HostId): Find
 /** Returns why keelson cannot adopt the cluster, as far as a survey shows it. kubeadm's dry run may find further reasons. */
 export function adoptionRefusals(survey: Survey): readonly Finding[] {
   // Each of these makes the other reasons pointless.
-  const final = [recorded, controlled, unsupported, laidOutOtherwise]
+  const final = [recorded, controlled, unsupported, laidOutOtherwise, movedData]
     .map((reason) => reason(survey))
     .find((found) => found.length > 0);
   return (
     final ??
-    [unseen, sameMachineIds, copies, otherArguments, otherKubeadm, keys, members].flatMap((reason) => reason(survey))
+    [unseen, sameMachineIds, copies, embeddedCertificates, otherArguments, otherKubeadm, keys, members].flatMap(
+      (reason) => reason(survey),
+    )
   );
 }
 
@@ -107,6 +114,16 @@ const laidOutOtherwise: Reason = (survey) =>
     })
     .slice(0, 1);
 
+/** The guide for a restore on kubernetes.io changes only the hostPath of etcd's volume. The old data then stays at the path that `--data-dir` names. */
+const movedData: Reason = (survey) =>
+  ofControlPlane(survey).flatMap(({ id, seen }) => {
+    const named = flagValue(flagsOn(seen, 'etcd'), 'data-dir');
+    const real = named === undefined ? null : hostPathIn(seen.manifests.get(paths.manifest) ?? '', named);
+    if (real === null || posix.relative(named ?? '', real) === '') return [];
+    const action = `In ${paths.manifest}, set --data-dir and the volume’s mountPath to ${real}, on one machine at a time. Keep the hostPath: ${named} on the machine may have old data.`;
+    return [notAdopted(`etcd on ${id} has its data in ${real}, but its --data-dir is ${named}`, action, id)];
+  });
+
 const unseen: Reason = (survey) => [
   ...survey.machines.flatMap(({ id, role, seen }) => {
     if (role === 'worker' || seen.is === 'known') return [];
@@ -156,6 +173,17 @@ const copies: Reason = (survey) =>
       ),
     ),
   );
+
+const embeddedCertificates: Reason = (survey) =>
+  listedIn(survey)
+    .filter(({ role, seen }) => role !== 'etcd' && seen.certificates.has('/etc/kubernetes/kubelet.conf'))
+    .map(({ id }) =>
+      notAdopted(
+        `kubelet.conf on ${id} embeds a certificate that nothing renews, and the kubelet does not start after it has expired`,
+        UNEMBED,
+        id,
+      ),
+    );
 
 const otherArguments: Reason = (survey) =>
   seenIn(survey, 'control-plane').flatMap(({ id, seen }) =>
@@ -211,9 +239,7 @@ const keys: Reason = (survey) => {
     ];
   });
   const encryption = differing('encryption configurations', servers, ({ seen }) => {
-    const file = seen.files.get(
-      namedFiles(seen.manifests).find(({ flag }) => flag === 'encryption-provider-config')?.path ?? '',
-    );
+    const file = seen.files.get(encryptionFileOn(seen) ?? '');
     return file?.is === 'file' ? file.sha256 : undefined;
   });
   return [...authorities, ...encryption];

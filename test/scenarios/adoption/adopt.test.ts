@@ -1,13 +1,15 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { paths } from '../../../src/desired/paths.ts';
 import { KeelsonError } from '../../../src/model/errors.ts';
 import { undoAdoption } from '../../../src/operations/foreign/end-adoption.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { age, endedCertificates } from '../sim/ageing.ts';
+import { releaseOnce } from '../sim/release.ts';
 import { shapeOf } from '../sim/world.ts';
-import { adopted, adoptIn, applyIn, finishIn, newFile, planIn } from './adopting.ts';
+import { adopted, adoptIn, applyIn, finishIn, newFile, planIn, subjectIn } from './adopting.ts';
 import {
   editAsUsual,
   editKubelet,
@@ -15,9 +17,11 @@ import {
   machineIn,
   madeByHand,
   putByHand,
+  reachOf,
   usualEdits,
   usualShapes,
 } from './by-hand.ts';
+import { editObject, editSpec } from './owner.ts';
 
 const byHand = (shape = 'stacked-1+1') => madeByHand(shapeOf(shape, 'preinstalled'));
 const textOn = (sim: SimCluster, host: string, path: string) => machineIn(sim, host).files.get(path)?.content ?? '';
@@ -152,6 +156,74 @@ describe('keelson adopt', () => {
     expect(report?.hosts.map(({ name }) => name)).toEqual(['cp-0', 'cp-1', 'cp-2']);
   });
 
+  it('backs up the encryption keys, although their volume has another name on one control plane', async () => {
+    const sim = await byHand('stacked-3+1');
+    await editAsUsual(sim);
+    await editManifest(sim, 'cp-1', 'kube-apiserver', ({ volumeMounts }, { spec }) => {
+      for (const list of [volumeMounts, spec.volumes]) list.at(-1).name = 'keys';
+    });
+    const before = manifestOn(sim, 'cp-1', 'kube-apiserver');
+    const file = await adopted(sim);
+    expect(JSON.stringify(await planIn(sim, file))).toContain('include the keys that encrypt Secrets in backups');
+    expect([await applyIn(sim, file), manifestOn(sim, 'cp-1', 'kube-apiserver')]).toEqual(['done', before]);
+  });
+
+  it('gives kubeadm-config the networks and the registry that somebody has changed only on the machines', async () => {
+    const sim = await byHand();
+    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) => {
+      const networking = { serviceSubnet: '10.96.0.0/16', dnsDomain: 'old.local' };
+      const stored = { ...parse(data.ClusterConfiguration), networking, imageRepository: 'k8s.gcr.io' };
+      data.ClusterConfiguration = stringify(stored);
+    });
+    const before = manifestOn(sim, 'cp-0', 'kube-controller-manager');
+    const file = await adopted(sim);
+    const undo = editSpec(file, ({ network }) => Object.assign(network, { podSubnet: '10.245.0.0/16' }));
+    expect(await applyIn(sim, file)).toMatch(/^change.network/);
+    undo();
+    expect([await applyIn(sim, file), manifestOn(sim, 'cp-0', 'kube-controller-manager')]).toEqual(['done', before]);
+    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) =>
+      expect(parse(data.ClusterConfiguration)).toMatchObject({
+        networking: { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12', dnsDomain: 'cluster.local' },
+        imageRepository: 'registry.k8s.io',
+      }),
+    );
+  });
+
+  it('does not record the virtual IP as a control plane’s SSH address', async () => {
+    const sim = await byHand('stacked-3+1');
+    const [usual, virtual, { address }] = [reachOf(sim), '10.77.0.100', machineIn(sim, 'cp-0')];
+    const logIn: typeof usual.logIn = async (machines, ...rest) => {
+      const hosts = await usual.logIn(
+        machines.map((one) => (one.address === virtual ? { ...one, address } : one)),
+        ...rest,
+      );
+      return new Map([...hosts].map(([at, host]) => [at === address ? virtual : at, host]));
+    };
+    await expect(adoptIn(sim, newFile(), { reach: { ...usual, given: [virtual], logIn } })).rejects.toThrow(
+      `keelson has reached cp-0 through the endpoint ${virtual}`,
+    );
+  });
+
+  it('keeps the address of a node-local DNS cache for new nodes', async () => {
+    const sim = await byHand();
+    for (const host of ['cp-0', 'worker-0']) await editKubelet(sim, host, { clusterDNS: ['169.254.20.10'] });
+    const file = await adopted(sim);
+    editSpec(file, ({ hosts }) => hosts.push({ name: 'worker-1', address: '10.77.0.31', roles: ['worker'] }));
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(textOn(sim, 'worker-1', paths.nodeKubeletConfig)).toContain('169.254.20.10');
+  });
+
+  it('a later release names a variable that kubeadm would drop, but not its value', async () => {
+    const sim = await byHand();
+    const file = await adopted(sim);
+    await editManifest(sim, 'cp-0', 'kube-scheduler', (container) => {
+      container.env = [{ name: 'HTTPS_PROXY', value: 'http://user:hunter2@proxy:3128' }];
+    });
+    const report = JSON.stringify(await releaseOnce(sim, await subjectIn(sim, file)));
+    expect(report).toContain('name: HTTPS_PROXY');
+    expect(report).not.toContain('hunter2');
+  });
+
   it('refuses a cluster that keelson manages', async () => {
     const sim = await byHand();
     await adopted(sim);
@@ -202,6 +274,46 @@ describe('keelson adopt', () => {
           Object.assign(container, { image: 'example.com/scheduler:v1.36.3' }),
         ),
       'kube-scheduler on cp-1 runs example.com/scheduler:v1.36.3',
+    ],
+    ...['ca.crt', 'etcd/ca.crt', 'sa.pub'].map((name): [string, (sim: SimCluster) => unknown, string] => {
+      const path = `${paths.pkiDirectory}/${name}`;
+      const addKey = async (sim: SimCluster) => {
+        const ca = { commonName: 'other', algorithm: 'ecdsa-p256', validitySeconds: 86_400 } as const;
+        const other = name.endsWith('.pub')
+          ? (await sim.clock.drive(sim.issuer.createKeyPair(ca.algorithm))).public
+          : (await sim.clock.drive(sim.issuer.createCa(ca))).certificate;
+        putByHand(sim, 'cp-1', path, textOn(sim, 'cp-1', path) + other);
+      };
+      return [`a second key in ${name}`, addKey, `${path} on cp-1 has 2 certificates or keys`];
+    }),
+    [
+      'encryption keys that only a patch could mount',
+      async (sim) => {
+        await editAsUsual(sim);
+        await editManifest(sim, 'cp-0', 'kube-apiserver', ({ volumeMounts }) => {
+          volumeMounts.at(-1).mountPropagation = 'HostToContainer';
+        });
+      },
+      'keelson could not back up /etc/kubernetes/enc/enc.yaml on cp-0',
+    ],
+    [
+      'etcd’s data in another directory than its flag names',
+      (sim) =>
+        editManifest(sim, 'cp-1', 'etcd', (_container, { spec }) => {
+          spec.volumes.find(({ name }: { name: string }) => name === 'etcd-data').hostPath.path = '/var/lib/restored';
+        }),
+      'etcd on cp-1 has its data in /var/lib/restored, but its --data-dir is /var/lib/etcd',
+    ],
+    [
+      'a certificate embedded in kubelet.conf',
+      (sim) => {
+        const [path, pem] = [
+          '/etc/kubernetes/kubelet.conf',
+          textOn(sim, 'cp-1', `${paths.pkiDirectory}/apiserver.crt`),
+        ];
+        putByHand(sim, 'cp-1', path, `${textOn(sim, 'cp-1', path)}    client-certificate-data: ${btoa(pem)}\n`);
+      },
+      'kubelet.conf on cp-1 embeds a certificate',
     ],
   ])('refuses %s, and writes nothing', async (_name, change, message) => {
     const sim = await byHand('stacked-3+1');
