@@ -123,6 +123,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
       caValidity: unless(kubeadm.caCertificateValidityPeriod, '87600h0m0s'),
       caKeyPlacement: member !== undefined && hasEtcdCaKey(member) ? 'first-host' : undefined,
     },
+    cloudProvider: { external: listed.every((one) => one.role === 'etcd' || hasCloudProvider(one)) || undefined },
     hosts: listed.map((one) => ({
       name: one.id,
       address: one.address,
@@ -138,6 +139,10 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
 
 function unless<T>(value: T, usual: T): T | undefined {
   return value === usual ? undefined : value;
+}
+
+function hasCloudProvider({ seen }: Seen): boolean {
+  return flagValue(flagsOf(seen.kubelet?.argv ?? []), 'cloud-provider') === 'external';
 }
 
 function hasKubeProxy(system: readonly Fields[]): boolean {

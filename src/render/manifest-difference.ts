@@ -49,7 +49,8 @@ function normalForm(value: unknown, path: readonly string[]): unknown {
   }
   if (value === null || value === UNSET.get(key)) return undefined;
   // kubeadm writes the quantity 0.5 as 500m, and 1024Mi as 1Gi.
-  if (!isMap(value)) return (path.includes('resources') && quantityValue(String(value))) || value;
+  const isQuantity = path.includes('resources') && (typeof value === 'string' || typeof value === 'number');
+  if (!isMap(value)) return (isQuantity && quantityValue(String(value))) || value;
   const { command, args, ...others } = value;
   const words = [command, args].flatMap((list) => (Array.isArray(list) ? list.map(String) : []));
   // Only the flags of Kubernetes' components and etcd are known to work in any order.

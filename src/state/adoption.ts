@@ -13,7 +13,11 @@ export function unfinishedAdoption({ facts: { vault } }: View): Adoption['unfini
 
 const DESCRIBED = [
   ...Object.values(componentManifests),
-  ...[paths.manifest, paths.nodeKubeletConfig, paths.kubeletFlags, paths.kubernetesCa, etcdCa.certPath],
+  paths.manifest,
+  paths.nodeKubeletConfig,
+  paths.kubeletFlags,
+  paths.kubernetesCa,
+  etcdCa.certPath,
 ];
 
 /** Returns a digest of the files from which `keelson adopt` writes cluster.yaml; null if the machine's files are unknown. */

@@ -9,13 +9,13 @@ import { KeelsonError } from '../../model/errors.ts';
 import { textAt } from '../../render/fields.ts';
 import { holdsOf } from '../../state/holds.ts';
 import { type RecoveredVault, type VaultWritten, writeRecovered } from '../../vault/recover.ts';
-import { createBackup } from '../backup/create.ts';
 import { type Context, type OpenOptions, openContext, vaultFolderOf } from '../open/context.ts';
 import { vaultOptions } from '../open/ports.ts';
 import { makePlan, refused } from '../run/run.ts';
 import { adoptedVault } from './adopted-vault.ts';
 import { noteAdoptionFiles, readAdoptionFiles, removeAdoptionFiles, writeNew } from './adoption-files.ts';
 import { type AdoptionProposal, type AdoptionReport, proposalOf } from './adoption-report.ts';
+import { backUpSurveyed } from './backup.ts';
 import { dryRuns } from './dry-run.ts';
 import { type Login, type OpenReach, openReach } from './reach.ts';
 import { type Surveyed, surveyCluster } from './survey.ts';
@@ -34,7 +34,7 @@ export interface AdoptionMeans {
   reach: Pick<OpenReach, 'clock' | 'given' | 'logIn' | 'kube' | 'etcd' | 'targetOf' | 'hostKeys'>;
   open: (options: OpenOptions) => Promise<Context>;
   writeVault: (context: Context, vault: RecoveredVault) => Promise<VaultWritten>;
-  backUp: typeof createBackup;
+  backUp: typeof backUpSurveyed;
 }
 
 /**
@@ -45,7 +45,7 @@ export async function adopt(options: OpenOptions, login: Login, request: AdoptRe
   const reach = await openReach(login);
   try {
     const writeVault: AdoptionMeans['writeVault'] = (context, vault) => writeRecovered(vaultOptions(context), vault);
-    return await adoptWith({ reach, open: openContext, writeVault, backUp: createBackup }, options, request);
+    return await adoptWith({ reach, open: openContext, writeVault, backUp: backUpSurveyed }, options, request);
   } finally {
     await reach[Symbol.asyncDispose]();
   }
@@ -115,7 +115,14 @@ async function write(
     const { identityMade } = await writeVault(context, await adoptedVault(subject, ports, surveyed.survey, signal));
     if (files.backup !== null) {
       note?.('Saving the data of etcd.');
-      await backUp(context, { out: files.backup, force: false, configuration: described.text }, signal);
+      // This kind of backup has the user's own encryption keys, and needs neither the vault nor keelson for a restore.
+      const wanted = {
+        out: files.backup,
+        force: false,
+        identityFile: context.identityFile,
+        cluster: subject.config.metadata.name,
+      };
+      await backUp(surveyed, reach.clock, wanted, signal);
     }
     const { result, view } = await makePlan(subject, ports, { kind: 'apply' }, signal);
     const disruptive = result.ok

@@ -2,7 +2,7 @@ import { notAdopted } from '../../adoption/refusals.ts';
 import { etcdCa } from '../../desired/certificates.ts';
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
 import type { Ports } from '../../engine/types.ts';
-import { seenIn } from '../../facts/survey/cluster.ts';
+import { manifestPaths, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
@@ -49,6 +49,21 @@ export async function adoptedVault(
     const { code = 'host.unreachable', because = `${host} was not asked` } = files?.is === 'unknown' ? files : {};
     throw new KeelsonError(code, because, { host });
   });
+  const edited = seenIn(survey).find(({ id, seen }) => {
+    const files = view.facts.hosts.get(id)?.files;
+    return (
+      files?.is === 'known' &&
+      Object.values(manifestPaths).some(
+        (path) => files.value.text.has(path) && files.value.text.get(path) !== seen.manifests.get(path),
+      )
+    );
+  });
+  if (edited !== undefined)
+    throw new KeelsonError(
+      'adopt.changed',
+      `a manifest on ${edited.id} has changed while keelson was reading the cluster`,
+      { host: edited.id, action: 'Run the same command again.' },
+    );
   const { keys, problems, rotation } = keysOf(view, own);
   const ca = keys.find(({ name }) => name === 'etcd-ca');
   if (problems.length > 0 || ca === undefined) throw refused(problems);

@@ -99,12 +99,33 @@ describe('keelson adopt', () => {
     const sim = await byHand();
     await editAsUsual(sim);
     const file = newFile();
-    expect(await adoptIn(sim, file, { confirm: false })).toBeNull();
+    expect(await adoptIn(sim, file, { confirm: async () => false })).toBeNull();
     expect(readdirSync(dirname(file))).toEqual([]);
     await adoptIn(sim, file);
     await expect(adoptIn(sim, file)).rejects.toMatchObject({ code: 'adopt.unfinished' });
     expect(await undoAdoption({ file }, async () => true)).toHaveLength(4);
     expect(readdirSync(dirname(file))).toEqual([]);
+  });
+
+  it('keeps no file if a manifest changes while the user reads the question', async () => {
+    const [sim, file] = [await byHand(), newFile()];
+    const confirm = async () => {
+      putByHand(sim, 'cp-0', paths.apiServerManifest, `${manifestOn(sim, 'cp-0', 'kube-apiserver')}# edited\n`);
+      return true;
+    };
+    await expect(adoptIn(sim, file, { confirm })).rejects.toMatchObject({ code: 'adopt.changed' });
+    expect(readdirSync(dirname(file))).toEqual([]);
+  });
+
+  it('gives new nodes the external cloud provider that all kubelets have', async () => {
+    const [sim, file] = [await byHand(), newFile()];
+    for (const name of ['cp-0', 'worker-0']) {
+      putByHand(sim, name, paths.kubeletFlags, 'KUBELET_KUBEADM_ARGS="--cloud-provider=external"\n', '644');
+      await editKubelet(sim, name, {});
+    }
+    const report = await adoptIn(sim, file);
+    expect(readFileSync(file, 'utf8')).toContain('cloudProvider:\n    external: true');
+    expect(report?.firstApply).toMatchObject({ disruptive: ['restart etcd on cp-0 with new arguments'] });
   });
 
   it('overwrites no file', async () => {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { configDigest } from '../../../src/config/digest.ts';
 import { hostId } from '../../../src/model/ids.ts';
-import type { BackupReport } from '../../../src/operations/backup/create.ts';
 import { type AdoptionMeans, adoptWith } from '../../../src/operations/foreign/adopt.ts';
 import type { AdoptionReport } from '../../../src/operations/foreign/adoption-report.ts';
+import type { ForeignBackupReport } from '../../../src/operations/foreign/backup.ts';
 import { finishAdoption } from '../../../src/operations/foreign/end-adoption.ts';
 import type { Reach } from '../../../src/operations/foreign/survey.ts';
 import { readConfig } from '../../../src/operations/open/context.ts';
@@ -42,7 +42,7 @@ export async function subjectIn(sim: SimCluster, file: string): Promise<Subject>
 
 export interface Adopting {
   named?: readonly string[];
-  confirm?: boolean;
+  confirm?: () => Promise<boolean>;
   reach?: Reach;
   process?: SimProcess;
 }
@@ -51,7 +51,7 @@ export interface Adopting {
 export async function adoptIn(
   sim: SimCluster,
   file: string,
-  { named, confirm = true, process = sim.process(), reach = reachOf(sim, named, process) }: Adopting = {},
+  { named, confirm = async () => true, process = sim.process(), reach = reachOf(sim, named, process) }: Adopting = {},
 ): Promise<AdoptionReport | null> {
   const means: AdoptionMeans = {
     reach: {
@@ -64,12 +64,12 @@ export async function adoptIn(
       putVault(sim, vault);
       return { identityMade: null, setAside: null };
     },
-    backUp: async (_context, { out = '' }) => {
+    backUp: async (_surveyed, _clock, { out = '' }) => {
       await writeFile(out, '');
-      return { file: out } as BackupReport;
+      return { file: out } as ForeignBackupReport;
     },
   };
-  const adopted = adoptWith(means, { file }, { name: 'lab', confirm: async () => confirm, signal: never });
+  const adopted = adoptWith(means, { file }, { name: 'lab', confirm, signal: never });
   return withFiles(sim, Promise.race([adopted, process.gate.death.then(() => null)]));
 }
 

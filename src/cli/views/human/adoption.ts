@@ -37,7 +37,7 @@ export function proposalLines(proposal: AdoptionProposal, style: Style, columns:
     shortPath(files.configuration),
     ...(files.patches === null ? [] : [`${shortPath(files.patches)}/`]),
     `${shortPath(files.vault)}/: the vault, with encrypted copies of the CAs’ keys`,
-    ...(files.backup === null ? [] : [`${shortPath(files.backup)}: the data of etcd, encrypted`]),
+    ...(files.backup === null ? [] : [`${shortPath(files.backup)}: etcd’s data and the cluster’s keys, encrypted`]),
   ];
   const notes = [
     ...(installer === null
