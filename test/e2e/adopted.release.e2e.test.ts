@@ -33,6 +33,7 @@ describe('an adopted cluster in use', { timeout: 1_500_000 }, () => {
 
   it('gets new keys', async () => {
     const former = halvesIn(cluster);
+    expect(await keepsAll(cluster, ['rotate', 'all'])).toContain('is paused before its last pass');
     await keepsAll(cluster, ['rotate', 'all']);
     expect(halvesIn(cluster).filter((half) => former.includes(half))).toEqual([]);
     await expectRotationOver(cluster);

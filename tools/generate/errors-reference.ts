@@ -40,6 +40,7 @@ const areas: Readonly<Record<string, string>> = {
   reboot: 'Reboots of machines',
   rotate: 'Rotation of a CA',
   encryption: 'Encryption',
+  inspect: 'Findings of keelson inspect',
   adopt: 'Adoption',
   recover: 'Recovery of a vault',
 };
