@@ -1,3 +1,4 @@
+import { BOOTSTRAP_FLAGS } from '../desired/kubeadm-cluster.ts';
 import { type Fields, isMap } from '../model/fields.ts';
 import { at, parsedFields } from '../render/fields.ts';
 import { flagsIn, manifestCommand } from '../render/manifest.ts';
@@ -9,14 +10,12 @@ export interface OwnFlag {
   values: readonly string[];
 }
 
-/** etcd reads these flags only when it starts without data. The first apply sets them, so that such a member cannot begin a second cluster. */
-const AT_BOOTSTRAP = /^initial-cluster(?:-state|-token)?$/;
-
+/** Returns the flags that differ, except etcd's bootstrap flags. The first apply sets those, so that a member without data cannot begin a second cluster. */
 export function ownFlags(made: string, running: string): readonly OwnFlag[] {
   const [given, has] = [flagsIn(manifestCommand(made)), flagsIn(manifestCommand(running))];
   const words = (flags: typeof has, name: string) => (flags.get(name) ?? []).map((value) => `--${name}=${value}`);
   return [...new Set([...has.keys(), ...given.keys()])]
-    .filter((name) => !AT_BOOTSTRAP.test(name) && !sameCommand(words(given, name), words(has, name)))
+    .filter((name) => !BOOTSTRAP_FLAGS.includes(name) && !sameCommand(words(given, name), words(has, name)))
     .map((name) => ({ name, values: has.get(name) ?? [] }));
 }
 

@@ -199,6 +199,9 @@ export function registrationOf({ config, criSocket, files }: Desired, node: Node
 /** The argument that etcd gets after the cluster's bootstrap, so that no member can start a second cluster. */
 export const EXISTING: readonly NameValue[] = [{ name: 'initial-cluster-state', value: 'existing' }];
 
+/** etcd reads these flags only when it starts without data. */
+export const BOOTSTRAP_FLAGS = ['initial-cluster', 'initial-cluster-state', 'initial-cluster-token'];
+
 export function withExistingEtcd(cluster: KubeadmCluster): KubeadmCluster {
   const { etcd } = cluster;
   return etcd.is === 'external'

@@ -1,3 +1,4 @@
+import { BOOTSTRAP_FLAGS } from '../../desired/kubeadm-cluster.ts';
 import { paths, socketPath } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
 import { errorIn } from '../../diagnosis/kubeadm-failure.ts';
@@ -16,7 +17,8 @@ import { systemctl } from '../../ports/commands/services.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage } from '../../render/manifest.ts';
-import { keptManifest, sameCommand } from '../../render/manifest-difference.ts';
+import { keptManifest, sameCommand, sameManifest } from '../../render/manifest-difference.ts';
+import { withOmissions, withoutOmitted } from '../../render/omitted-flags.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
@@ -135,7 +137,8 @@ export const etcdMemberRun = defineStep({
     if (isThere(factOf(view, on, 'files'), paths.heldApiServer))
       changes.push({ summary: `put ${paths.apiServerManifest} back, which an interrupted run has taken away` });
     const process = factOf(view, on, 'etcdProcess');
-    if (wanted.is === 'made' && (process.is === 'absent' || !sameCommand(process.argv, manifestCommand(wanted.text)))) {
+    const command = wanted.is === 'made' ? manifestCommand(memberText(view, on, wanted.text)) : null;
+    if (command !== null && (process.is === 'absent' || !sameCommand(process.argv, command))) {
       changes.push({
         summary: process.is === 'absent' ? 'start etcd' : 'restart etcd with the arguments of its manifest',
       });
@@ -252,9 +255,23 @@ const READ_BY_TIMERS = [/^ *image: *[^\s"']+\n/m, /^ *- --advertise-client-urls=
 /** Returns the text that the member's manifest must have. A present text with the same settings stays, unless the machine has timers that cannot read it. */
 function memberText(view: View, on: HostId, wanted: string): string {
   const { backup, etcd, pki } = view.desired.config.spec;
-  const text = keptManifest(factOf(view, on, 'files').text.get(paths.manifest), wanted);
+  const present = factOf(view, on, 'files').text.get(paths.manifest);
+  if (present !== undefined && startsAsAdopted(view, on, present, wanted)) return present;
+  const text = keptManifest(present, wanted);
   const hasTimers = backup !== undefined || etcd.maintenance !== undefined || pki.autoRenew === true;
   return hasTimers && !READ_BY_TIMERS.every((line) => line.test(text)) ? wanted : text;
+}
+
+/**
+ * Whether a member keeps the manifest with which it was adopted until an API server answers. A kubelet that has not reached an API server since its start
+ * stops no pod, so it would never replace the old one.
+ */
+function startsAsAdopted(view: View, on: HostId, manifest: string, wanted: string): boolean {
+  const { cluster, config } = view.desired;
+  if (cluster.adoptedAt === undefined || config.spec.etcd.topology !== 'stacked') return false;
+  if (view.facts.kube.is !== 'known' || view.facts.kube.value.cluster !== null) return false;
+  const bare = (text: string): string => withoutOmitted(text, 'etcd', withOmissions('', 'etcd', BOOTSTRAP_FLAGS));
+  return factOf(view, on, 'etcdData').is === 'data' && sameManifest(bare(manifest), bare(wanted));
 }
 
 /** Whether the replacement of a manifest was interrupted, for example by a power cut: the staged copy of the new manifest still exists. */

@@ -170,6 +170,20 @@ describe('keelson adopt', () => {
     expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
   });
 
+  it('changes etcd’s manifest only once an API server answers, because a new kubelet stops no pod before', async () => {
+    const sim = await byHand();
+    const file = await adopted(sim);
+    const change = `change ${paths.manifest}`;
+    expect(JSON.stringify(await planIn(sim, file))).toContain(change);
+    machineIn(sim, 'cp-0').files.delete(paths.apiServerManifest);
+    await sim.clock.advance(30_000);
+    const plan = JSON.stringify(await planIn(sim, file));
+    expect(plan).toContain('wait until an API server is ready');
+    expect(plan).not.toContain(change);
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(manifestOn(sim, 'cp-0', 'etcd')).toContain('--initial-cluster-state=existing');
+  });
+
   it('finds all control planes of an expired cluster, although each manifest lists only its own member', async () => {
     const sim = await byHand('stacked-3+1');
     await age(sim, 400);
