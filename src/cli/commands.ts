@@ -278,7 +278,7 @@ export const commands: readonly CommandSpec[] = [
         name: 'trust',
         summary: 'Show each machine’s host key and record it on confirmation',
         details:
-          'Compare the fingerprints with what the machines’ consoles show before you say yes. Nothing else ever accepts an unknown key. A key that differs from the recorded one is refused with exit code 5, except for machines that --replace names.',
+          'Compare the fingerprints with what the machines’ consoles show before you say yes. No other command that reads cluster.yaml accepts an unknown key. A key that differs from the recorded one is refused with exit code 5, except for machines that --replace names.',
         arguments: [
           {
             name: '[HOST...]',
