@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { olderKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { adopt, configureAdopted, expectEmptyPlan, finish, keepsAll, LONG } from './adopt-cases.ts';
 import { createByHand, edits, expectEdits } from './by-hand.ts';
@@ -74,7 +74,8 @@ describe('an adopted cluster in use', { timeout: 1_500_000 }, () => {
           .map(() => NEWEST)
           .join(' '),
       );
-    await expectAllKept();
+    // The new kubelet restarts the static pods after it has reported its version.
+    await vi.waitFor(expectAllKept, { timeout: 600_000, interval: 2_000 });
     expect(JSON.parse(await ask('get --raw /version')).gitVersion).toBe(NEWEST);
   });
 });
