@@ -1,11 +1,10 @@
 import { clusterWideKubeletFields, reservedKubeletFields } from '../config/fields/reserved-fields.ts';
+import { KUBEADM_GIVES } from '../desired/kubelet.ts';
 import type { Seen } from '../facts/survey/cluster.ts';
 import { type Fields, isMap } from '../model/fields.ts';
 import type { HostId } from '../model/ids.ts';
 import { parsedFields, sameValue } from '../render/fields.ts';
 
-/** The values that kubeadm writes by itself, besides empty ones. */
-const KUBEADM_GIVES: Fields = { healthzBindAddress: '127.0.0.1', healthzPort: 10248, rotateCertificates: true };
 const OF_THE_MACHINE = ['resolvConf'];
 
 /**

@@ -22,3 +22,6 @@ export function kubeletFlagsOf({ config }: Pick<Desired, 'config'>, on: HostId):
   if (secondaryAddress !== undefined) flags.set('node-ip', `${address},${secondaryAddress}`);
   return flags;
 }
+
+/** kubeadm's defaults for kubelet fields that cluster.yaml can set. */
+export const KUBEADM_GIVES: Fields = { healthzBindAddress: '127.0.0.1', healthzPort: 10248, rotateCertificates: true };

@@ -275,7 +275,7 @@ export type EndpointFact =
   /** The endpoint cannot be reached: its name does not resolve, or no machine has its address. */
   | { is: 'unreachable'; why: string };
 
-/** What the owner of an adopted cluster has set up on a machine beside kubeadm. */
+/** The files and services that the owner of an adopted cluster has set up on a machine beside kubeadm. */
 export interface TraitsFact {
   /** The server URL in kubelet.conf and admin.conf, by `kubelet` and `admin`. */
   servers: ReadonlyMap<string, string>;
@@ -326,7 +326,7 @@ export interface HostFacts {
   endpoint: Fact<EndpointFact | null>;
   /** Whether machines that leave the load balancer still answer this machine. Empty unless this machine stays in the load balancer. */
   formerPeers: Fact<ReadonlyMap<HostId, EndpointFact>>;
-  /** What the owner has set up beside kubeadm; null unless the cluster is adopted. */
+  /** The owner's own files and services; null unless the cluster is adopted. */
   traits: Fact<TraitsFact | null>;
 }
 

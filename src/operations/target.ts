@@ -92,7 +92,7 @@ export interface Planned {
   readonly report: PlanReport;
   /** The machines that take part in the run's lock. */
   readonly locked: ReadonlyMap<HostId, Machine>;
-  /** What a release leaves to the user. Absent in other plans, and if there is nothing to release. */
+  /** The tasks that a release leaves to the user. Absent in other plans, and if there is nothing to release. */
   readonly handover?: Handover;
   /** A message to show after this plan has run, before the next plan. */
   readonly beforeNext?: string;

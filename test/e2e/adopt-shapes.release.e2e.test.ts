@@ -68,7 +68,7 @@ it('a cluster whose certificates have all expired is adopted, and comes back', P
   await exchangeAll({ validitySeconds: 1 }, controlPlane, [worker]);
   await sh(controlPlane, 'cp /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf');
   for (const machine of [controlPlane, worker]) await machine.reboot();
-  // Without an API server, only the user knows the workers.
+  // Only the user knows the workers while no API server answers.
   const all = ['cp-0', 'worker-0'];
   expect((await cluster.keelsonEnds(3, ['inspect', ...loginTo(cluster, all)])).stdout).toMatch(/expired/);
   expect(await adopt(cluster, all)).toMatchObject({ sawNodes: false, hosts: hostsOf(cluster) });

@@ -51,7 +51,7 @@ function apiServers({ survey: { api }, servers }: InspectInput): readonly Findin
   });
 }
 
-/** Reports control planes and etcd machines that were not seen as errors, because the report cannot vouch for the cluster without them. */
+/** Reports control planes and etcd machines that were not seen as errors, because the cluster's health is unknown without them. */
 function unseen({ machines }: Survey): readonly Finding[] {
   return machines.flatMap(({ id: host, role, seen }) => {
     if (role === 'worker' || seen.is === 'known') return [];

@@ -5,7 +5,7 @@ import { type Fields, isMap } from '../../model/fields.ts';
 import { at } from '../../render/fields.ts';
 import type { NameValue } from '../../render/kubeadm-config.ts';
 
-// What kubeadm writes into a static pod's manifest, given its ClusterConfiguration from v1beta1 on. Source: cmd/kubeadm/app/phases/{controlplane,etcd} of
+// This file lists what kubeadm writes into a static pod's manifest, given its ClusterConfiguration from v1beta1 on. Source: cmd/kubeadm/app/phases/{controlplane,etcd} of
 // 1.36. Flags that only older versions wrote are listed too, because their loss is intended.
 
 const SECTIONS = {

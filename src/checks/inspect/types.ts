@@ -31,10 +31,10 @@ export interface InspectedFinding extends Finding {
 
 /** The answer to one question about the cluster. */
 export interface Answer {
-  /** One line that says what was seen. */
+  /** The topic's result, in one line. */
   summary: string;
   findings: readonly InspectedFinding[];
-  /** What keelson could not check, each with the reason. */
+  /** The checks that could not run, each with the reason. */
   unchecked: readonly string[];
 }
 

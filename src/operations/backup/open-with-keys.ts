@@ -47,7 +47,7 @@ export async function mustBeFree(place: string): Promise<void> {
     });
 }
 
-/** Returns the error for `keelson restore` of such a backup. No vault vouches for its data and keys, so keelson cannot tell whether they fit the machines. */
+/** Returns the error for `keelson restore` of such a backup. It has no vault, so keelson cannot tell whether its data and keys fit the machines. */
 export function restoredByHand(file: string): KeelsonError {
   return new KeelsonError('usage', `${file} was made with --host, and keelson restore does not take such a backup`, {
     where: file,

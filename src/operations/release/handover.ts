@@ -20,7 +20,7 @@ import { wantedKubeadmConfig } from '../../steps/kubernetes/kubeadm/kubeadm-conf
 import { type ListedCertificate, readCertificates } from '../credentials/certificates.ts';
 import type { Subject } from '../run/run.ts';
 
-/** What the user has to know to run a cluster without keelson. */
+/** The facts that the user needs to run a cluster without keelson. */
 export interface Handover {
   /** The work that nobody does after the release. */
   ends: readonly string[];

@@ -54,7 +54,7 @@ export async function madeByHand(shape: Shape, seed = 1): Promise<SimCluster> {
     putByHand(sim, machine.id, paths.kubeletFlags, flags, '644');
   }
   for (const machine of sim.machines.values()) {
-    // Without an endpoint, the kubelets name the only control plane.
+    // The kubelets name the only control plane if there is no endpoint.
     const { content } = machine.files.get(KUBECONFIG) ?? {};
     if (content !== undefined && cluster.controlPlaneEndpoint === undefined)
       putByHand(sim, machine.id, KUBECONFIG, content.replace(/https:.*/, `https://${controlPlanes[0]?.address}:6443`));

@@ -1,8 +1,7 @@
 import { isLeftOut } from '../../../config/fields/kubelet-fields.ts';
 import { nodeKubeletSettings } from '../../../desired/hardening.ts';
-import { kubeletOf } from '../../../desired/kubelet.ts';
+import { KUBEADM_GIVES, kubeletOf } from '../../../desired/kubelet.ts';
 import type { View } from '../../../facts/types.ts';
-import type { Fields } from '../../../model/fields.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { at, type FieldPath, fieldDifferences, parsedFields, sameValue, withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
@@ -15,9 +14,6 @@ import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { noApiServer } from '../control-plane/api-server.ts';
-
-/** kubeadm's defaults for kubelet fields that cluster.yaml can set. */
-const KUBEADM_GIVES: Fields = { healthzBindAddress: '127.0.0.1', healthzPort: 10248, rotateCertificates: true };
 
 /**
  * Fields that kubeadm computes on the machine if cluster.yaml does not set them. When such a field is later removed from cluster.yaml, keelson cannot restore
