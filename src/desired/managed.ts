@@ -97,7 +97,7 @@ const ofNodes: ManagedPaths = {
     paths.trustedCas,
   ],
   keys: clusterKeyFiles.map((file) => file.key),
-  folders: [paths.patchDirectory],
+  folders: [paths.patchDirectory, paths.kubeletKubeconfig],
 };
 
 /**

@@ -25,6 +25,7 @@ export const paths = {
   /** The kubelet's flags on a node, which kubeadm creates. */
   kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
   /** The kubeconfig with a node's join token. kubeadm creates it, and removes it after the join. */
+  kubeletKubeconfig: '/etc/kubernetes/kubelet.conf',
   bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',
   kubeletDropInDirectory: '/etc/systemd/system/kubelet.service.d',
   // The last ExecStart takes effect, so the name begins with 99. It sorts after the packages' 10-kubeadm.conf and other drop-ins.

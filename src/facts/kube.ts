@@ -15,7 +15,14 @@ import { readHooks } from './kube-hooks.ts';
 import { podsOn } from './kube-pods.ts';
 import { readReleases } from './kube-releases.ts';
 import { readRights } from './kube-rights.ts';
-import { CLUSTER_INFO, joinAuthorities, KUBEADM_CONFIG, LAST_ROTATION, readTrust } from './kube-trust.ts';
+import {
+  CLUSTER_INFO,
+  ENDPOINT_CHANGES,
+  joinAuthorities,
+  KUBEADM_CONFIG,
+  LAST_ROTATION,
+  readTrust,
+} from './kube-trust.ts';
 import { hasAllPods, workloadFact } from './kube-workloads.ts';
 import type {
   KubeClusterFact,
@@ -148,6 +155,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     const clients = [...own.filter((one) => !isWeak(one)), ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
     const joining = joinAuthorities(info);
+    const endpointChanges = info?.metadata.annotations?.[ENDPOINT_CHANGES];
     const marks = [info, kubeadmConfig].flatMap((map) => map?.metadata.annotations?.[LAST_ROTATION] ?? []);
     const lastRotation = marks.toSorted().at(-1);
     const isSettled = desired.keyRotation === undefined && (lastRotation ?? '') >= replacedAt(desired, 'kubernetes-ca');
@@ -156,6 +164,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     return {
       through: call.on,
       ...(joining === null ? {} : { joinAuthorities: joining }),
+      ...(endpointChanges === undefined ? {} : { endpointChanges }),
       ...(lastRotation === undefined ? {} : { lastRotation }),
       ...(trust === undefined ? {} : { trust }),
       nodes: new Map(nodes.objects.map((node) => [node.metadata.name, nodeFact(node)])),

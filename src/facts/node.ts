@@ -42,6 +42,7 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
       ...(found.get('kubeletCertificateText') ?? []).map((lines): [string, string] => ['kubelet', pemOf(lines)]),
     ]),
     ...authoritiesIn(found.get('authority') ?? []),
+    ...(found.has('serverOf') ? { kubeconfigServers: new Map(found.get('serverOf')?.map(divided)) } : {}),
     manifests: new Set(found.get('manifest')),
     superAdminUsers: new Set(found.get('superAdmin')),
     kubeletConfigured: found.has('kubelet'),

@@ -200,6 +200,8 @@ export interface NodeFact {
   kubeconfigCertificates: ReadonlyMap<string, string>;
   /** The CAs (PEM) that each kubeconfig trusts, by the kubeconfig's name. Absent when no kubeconfig has any. */
   kubeconfigAuthorities?: ReadonlyMap<string, string>;
+  /** The server URL in each kubeconfig, by the kubeconfig's name. Absent when no kubeconfig has one. */
+  kubeconfigServers?: ReadonlyMap<string, string>;
   /** Static pods, by the names of their manifests without `.yaml`. */
   manifests: ReadonlySet<string>;
   /** Static pods whose manifests refer to super-admin.conf; empty when that file does not exist. */
@@ -461,6 +463,8 @@ export interface KubeClusterFact {
   joinTokens: readonly string[];
   /** The CAs (PEM) that cluster-info gives to machines that join; absent when it has none. */
   joinAuthorities?: string;
+  /** The URL of the new endpoint, while clients move to it. */
+  endpointChanges?: string;
   /** The start time of the last key rotation that was applied to the cluster's objects; absent if there was none. */
   lastRotation?: string;
   /** Set only during a rotation of Kubernetes' keys, or when the cluster's objects predate the last rotation. */

@@ -180,7 +180,7 @@ export const errorCodes = {
   'config.control-plane-endpoint': {
     exit: 1,
     when: 'spec.controlPlane.endpoint is missing, although the cluster has several control planes or a load balancer. Or the cluster has one control plane and no load balancer, and the endpoint is not the address and port of that API server.',
-    action: 'Set spec.controlPlane.endpoint as the message says. The endpoint cannot be changed later.',
+    action: 'Set spec.controlPlane.endpoint as the message says.',
   },
   'config.load-balancer': {
     exit: 1,
@@ -541,7 +541,7 @@ export const errorCodes = {
     exit: 1,
     when: 'The cluster has several control planes, but spec.controlPlane.endpoint is the address of just one of them. If that machine fails or is removed, nobody can reach the API.',
     action:
-      'Set spec.controlPlane.endpoint to a DNS name, or to the address of a load balancer, or to the virtual IP of the load balancer that keelson creates. The endpoint cannot be changed later.',
+      'Set spec.controlPlane.endpoint to a DNS name, or to the address of a load balancer, or to the virtual IP of the load balancer that keelson creates.',
   },
   'endpoint.timeout': {
     exit: 1,
@@ -1678,8 +1678,8 @@ export const errorCodes = {
   },
   'change.endpoint': {
     exit: 5,
-    when: 'The endpoint of an existing cluster was changed in cluster.yaml.',
-    action: 'Restore the old spec.controlPlane.endpoint: kubeadm cannot change the endpoint of a cluster.',
+    when: 'cluster.yaml changes an endpoint that is a DNS name or the address of a load balancer. Or a cluster is to get an endpoint during an upgrade, a rotation, or the removal of a control plane.',
+    action: 'Restore the old spec.controlPlane.endpoint. keelson can only replace the address of a control plane.',
   },
   'change.encryption': {
     exit: 5,

@@ -8,7 +8,6 @@ import { isLoopback, placesIn } from '../facts/survey/cluster.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
 import { list } from '../model/text.ts';
-import { kubeadmNetworking } from '../render/cluster-configuration.ts';
 import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
 import { clusterOf } from './cluster-view.ts';
 
@@ -197,19 +196,6 @@ const podKubeconfig: Row = (view) => {
   );
 };
 
-const noEndpoint: Row = (view) => {
-  const there = kubeadmNetworking(clusterOf(view)?.kubeadmConfig ?? '');
-  if (there === null || there.controlPlaneEndpoint) return [];
-  return [
-    {
-      hosts: [],
-      what: 'The cluster has no controlPlaneEndpoint, and kubeadm joins no further control plane without one.',
-      blocks: { 'joining a control plane': always },
-      lift: 'Set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config, and spec.controlPlane.endpoint to the same value. With the first control plane’s own address nothing else has to change, but that machine can then never leave.',
-    },
-  ];
-};
-
 const hostFiles: Row = ({ desired, facts }) => {
   const files = hostFilesOf(desired.config);
   if (files.length === 0) return [];
@@ -297,7 +283,6 @@ const table: Readonly<Record<string, Row>> = {
   'hosts-file': hostsFile,
   'foreign-load-balancer': foreignBalancer,
   'static-pod-kubeconfig': podKubeconfig,
-  'no-endpoint': noEndpoint,
   'host-files': hostFiles,
   'kms-plugin': kmsPlugin,
   'foreign-kubelet': foreignKubelet,

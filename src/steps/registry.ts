@@ -37,6 +37,12 @@ import { componentFiles, componentFilesRemoved } from './kubernetes/control-plan
 import { controlPlaneComponent } from './kubernetes/control-plane/control-plane-component.ts';
 import { controlPlaneEndpoint } from './kubernetes/control-plane/control-plane-endpoint.ts';
 import { controlPlaneKubeconfigs } from './kubernetes/control-plane/control-plane-kubeconfigs.ts';
+import {
+  endpointChangeEnded,
+  endpointPublished,
+  endpointReached,
+  endpointUsed,
+} from './kubernetes/control-plane/endpoint-change.ts';
 import { etcdClientCertificate } from './kubernetes/control-plane/etcd-client-certificate.ts';
 import { kubeconfigRenewed } from './kubernetes/control-plane/kubeconfig-renewed.ts';
 import { secretKeys } from './kubernetes/control-plane/secret-keys.ts';
@@ -161,6 +167,10 @@ export const stepKinds: readonly Step[] = [
   loadBalancerPods,
   kubeVip,
   controlPlaneEndpoint,
+  endpointReached,
+  endpointPublished,
+  endpointUsed,
+  endpointChangeEnded,
   etcdClientCertificate,
   secretKeys,
   encryptionMoved,

@@ -27,8 +27,8 @@ describe('an adopted cluster in use', { timeout: 1_500_000 }, () => {
   }, 1_800_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-  it('is healthy, and cannot get a further control plane without an endpoint', async () => {
-    expect((await cluster.document(0, ['status'])).holds).toMatchObject([{ name: 'no-endpoint' }]);
+  it('is healthy, and has no hold', async () => {
+    expect((await cluster.document(0, ['status'])).holds ?? []).toEqual([]);
   });
 
   it('gets new keys', async () => {

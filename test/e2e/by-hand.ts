@@ -29,17 +29,20 @@ export const edits = {
 const MANIFESTS = '/etc/kubernetes/manifests';
 const PATIENT = { timeout: 300_000, interval: 1_000 };
 
-/** Returns such a cluster at the older version. Its directory has no cluster.yaml. `inUse: false` leaves out the workloads, which take minutes to start. */
+/**
+ * Returns such a cluster, by default at the older version. Its directory has no cluster.yaml. `inUse: false` leaves out the workloads, which take minutes to
+ * start. The `spare` machines have the binaries, and are no nodes.
+ */
 export async function createByHand(
   name: string,
   shape: keyof typeof shapes,
-  { inUse = true } = {},
+  { inUse = true, spare = [] as readonly string[], kubernetesVersion = olderKubernetesVersion } = {},
 ): Promise<TestCluster> {
-  const machines = shapes[shape].map((one) => ({ name: one }));
-  const cluster = await createNodes({ name, machines, kubernetesVersion: olderKubernetesVersion });
+  const machines = [...shapes[shape], ...spare].map((one) => ({ name: one }));
+  const cluster = await createNodes({ name, machines, kubernetesVersion });
   try {
     rmSync(cluster.configFile);
-    await initAndJoin(cluster.lab, olderKubernetesVersion);
+    await initAndJoin(cluster.lab, kubernetesVersion);
     await editByHand(cluster.lab);
     if (inUse) await putToUse(cluster);
     await allPodsRun(cluster.machine('cp-0'));
@@ -87,7 +90,7 @@ export async function editByHand(lab: Lab): Promise<void> {
 async function editControlPlane(machine: Machine, encryption: string, endpoint: string | undefined): Promise<void> {
   const { encryptionFile, san, cpu } = edits;
   const certificate = [
-    `--kubernetes-version ${olderKubernetesVersion} --apiserver-advertise-address ${machine.address}`,
+    `--kubernetes-version $(kubeadm version -o short) --apiserver-advertise-address ${machine.address}`,
     `--apiserver-cert-extra-sans ${san}`,
     ...(endpoint === undefined ? [] : [`--control-plane-endpoint ${endpoint}`]),
   ];
@@ -119,7 +122,7 @@ async function edit(machine: Machine, path: string, change: (fields: ClusterYaml
 }
 
 /** Expects that each edit is in effect, as clients of the cluster see it. */
-export async function expectEdits(lab: Lab): Promise<void> {
+export async function expectEdits(lab: Lab, servers = named(lab, 'cp')): Promise<void> {
   const first = lab.machine('cp-0');
   // `expect.poll` does not work in a test's set-up.
   const eventually = (message: string, read: () => Promise<string>) => ({
@@ -127,7 +130,7 @@ export async function expectEdits(lab: Lab): Promise<void> {
   });
   const field = (path: string, ...object: readonly string[]) =>
     kubectl(first, 'get', ...object, '-o', `jsonpath={${path}}`);
-  for (const { name, address } of named(lab, 'cp')) {
+  for (const { name, address } of servers) {
     const direct = [`--server=https://${address}:6443`, `--tls-server-name=${edits.san}`];
     await eventually(`the SAN and the old Secret on ${name}`, () => field('.data.is', 'secret/kept', ...direct)).toBe(
       btoa('there'),

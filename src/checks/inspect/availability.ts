@@ -108,7 +108,12 @@ function endpoint(survey: Survey): readonly Finding[] {
     finding('inspect.fragile', 'warning', message, { action });
   if (kind !== undefined && !name) {
     const message = 'the cluster has no controlPlaneEndpoint, so kubeadm lets no further control plane join';
-    return [fragile(message, 'Keep backups on another machine. kubeadm does not support adding an endpoint later.')];
+    return [
+      fragile(
+        message,
+        'Keep backups on another machine. After an adoption, keelson can add an endpoint and further control planes.',
+      ),
+    ];
   }
   const workers = Map.groupBy(seenIn(survey, 'worker'), ({ seen }) => machineAt(seen.servers.get('kubelet')));
   const bound = [...workers].flatMap(([server, cut]) =>

@@ -39,7 +39,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
         found: length === 1 ? 'one control plane: while it is down, nobody can change anything' : 'two control planes',
         next:
           config.spec.controlPlane?.endpoint === undefined
-            ? 'make a new cluster with controlPlane.endpoint and three control planes; this one cannot get more'
+            ? 'add controlPlane.endpoint, and machines with roles: [control-plane], three in all'
             : 'hosts: add machines with roles: [control-plane], three in all',
       };
     },
@@ -60,8 +60,8 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
         };
       return {
         is: 'missing',
-        found: 'clients use the address of the only control plane, and this address cannot be changed later',
-        next: 'an endpoint can only be given before the cluster is made: controlPlane.endpoint',
+        found: 'clients use the address of the only control plane',
+        next: 'controlPlane.endpoint and controlPlane.loadBalancer',
       };
     },
   },

@@ -9,8 +9,8 @@ import type { ConfigRule } from './types.ts';
 const code = 'config.control-plane-endpoint';
 
 /**
- * Requires an endpoint when there are several control planes, or a load balancer. kubeadm refuses a second control plane in a cluster that was created without
- * an endpoint, and the endpoint cannot be added later. A load balancer without an endpoint would get no clients.
+ * Requires an endpoint when there are several control planes, or a load balancer. kubeadm refuses a second control plane in a cluster without an
+ * endpoint. A load balancer without an endpoint would get no clients.
  */
 export const controlPlaneEndpoint: ConfigRule = (draft) => {
   const count = hostsWith(draft, 'control-plane').length;

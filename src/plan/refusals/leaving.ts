@@ -53,7 +53,7 @@ function ownsEndpoint(view: View, { host, address, replaced }: Leaving): Finding
   const endpoint = controlPlaneEndpoint(view.desired.config);
   if (replaced || isSilent(view, host) || parseEndpoint(endpoint)?.host !== address) return [];
   const message = `the endpoint ${endpoint} is ${host}’s own address: without it nobody would reach the API any more`;
-  const action = `Keep ${host} in cluster.yaml. The endpoint cannot be changed, so its address would have to move to a machine that stays.`;
+  const action = `Keep ${host} in cluster.yaml until you have applied a DNS name or a load balancer as spec.controlPlane.endpoint.`;
   return [{ ...refusal('endpoint.one-machine', message, host), action }];
 }
 

@@ -6,6 +6,7 @@ import { leftToOthers } from '../../steps/objects/foreign-objects.ts';
 import { heldIn, heldWarnings } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { rotateEncryption } from '../refusals/changes/encryption.ts';
+import { rotationInEndpointChange } from '../refusals/changes/endpoint-change.ts';
 import { missedMembers } from '../refusals/etcd/missed-members.ts';
 import { beingAdopted, changedSinceAdopt } from '../refusals/ownership/adoption.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
@@ -101,6 +102,7 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
     refusals: [
       unreached,
       (view, intent) => rotationOf(intent).refusal(view, intent),
+      rotationInEndpointChange,
       ...applyRefusals.map(
         (refuses): PlanRefusal<IntentOf<'rotate'>> =>
           (view, { keys, encryption }) => {

@@ -22,7 +22,10 @@ export function madeByInit(config: KubeadmConfig, machine: SimMachine, wallMs: n
     { apiVersion: 'rbac.authorization.k8s.io/v1', ...binding },
     configMap('kubeadm-config', { ClusterConfiguration: config.text('ClusterConfiguration') }),
     configMap('kubelet-config', { kubelet: config.text('KubeletConfiguration') }),
-    configMap('kube-proxy', { 'config.conf': config.text('KubeProxyConfiguration') }),
+    configMap('kube-proxy', {
+      'config.conf': config.text('KubeProxyConfiguration'),
+      'kubeconfig.conf': kubeconfigText('', server, ''),
+    }),
     { apiVersion: 'v1', kind: 'Node', metadata: { name: own?.nodeRegistration?.name ?? machine.id } },
     ...tokens.map((token) => tokenSecret(token, wallMs)),
     configMap(CLUSTER_INFO.name, { kubeconfig: kubeconfigText('', server, ca) }, CLUSTER_INFO.namespace),

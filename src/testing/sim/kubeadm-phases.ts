@@ -76,13 +76,13 @@ export function* leaves(
   }
 }
 
-/** Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. */
+/** Writes the kubeconfigs that are missing. kubeadm writes only the first CA of the machine into them, unless `trusted` replaces it. Those of administrators name the endpoint. */
 export function kubeconfigs(
   at: Place,
   name: string,
   server: string,
   first: boolean | 'only super-admin',
-  trusted = '',
+  { trusted = '', endpoint = server } = {},
 ): void {
   const cas = at.m.files.get(KUBERNETES_CA)?.content ?? '';
   const ca = trusted || (certificatesIn(cas)[0] ?? cas);
@@ -95,7 +95,7 @@ export function kubeconfigs(
   ];
   for (const [file, user] of files)
     if (!at.m.files.has(`/etc/kubernetes/${file}.conf`))
-      put(at, `/etc/kubernetes/${file}.conf`, kubeconfigText(user, server, ca));
+      put(at, `/etc/kubernetes/${file}.conf`, kubeconfigText(user, file.endsWith('admin') ? endpoint : server, ca));
   if (first === true) put(at, KUBELET_CERTIFICATE, `of system:node:${name}\n`);
 }
 

@@ -161,13 +161,14 @@ export const nodeHandlers = {
     const own = config?.of('InitConfiguration');
     if (own === undefined) return fail(1, 'error: no InitConfiguration');
     const { advertiseAddress = m.address, bindPort = 6443 } = own.localAPIEndpoint ?? {};
+    const endpoint = config?.of('ClusterConfiguration')?.controlPlaneEndpoint;
     const at = { m, world };
     kubeconfigs(
       at,
       nameOf(at, own.nodeRegistration ?? {}),
       `${urlHost(advertiseAddress)}:${bindPort}`,
       args(c).includes('super-admin') && 'only super-admin',
-      atob(args(c)[0] ?? ''),
+      { trusted: atob(args(c)[0] ?? ''), ...(endpoint !== undefined && { endpoint }) },
     );
     return ok();
   },
@@ -196,7 +197,13 @@ export const nodeHandlers = {
 
 function kubeconfigLines(name: string, content = ''): string[] {
   const cas = authorityIn(content);
-  return content === '' ? [] : [`kubeconfig=${name}`, ...(cas === '' ? [] : [`authority=${name}|${btoa(cas)}`])];
+  const server = /^ *server: *(\S+)/m.exec(content)?.[1];
+  if (content === '') return [];
+  return [
+    `kubeconfig=${name}`,
+    ...(cas === '' ? [] : [`authority=${name}|${btoa(cas)}`]),
+    ...(server === undefined ? [] : [`serverOf=${name}|${server}`]),
+  ];
 }
 
 function kubeletCertificateText(m: SimMachine): string[] {

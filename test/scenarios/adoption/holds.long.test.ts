@@ -312,22 +312,6 @@ describe('holds', () => {
     expect(await refusalsOf(sim, file, { kind: 'rotate' })).toEqual([]);
   });
 
-  it('no endpoint: no other endpoint in cluster.yaml, and no further control plane until kubeadm has one', async () => {
-    const sim = await byHand();
-    const file = await adoptedWith(sim, { 'no-endpoint': [] });
-    const endpoint = (to: string) => (spec: Edited) => Object.assign(spec, { controlPlane: { endpoint: to } });
-    expect(await refusedWith(sim, file, endpoint('api.example.com'))).toEqual([
-      'change.endpoint: the endpoint of this cluster is 10.77.0.20:6443; spec.controlPlane.endpoint says api.example.com:6443',
-    ]);
-    expect(await refusedWith(sim, file, addWorker)).toEqual([]);
-    editSpec(file, (spec) => [endpoint('10.77.0.20:6443')(spec), addServer(spec), allowEven(spec)]);
-    expect(await refusalsOf(sim, file)).toEqual([blocks('no-endpoint', 'joining a control plane (cp-3)')]);
-    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) => {
-      data.ClusterConfiguration += 'controlPlaneEndpoint: 10.77.0.20:6443\n';
-    });
-    expect(await applyIn(sim, file)).toBe('done');
-  });
-
   it('Nodes that cluster.yaml does not list: no new Kubernetes CA, and no upgrade beyond the version skew', async () => {
     const sim = await byHand('stacked-3+1', OLD);
     const file = await adoptedWith(sim, {});

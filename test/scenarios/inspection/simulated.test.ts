@@ -7,7 +7,7 @@ import { readAsManaged } from '../../../src/operations/foreign/as-managed.ts';
 import type { Inspection } from '../../../src/operations/foreign/inspect.ts';
 import { type Reach, surveyCluster } from '../../../src/operations/foreign/survey.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
-import { editAsUsual, editManifest, madeByHand, reachOf } from '../adoption/by-hand.ts';
+import { editAsUsual, editManifest, madeByHand, putByHand, reachOf } from '../adoption/by-hand.ts';
 import { budget, deploy, readyOn, replicaSet } from '../busy/workloads.ts';
 import { age } from '../sim/ageing.ts';
 import { shapeOf } from '../sim/world.ts';
@@ -87,12 +87,13 @@ describe('keelson inspect', () => {
 
   it('names a budget that blocks drains, and the holds of an adoption', async () => {
     const sim = await byHand('stacked-1+1');
+    putByHand(sim, 'cp-0', '/etc/cron.d/renew', '0 3 * * 0 root kubeadm certs renew all\n');
     await deploy(sim, replicaSet('web', 1), budget('web', 0));
     expect(readyOn(sim, 'web')).toEqual(['worker-0']);
     const { code, out } = await keelson(sim);
     expect(code).toBe(0);
     expect(out).toMatch(/✖ PodDisruptionBudget default\/web allows no eviction.*\n +next: Add a replica, or change/);
-    expect(out).toMatch(/hold no-endpoint: .*\n +keelson may refuse: joining a control plane/);
+    expect(out).toMatch(/hold renewal-timer: .*\n +keelson may refuse: spec.pki.autoRenew/);
   });
 
   it('checks drains and production for a version and for names that keelson does not support', async () => {

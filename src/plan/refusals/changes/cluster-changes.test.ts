@@ -5,6 +5,7 @@ import { kubeadmInitConfig } from '../../../render/kubeadm-cluster.ts';
 import { goodServer } from '../../../testing/views/nodes.ts';
 import { nodesView, stackedConfig } from '../../../testing/views/stacked.ts';
 import { clusterChanges } from './cluster-changes.ts';
+import { endpointChanges } from './endpoint-change.ts';
 
 const config = stackedConfig();
 
@@ -24,7 +25,9 @@ const kept = kubeadmInitConfig({
 function told(kubeadmConfig: string | null = null): string[] {
   const servers = new Map([[hostId('cp-0'), goodServer]]);
   const view = nodesView(config, { kube: { servers, cluster: { kubeadmConfig } } });
-  return clusterChanges(view, { kind: 'apply' }).map(({ code, message }) => `${code}: ${message}`);
+  return [clusterChanges, endpointChanges]
+    .flatMap((refuse) => refuse(view, { kind: 'apply' }))
+    .map(({ code, message }) => `${code}: ${message}`);
 }
 
 describe('what the whole cluster was told', () => {

@@ -6,8 +6,8 @@ import { clusterOf } from '../../../state/cluster-view.ts';
 import type { PlanRefusal } from '../types.ts';
 
 /**
- * Refuses to create a cluster with several control planes if the endpoint is the address of one of them. An existing cluster is not refused, because its
- * endpoint cannot be changed.
+ * Refuses to create a cluster with several control planes if the endpoint is the address of one of them. An existing cluster is not refused, because
+ * it needs maintenance until it gets another endpoint.
  */
 export const endpointOfOne: PlanRefusal = (view) => {
   const { config } = view.desired;

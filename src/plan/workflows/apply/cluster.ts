@@ -3,6 +3,7 @@ import type { View } from '../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../model/ids.ts';
 import { lacksControlPlanes, wasCleared } from '../../../state/control-plane.ts';
 import { possibleServers } from '../../../state/encrypting-servers.ts';
+import { endpointChange } from '../../../state/endpoint-change.ts';
 import { isKnown } from '../../../state/last-applied.ts';
 import { situationOf } from '../../../state/situation.ts';
 import { etcdHandover } from '../../../steps/etcd/etcd-cluster.ts';
@@ -18,6 +19,7 @@ import { clusterInfo } from '../../../steps/rotation/cluster-info.ts';
 import type { Add } from '../../candidate.ts';
 import { removeFormerFiles } from './component-files.ts';
 import { joinControlPlanes } from './control-planes.ts';
+import { changeEndpoint, endEndpointChange } from './endpoint.ts';
 import { clearFormerKeys, publishKeys } from './keys.ts';
 import { signKubelets } from './kubelet-serving.ts';
 import { leaveMachines } from './leaving.ts';
@@ -44,7 +46,8 @@ export function makeCluster(view: View, identity: string, etcd: readonly string[
   const control = joinControlPlanes(site, controlPlanes, open);
   removeFormerFiles(view, [...control.joined, ...control.hardened], add);
   const joined = joinNodes(site, open, control);
-  const seen = seeNodes(site, clearFormerKeys(view, [...joined.settings, ...control.carried, ...joined.kept], add));
+  const kept = endEndpointChange(view, joined.kept, add);
+  const seen = seeNodes(site, clearFormerKeys(view, [...joined.settings, ...control.carried, ...kept], add));
   const away = initHosts(view, first).map((on) =>
     add(superAdminRemoved, on, [seen.ready], 'nothing needs it any more'),
   );
@@ -144,8 +147,10 @@ function openCluster(site: Site, first: Node, begun: readonly string[]): OpenClu
     : replaceRestoredSettings(view, begun, add);
   const why = 'a wiped control plane would bootstrap a cluster of its own';
   const safe = stacked ? [add(kubeadmConfigExisting, OPERATOR, begun, why)] : [];
-  const network = add(podNetwork, OPERATOR, [...begun, ...safe, ...told], 'nodes are Ready only with it');
-  const answers = replaced ? [] : endpointAnswers(view, first.host, [...begun, ...safe], add);
+  // The pod network may name the endpoint, so it waits for a new one.
+  const changed = endpointChange(view) === null ? null : changeEndpoint(site, first.host, [...begun, ...safe, ...told]);
+  const network = add(podNetwork, OPERATOR, changed ?? [...begun, ...safe, ...told], 'nodes are Ready only with it');
+  const answers = replaced || changed !== null ? [] : endpointAnswers(view, first.host, [...begun, ...safe], add);
   return { reached: [network, ...answers], upkept, replaced };
 }
 

@@ -2,6 +2,7 @@ import { adoptedSoftware } from '../../refusals/changes/adopted-software.ts';
 import { changes } from '../../refusals/changes/changes.ts';
 import { clusterChanges } from '../../refusals/changes/cluster-changes.ts';
 import { encryptionChanges } from '../../refusals/changes/encryption.ts';
+import { endpointChanges } from '../../refusals/changes/endpoint-change.ts';
 import { endpointOfOne } from '../../refusals/changes/endpoint-of-one.ts';
 import { kubeletCheckpoints } from '../../refusals/changes/kubelet-checkpoints.ts';
 import { foreignSecurityFlags } from '../../refusals/changes/security-flags.ts';
@@ -60,6 +61,7 @@ export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unknownPeers,
   abandonedBalancer,
   clusterChanges,
+  endpointChanges,
   adoptedSoftware,
   leaving,
   upgradeMembers,

@@ -7,11 +7,14 @@ but_absent ls -s /etc/kubernetes /etc/kubernetes/manifests /var/lib/kubelet /var
 for name in admin super-admin kubelet bootstrap-kubelet controller-manager scheduler; do
   [ -s "/etc/kubernetes/$name.conf" ] || continue
   echo "kubeconfig=$name"
-  # The CAs stand near the beginning of a kubeconfig.
+  # The CAs and the server stand near the beginning of a kubeconfig.
+  seen=
   while read -r field value; do
-    [ "$field" = certificate-authority-data: ] || continue
-    echo "authority=$name|$value"
-    break
+    case $field$seen in
+      certificate-authority-data: | certificate-authority-data:s) echo "authority=$name|$value" && seen=${seen}c ;;
+      server: | server:c) echo "serverOf=$name|$value" && seen=${seen}s ;;
+    esac
+    [ ${#seen} -lt 2 ] || break
   done <"/etc/kubernetes/$name.conf"
 done
 for file in /etc/kubernetes/manifests/*.yaml; do

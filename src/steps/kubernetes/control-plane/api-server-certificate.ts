@@ -13,6 +13,7 @@ import type { World } from '../../../ports/world.ts';
 import { readAt } from '../../../state/certificates.ts';
 import { nodeOf } from '../../../state/cluster-view.ts';
 import { isControlPlane } from '../../../state/control-plane.ts';
+import { endpointChange } from '../../../state/endpoint-change.ts';
 import { factOf } from '../../../state/fact.ts';
 import { leafLacks } from '../../../state/key-files.ts';
 import { lastApplied } from '../../../state/last-applied.ts';
@@ -94,6 +95,8 @@ function nameChanges(view: View, on: HostId, text: string): Change[] {
   if (certificate === null || certificate.isCa) return [];
   const names = new Set([...certificate.dns, ...certificate.ips]);
   const wanted = new Set(kubeadmClusterOf(view.desired.config).apiServer.certSANs);
+  const { endpoint } = view.desired;
+  if (endpoint !== null && endpointChange(view) !== null) wanted.add(endpoint.host);
   const own = kubeadmsOwn(view, on);
   const former = (lastApplied(view)?.certSANs ?? []).filter((name) => !wanted.has(name) && !own.has(name));
   return [

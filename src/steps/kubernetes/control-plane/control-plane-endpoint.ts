@@ -50,21 +50,23 @@ export const controlPlaneEndpoint = defineStep<Params, Params>({
     const seen = fact === null ? '' : `: ${endpointWord(fact)}`;
     return { is: 'needed', changes: [{ summary: `connect to ${endpointText(view)} from ${on}${seen}` }] };
   },
-  apply: async ({ state }, world, view, on) => {
-    const { endpoint } = view.desired;
-    if (endpoint === null) throw new Error('there is no endpoint');
-    const withinMs =
-      endpoint.by === 'user' ? USERS_WAIT_MS[state] : OWN_WAIT_MS + takeoverMs(view.desired.loadBalancer);
-    let fact: EndpointFact | null = null;
-    const late = await waitUntil(world, { withinMs, everyMs: PAUSE_MS, mayStop: true, tells: true }, async () => {
-      fact = await probe(world, endpoint);
-      return right(state, fact) || (state === 'open' && mayWake(view, fact))
-        ? null
-        : `${endpointText(view)}: ${endpointWord(fact)}`;
-    });
-    if (late !== null && fact !== null) throw failure(view, on, fact);
-  },
+  apply: ({ state }, world, view, on) => awaitEndpoint(world, view, on, state),
 });
+
+/** Waits until the endpoint gives the machine the required response, and rejects with the reason otherwise. */
+export async function awaitEndpoint(world: World, view: View, on: HostId, state: Params['state']): Promise<void> {
+  const { endpoint } = view.desired;
+  if (endpoint === null) throw new Error('there is no endpoint');
+  const withinMs = endpoint.by === 'user' ? USERS_WAIT_MS[state] : OWN_WAIT_MS + takeoverMs(view.desired.loadBalancer);
+  let fact: EndpointFact | null = null;
+  const late = await waitUntil(world, { withinMs, everyMs: PAUSE_MS, mayStop: true, tells: true }, async () => {
+    fact = await probe(world, endpoint);
+    return right(state, fact) || (state === 'open' && mayWake(view, fact))
+      ? null
+      : `${endpointText(view)}: ${endpointWord(fact)}`;
+  });
+  if (late !== null && fact !== null) throw failure(view, on, fact);
+}
 
 async function probe(world: World, { host, port }: { host: string; port: number }): Promise<EndpointFact> {
   const { stdout } = await ask(world.host, probeEndpoint(host, port, CA_FILE), world.signal);

@@ -1,5 +1,6 @@
 import { API_SERVER_PORT, controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
 import { urlHost } from '../../../desired/members.ts';
+import { paths } from '../../../desired/paths.ts';
 import type { View } from '../../../facts/types.ts';
 import type { FileSpec } from '../../../model/file.ts';
 import type { HostId } from '../../../model/ids.ts';
@@ -13,7 +14,7 @@ import { needed } from '../../lib/compare.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 
-const PATH = '/etc/kubernetes/kubelet.conf';
+const PATH = paths.kubeletKubeconfig;
 
 /**
  * Recreates a node's missing kubelet.conf. kubeadm could recreate it only with another join, and refuses that join while the node is Ready. keelson can write
@@ -43,15 +44,17 @@ export function kubeconfigLost(view: View, on: HostId): boolean {
   return state.kubeletCertificate && (nodeFactOf(view, nodeOf(view, on).name) !== undefined || isNodeGone(view, on));
 }
 
-/** Returns a node's kubelet.conf. */
-export function kubeconfigOf(view: View, on: HostId): FileSpec {
+/** Returns a node's kubelet.conf. By default, a kubelet of an adopted cluster keeps its server, which may be a load balancer on the node. */
+export function kubeconfigOf(view: View, on: HostId, server = kubeletServerOn(view, on)): FileSpec {
   const { config, clusterKeys } = view.desired;
   const { name, address, role } = nodeOf(view, on);
   const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   // The kubelet of a control plane uses the API server of its own machine, as in kubeadm's own kubelet.conf.
   const usual = role === 'control-plane' ? `${urlHost(address)}:${port}` : controlPlaneEndpoint(config);
-  // A kubelet of an adopted cluster keeps its server, which may be a load balancer on the node.
-  const server = kubeletServerOn(view, on) ?? usual;
-  const content = kubeletKubeconfig({ nodeName: name, server, ca: clusterKeys.get('kubernetes-ca') ?? '' });
+  const content = kubeletKubeconfig({
+    nodeName: name,
+    server: server ?? usual,
+    ca: clusterKeys.get('kubernetes-ca') ?? '',
+  });
   return { path: PATH, content, mode: '600' };
 }

@@ -1,5 +1,6 @@
 import { podTroubles } from '../../../diagnosis/pod-trouble.ts';
 import { kubeProxyFact, PROXY_CONFIG, PROXY_DAEMON_SET, PROXY_MAP } from '../../../facts/kube.ts';
+import { SERVER_LINE } from '../../../facts/kube-trust.ts';
 import type { KubeProxyFact, View } from '../../../facts/types.ts';
 import { digestOf } from '../../../model/canonical-json.ts';
 import { KeelsonError } from '../../../model/errors.ts';
@@ -7,6 +8,7 @@ import type { KubeCall, KubePatched } from '../../../ports/kube-api.ts';
 import type { World } from '../../../ports/world.ts';
 import { type FieldPath, fieldDifferences, withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
+import { endpointUrl, isToMove } from '../../../state/endpoint-change.ts';
 import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
 import { diffLines } from '../../lib/diff.ts';
@@ -44,6 +46,7 @@ export const kubeProxyConfig = defineStep({
       wanted === proxy.config
         ? []
         : [{ summary: 'change ConfigMap kube-system/kube-proxy', diff: diffLines(proxy.config, wanted) }];
+    if (isToMove(view, proxy.server)) changes.push({ summary: `let kube-proxy use ${endpointUrl(view)}` });
     if (changes.length === 0 && proxy.changed === proxy.rolled) {
       if (proxy.runs === proxy.rolled) return { is: 'satisfied' };
       return {
@@ -71,6 +74,13 @@ export const kubeProxyConfig = defineStep({
         digest = digestOf(wanted);
         return { text: wanted, annotations: { [PROXY_CONFIG]: digest } };
       });
+    }
+    if (isToMove(view, cluster.kubeProxy?.server)) {
+      digest = digestOf([digest, endpointUrl(view)]);
+      await changeConfigMap(world, cluster.through, { name: PROXY_MAP.name, key: 'kubeconfig.conf' }, (text) => ({
+        text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
+        annotations: { [PROXY_CONFIG]: digest },
+      }));
     }
     const annotations = { [PROXY_CONFIG]: digest };
     const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, {

@@ -1,0 +1,80 @@
+import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
+import { bypassesProxy } from '../../../desired/proxy.ts';
+import type { View } from '../../../facts/types.ts';
+import { type Finding, refusal } from '../../../model/finding.ts';
+import { list } from '../../../model/text.ts';
+import { endpointChange, runningEndpoint } from '../../../state/endpoint-change.ts';
+import { isSilent } from '../../../state/leaving-machine.ts';
+import { situationOf } from '../../../state/situation.ts';
+import { hasAddress, isSameAddress } from '../../../state/virtual-ip.ts';
+import type { PlanRefusal } from '../types.ts';
+
+const refused = (message: string, action: string): Finding => ({ ...refusal('change.endpoint', message), action });
+
+/** Refuses another endpoint for a cluster whose clients use a load balancer or a DNS name, and what must not coincide with a new endpoint. */
+export const endpointChanges: PlanRefusal = (view) => {
+  const { config, rotation, keyRotation, leaving } = view.desired;
+  const [change, running, wanted] = [endpointChange(view), runningEndpoint(view), controlPlaneEndpoint(config)];
+  if (change === null)
+    return running === undefined || running === null || running === wanted
+      ? []
+      : [
+          refusal(
+            'change.endpoint',
+            `the endpoint of this cluster is ${running}; spec.controlPlane.endpoint says ${wanted}`,
+          ),
+        ];
+  const going = leaving.filter(({ host, role }) => role === 'control-plane' && !isSilent(view, host));
+  if (going.length > 0)
+    return [
+      refused(
+        `nodes may still use the address of ${list(going.map(({ host }) => host))}, because not all have moved to ${wanted}`,
+        'Keep the control planes in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
+      ),
+    ];
+  if (change === 'published') return [];
+  const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
+  if (other === undefined) return [...takenAddress(view), ...proxied(view)];
+  const action = 'Finish it with the old spec.controlPlane, and add the endpoint afterwards.';
+  return [refused(`a cluster cannot get an endpoint during ${other}`, action)];
+};
+
+/** Refuses a rotation, whose passes would repeat the steps of the change. */
+export const rotationInEndpointChange: PlanRefusal = (view) =>
+  endpointChange(view) === null
+    ? []
+    : [
+        refused(
+          'not all nodes have moved to the new endpoint yet',
+          'Run keelson apply first, while all machines are up.',
+        ),
+      ];
+
+/** Refuses a virtual IP at which a machine outside the cluster answers. keepalived or kube-vip would take the address from it. */
+function takenAddress({ desired: { loadBalancer, endpoint }, facts }: View): readonly Finding[] {
+  if (loadBalancer === null || !isSameAddress(loadBalancer.virtualIp, endpoint?.host ?? '')) return [];
+  const all = [...facts.hosts.values()];
+  const isHeld = all.some(
+    ({ balancer }) => balancer.is === 'known' && hasAddress(balancer.value, loadBalancer.virtualIp),
+  );
+  const answers = all.some(
+    (host) => host.endpoint.is === 'known' && ['refused', 'silent'].includes(host.endpoint.value?.is ?? ''),
+  );
+  if (isHeld || !answers) return [];
+  const message = `${loadBalancer.virtualIp} is in use already: a machine outside this cluster answers there`;
+  return [refusal('load-balancer.address-taken', message)];
+}
+
+/** Refuses an endpoint that a kubelet or kube-proxy would call through its HTTP proxy. keelson maintains NO_PROXY only with `spec.proxy`. */
+function proxied({ desired: { config, endpoint, nodes }, facts }: View): readonly Finding[] {
+  const host = endpoint?.host ?? '';
+  const lacking = nodes.flatMap(({ host: on }) => {
+    const node = facts.hosts.get(on)?.node;
+    return [...((node?.is === 'known' && node.value?.noProxy) || [])]
+      .filter(([name]) => name === 'kube-proxy' || (name === 'kubelet' && config.spec.proxy === undefined))
+      .flatMap(([name, noProxy]) => (bypassesProxy(host, noProxy) ? [] : `${name} on ${on}`));
+  });
+  if (lacking.length === 0) return [];
+  const message = `requests to ${host} would go to an HTTP proxy, because NO_PROXY lacks it: ${list(lacking, 3)}`;
+  return [refused(message, 'Add the endpoint to NO_PROXY in kubelet.service and in DaemonSet kube-system/kube-proxy.')];
+}

@@ -1,0 +1,144 @@
+import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
+import { paths } from '../../../desired/paths.ts';
+import { KUBELET } from '../../../desired/units.ts';
+import { CLUSTER_INFO, ENDPOINT_CHANGES, KUBEADM_CONFIG, SERVER_LINE } from '../../../facts/kube-trust.ts';
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { withFields } from '../../../render/fields.ts';
+import { clusterOf } from '../../../state/cluster-view.ts';
+import { endpointText } from '../../../state/endpoint.ts';
+import { endpointChange, endpointUrl, isToMove } from '../../../state/endpoint-change.ts';
+import { factOf, newerThan } from '../../../state/fact.ts';
+import { needed } from '../../lib/compare.ts';
+import { changeConfigMap } from '../../lib/config-map.ts';
+import { noParams } from '../../lib/params.ts';
+import { defineStep } from '../../lib/types.ts';
+import { mustPatch } from '../../rotation/restart-pods.ts';
+import { kubeconfigOf } from '../kubelet/node-kubeconfig.ts';
+import { runningConfig } from '../kubelet/node-kubelet.ts';
+import { restartKubelet } from '../kubelet/restart-kubelet.ts';
+import { noApiServer } from './api-server.ts';
+import { awaitEndpoint } from './control-plane-endpoint.ts';
+import { kubeconfigPath, kubeVipRestart, makeKubeconfigs } from './control-plane-kubeconfigs.ts';
+
+// These steps give a running cluster an endpoint. kubeadm has no command for that.
+
+/** Checks from a node that the API answers at the new endpoint, before any client depends on it. */
+export const endpointReached = defineStep({
+  kind: 'endpoint-reached',
+  traits: { leavesNoTrace: true, seenByApi: true },
+  risk: 'safe',
+  attempts: 1,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `check from ${on} that the API answers at the new endpoint`,
+  reads: () => ['kube'],
+  judge: (_params, view) =>
+    needed(endpointChange(view) === 'wanted' ? [{ summary: `connect to ${endpointText(view)}` }] : []),
+  apply: (_params, world, view, on) => awaitEndpoint(world, view, on, 'answers'),
+});
+
+/** Writes the endpoint to the two ConfigMaps that kubeadm reads at a join. An annotation records that the clients have yet to move. */
+export const endpointPublished = defineStep({
+  kind: 'endpoint-published',
+  traits: { changesCluster: true, seenByApi: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 5_000,
+  parse: noParams,
+  title: () => 'give the cluster its new endpoint',
+  reads: () => ['kube'],
+  judge: (_params, view) => {
+    if (endpointChange(view) !== 'wanted' && clusterOf(view)?.endpointChanges === endpointUrl(view))
+      return { is: 'satisfied' };
+    return {
+      is: 'needed',
+      changes: [
+        { summary: `set the server in ConfigMap kube-public/cluster-info to ${endpointUrl(view)}` },
+        { summary: 'set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config' },
+      ],
+      effect:
+        'The old address keeps working. keelson cannot move your own kubeconfigs, a pod network that it has not installed, or Nodes that cluster.yaml does not list.',
+    };
+  },
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
+      text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
+      annotations: { [ENDPOINT_CHANGES]: endpointUrl(view) },
+    }));
+    const wanted = controlPlaneEndpoint(view.desired.config);
+    await changeConfigMap(world, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
+      text: withFields(text, [{ path: ['controlPlaneEndpoint'], wanted }]),
+    }));
+  },
+});
+
+/** Points a node's kubelet and admin.conf at the endpoint. The components of a control plane keep their own API server. */
+export const endpointUsed = defineStep({
+  kind: 'endpoint-used',
+  traits: { seenByApi: true },
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 10_000,
+  parse: noParams,
+  title: (_params, on) => `let ${on} use the new endpoint`,
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
+  judge: (_params, view, on) => {
+    const { kubelet, admin, restart } = toMove(view, on);
+    return needed([
+      ...[...(kubelet ? ['kubelet'] : []), ...admin].map((name) => ({
+        summary: `make ${kubeconfigPath(name)} again, for ${endpointUrl(view)}`,
+      })),
+      ...kubeVipRestart(view, on, admin),
+      ...(restart ? [{ summary: `restart ${KUBELET} (containers keep running)` }] : []),
+    ]);
+  },
+  apply: async (_params, world, view, on) => {
+    const { kubelet, admin, restart } = toMove(view, on);
+    // A worker that was down has not been checked yet.
+    await awaitEndpoint(world, view, on, 'answers');
+    if (admin.length > 0 || kubeVipRestart(view, on, admin).length > 0)
+      await makeKubeconfigs(world, view, on, { missing: [], replaced: admin });
+    if (kubelet)
+      await world.host.putFiles([kubeconfigOf(view, on, controlPlaneEndpoint(view.desired.config))], world.signal);
+    if (restart) await restartKubelet(world, view, on, runningConfig(view, on));
+  },
+});
+
+/** super-admin.conf keeps its server, because it is for emergencies in which the load balancer may be down. */
+function toMove(view: View, on: HostId): { kubelet: boolean; admin: readonly string[]; restart: boolean } {
+  const servers = factOf(view, on, 'node')?.kubeconfigServers;
+  const kubelet = isToMove(view, servers?.get('kubelet'), on);
+  const startedAt = factOf(view, on, 'units').get(KUBELET)?.startedAt ?? 0;
+  // The kubelet reads its kubeconfig only at its start.
+  const isUnread =
+    servers?.get('kubelet') === endpointUrl(view) &&
+    newerThan(factOf(view, on, 'files'), paths.kubeletKubeconfig, startedAt);
+  const hasAdmin = view.desired.controlPlanes.has(on) && isToMove(view, servers?.get('admin'));
+  return { kubelet, admin: hasAdmin ? ['admin'] : [], restart: kubelet || isUnread };
+}
+
+export const endpointChangeEnded = defineStep({
+  kind: 'endpoint-change-ended',
+  traits: { changesCluster: true, seenByApi: true },
+  risk: 'safe',
+  attempts: 3,
+  settleMs: 5_000,
+  parse: noParams,
+  title: () => 'record that all nodes use the new endpoint',
+  reads: () => ['kube'],
+  judge: (_params, view) =>
+    needed(
+      endpointChange(view) === null
+        ? []
+        : [{ summary: `remove the annotation ${ENDPOINT_CHANGES} from ConfigMap kube-public/cluster-info` }],
+    ),
+  apply: async (_params, world, view) => {
+    const cluster = clusterOf(view);
+    if (cluster === null) return noApiServer(world, view);
+    const patch = { metadata: { annotations: { [ENDPOINT_CHANGES]: null } } };
+    await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, patch);
+  },
+});
