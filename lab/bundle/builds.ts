@@ -4,6 +4,7 @@ import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { withoutCandidate } from '../../src/model/version.ts';
 import { run } from './command.ts';
+import { condaReleases, takeFromConda } from './conda-program.ts';
 import { takeFromDebian } from './debian-program.ts';
 import type { PinnedModule } from './go-program.ts';
 import { buildGoFile, buildGoProgram } from './go-program.ts';
@@ -55,7 +56,10 @@ export function startBuilds(request: BuildsRequest): Builds {
     const build = { module, package: row.package, architecture };
     return make(row.name, repositoryOf(module), build, async (workDir, output) => {
       request.progress(`${row.name} ${module.version}: building`);
-      await buildGoProgram(build, workDir, output);
+      const packages = ['server', 'client'].map((part) => `kubernetes-${part}=${module.version.slice(1)}`);
+      if (module.staging && condaReleases.includes(module.version))
+        await takeFromConda(packages, row.name, workDir, output);
+      else await buildGoProgram(build, workDir, output);
       return withoutCandidate(module.version);
     });
   }

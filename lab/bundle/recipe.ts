@@ -129,7 +129,14 @@ export const etcdRecipe = { goModules, goPrograms, debianPrograms, images } sati
  * The releases that stand in for etcd versions that kubeadm names but whose Go modules cannot all be had. The manifest of the bundle names the version
  * that is really inside.
  */
-const etcdStandIns: Readonly<Record<string, string>> = { '3.5.24': '3.5.35', '3.6.6': '3.6.5', '3.6.7': '3.6.5' };
+const etcdStandIns: Readonly<Record<string, string>> = {
+  '3.5.15': '3.5.35',
+  '3.5.16': '3.5.35',
+  '3.5.21': '3.5.35',
+  '3.5.24': '3.5.35',
+  '3.6.6': '3.6.5',
+  '3.6.7': '3.6.5',
+};
 
 /** Adds the image of the patch version that etcd needs in an upgrade to this version of Kubernetes, as `keelson bundle create` does. */
 export function withEtcdStop(recipe: Recipe, kubernetesVersion: string): Recipe {

@@ -1,6 +1,6 @@
 import { ownEtcd } from '../../src/desired/etcd-versions.ts';
-import { DEFAULT_VERSION, minors } from '../../src/model/kubernetes/minors.ts';
-import { withoutCandidate } from '../../src/model/version.ts';
+import { DEFAULT_VERSION, minors, OLDEST_MINOR } from '../../src/model/kubernetes/minors.ts';
+import { minorOf, withoutCandidate } from '../../src/model/version.ts';
 
 // The versions that tests use. All follow from the records of Kubernetes' minor versions.
 
@@ -12,7 +12,7 @@ export const defaultEtcdVersion = ownEtcd(DEFAULT_VERSION);
 /** The version from which tests upgrade. */
 export const olderKubernetesVersion = versions[versions.indexOf(DEFAULT_VERSION) - 1] ?? DEFAULT_VERSION;
 /** The versions of the longest upgrade: the oldest supported one, and the three after it. */
-export const oldestKubernetesVersions = versions.slice(0, 4);
+export const oldestKubernetesVersions = versions.filter((one) => minorOf(one) >= OLDEST_MINOR).slice(0, 4);
 /** The newest supported version. A release candidate stands in for it until its release is recorded. */
 export const newestKubernetesVersion = versions.at(-1) ?? DEFAULT_VERSION;
 

@@ -1,9 +1,9 @@
-import { link, mkdir, mkdtemp, readFile, rename, writeFile } from 'node:fs/promises';
+import { link, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { TarEntry } from '../../src/files/tar.ts';
 import { ensureBase } from '../base-image.ts';
 import { baseEntries } from '../bundle/base-entries.ts';
-import { run } from '../bundle/command.ts';
+import { takeFromConda } from '../bundle/conda-program.ts';
 import { type ImageSpec, writeImageArchive } from '../bundle/image-archive.ts';
 import { cacheDir, ownArchitecture, type ReadyBundle } from '../bundle/index.ts';
 import { cachedProgram } from '../bundle/program-cache.ts';
@@ -39,19 +39,7 @@ const TRAEFIK = '3.7.1';
 /** Returns Traefik's image. Its Go module cannot be built by itself, so the program comes from conda-forge, which needs `micromamba`. */
 export async function traefikImage(): Promise<Image> {
   const { path } = await cachedProgram(join(cacheDir(), 'ecosystem'), 'traefik', TRAEFIK, async (workDir, output) => {
-    const prefix = join(workDir, 'environment');
-    await run([
-      'micromamba',
-      'create',
-      '--yes',
-      '--quiet',
-      '--prefix',
-      prefix,
-      '--channel',
-      'conda-forge',
-      `traefik=${TRAEFIK}`,
-    ]);
-    await rename(join(prefix, 'bin/traefik'), output);
+    await takeFromConda([`traefik=${TRAEFIK}`], 'traefik', workDir, output);
     return TRAEFIK;
   });
   // The program needs the dynamic loader, which comes with any program of Debian.

@@ -7,7 +7,8 @@ import { flagsOn, manifestPaths, placesIn, type Seen, type StaticPod, seenIn } f
 import type { Survey } from '../facts/survey/types.ts';
 import { type Fields, isMap } from '../model/fields.ts';
 import { parseIp } from '../model/ip.ts';
-import { compareVersions } from '../model/version.ts';
+import { OLDEST_MINOR } from '../model/kubernetes/minors.ts';
+import { compareVersions, minorOf } from '../model/version.ts';
 import { tryParseCertificate } from '../model/x509.ts';
 import { at, parsedFields } from '../render/fields.ts';
 import { flagsOf, flagValue } from '../render/flags.ts';
@@ -94,6 +95,7 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
   const spec = {
     // The first apply finishes an upgrade that has stopped halfway.
     kubernetesVersion: versions.at(-1),
+    allowUntestedVersion: minorOf(versions.at(-1) ?? '') < OLDEST_MINOR ? 'the adopted cluster runs it' : undefined,
     ssh,
     software: { source: 'preinstalled' },
     kubelet: kubelets.common,

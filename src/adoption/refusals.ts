@@ -8,7 +8,7 @@ import type { Survey } from '../facts/survey/types.ts';
 import { hasEnded } from '../model/authority.ts';
 import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
-import { NEWEST_MINOR, OLDEST_MINOR } from '../model/kubernetes/minors.ts';
+import { NEWEST_MINOR, OLDEST_ADOPTED } from '../model/kubernetes/minors.ts';
 import { quorumOf } from '../model/quorum.ts';
 import { minorOf } from '../model/version.ts';
 import { publicKeySha256 } from '../model/x509.ts';
@@ -93,10 +93,10 @@ const unsupported: Reason = (survey) =>
             machine.id,
           ),
         ];
-      const message = `${machine.id} runs Kubernetes ${version}, and keelson adopts 1.${OLDEST_MINOR} to 1.${NEWEST_MINOR}`;
+      const message = `${machine.id} runs Kubernetes ${version}, and keelson adopts 1.${OLDEST_ADOPTED} to 1.${NEWEST_MINOR}`;
       if (minorOf(version) > NEWEST_MINOR) return [notAdopted(message, 'Use a newer keelson.', machine.id)];
-      const action = `Upgrade it to 1.${OLDEST_MINOR} with kubeadm, one minor version at a time. Before that, run keelson backup create --host, and let keelson inspect list the settings that kubeadm would drop.`;
-      return minorOf(version) < OLDEST_MINOR ? [notAdopted(message, action, machine.id)] : [];
+      const action = `Upgrade it to 1.${OLDEST_ADOPTED} with kubeadm, one minor version at a time. Before that, run keelson backup create --host, and let keelson inspect list the settings that kubeadm would drop.`;
+      return minorOf(version) < OLDEST_ADOPTED ? [notAdopted(message, action, machine.id)] : [];
     })
     .slice(0, 1);
 

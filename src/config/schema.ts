@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { DEFAULT_VERSION, NEWEST_MINOR } from '../model/kubernetes/minors.ts';
+import { DEFAULT_VERSION, NEWEST_MINOR, OLDEST_ADOPTED, OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { Access, Namespace } from './fields/access.ts';
 import { Addons } from './fields/addons.ts';
 import { Backup } from './fields/backup.ts';
@@ -478,7 +478,7 @@ const Spec = z
       examples: [DEFAULT_VERSION],
     }),
     allowUntestedVersion: reason.optional().meta({
-      description: `Why this cluster tries v1.${NEWEST_MINOR + 1}, which this keelson does not know. Without a reason that version is refused. Each plan warns about it.`,
+      description: `Why this cluster tries v1.${NEWEST_MINOR + 1}, which this keelson does not know, or why it still runs v1.${OLDEST_ADOPTED} or v1.${OLDEST_MINOR - 1} after its adoption. Without a reason these versions are refused. Each plan warns about it.`,
       examples: ['it has a fix that we need'],
     }),
     ssh: Ssh.prefault({}),

@@ -26,7 +26,7 @@ const lists: readonly (readonly [GoneKind, List])[] = [
   ...recordedPrograms.map((program): [GoneKind, List] => [program, ({ flags }) => flags[program]]),
 ];
 
-/** Returns all feature gates, flags and APIs that an older supported version had, and that this version no longer has. */
+/** Returns all feature gates, flags and APIs that an older known version had, and that this version no longer has. */
 export const goneIn = remembered((version): readonly Gone[] =>
   lists.flatMap(([kind, list]) => [...goneFrom(list, version)].map(([name, since]) => ({ kind, name, since }))),
 );
@@ -38,7 +38,7 @@ export interface LockedGate {
   since: number;
 }
 
-/** Returns the feature gates that are locked in this version, but were unlocked or did not exist in the oldest supported version. */
+/** Returns the feature gates that are locked in this version, but were unlocked or did not exist in the oldest known version. */
 export const lockedIn = remembered((version): readonly LockedGate[] =>
   [true, false].flatMap((value) => {
     const locked = ({ lockedOn, lockedOff }: Minor) => namesIn(value ? lockedOn : lockedOff);
@@ -54,6 +54,12 @@ export const lockedIn = remembered((version): readonly LockedGate[] =>
  * with `--version` exits before this check. Source: component-base/featuregate.
  */
 export const FIRST_WITH_GATE_DEPENDENCIES = 35;
+
+/** The first minor version whose `kubeadm upgrade apply` has phases. keelson skips those for static pods and kube-proxy, so it cannot upgrade to an older one. */
+export const FIRST_WITH_UPGRADE_PHASES = 32;
+
+/** The first minor version whose kubeadm lets a control plane's kubelet use the API server of its own machine. */
+export const FIRST_WITH_LOCAL_SERVER = 33;
 
 /** The first minor version whose kubeadm keeps the runtime's socket in a file on the node, and not in the Node object. */
 export const FIRST_WITH_LOCAL_SOCKET = 34;

@@ -975,7 +975,7 @@ export const errorCodes = {
   },
   'check.untested-version': {
     exit: 3,
-    when: 'This keelson does not know the Kubernetes version, or a field that cluster.yaml sets for it. spec.allowUntestedVersion lets you try one minor version beyond the tested ones.',
+    when: 'This keelson does not know the Kubernetes version, or a field that cluster.yaml sets for it. spec.allowUntestedVersion lets you try one minor version beyond the tested ones, or keep an adopted cluster at its old version until you upgrade it.',
     action: 'Try each change on test machines first, or use a version that the message names.',
   },
   'check.setting': {

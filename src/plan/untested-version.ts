@@ -3,12 +3,20 @@ import { unknownFields } from '../config/rules/newer-fields.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import { formatPath } from '../config/yaml/path.ts';
 import { type Finding, finding } from '../model/finding.ts';
+import { isUnknown } from '../model/kubernetes/minors.ts';
 
-/** Warns about a version of Kubernetes that keelson does not know, and about the fields that it cannot check for that version. */
+/** Warns about a version of Kubernetes that keelson does not support, and about the fields that it cannot check for that version. */
 export function untestedVersion({ spec }: ClusterConfig): readonly Finding[] {
   if (unsupportedVersion(spec.kubernetesVersion) === null) return [];
   const warning = (message: string, action: string) =>
     finding('check.untested-version', 'warning', message, { action });
+  if (!isUnknown(spec.kubernetesVersion))
+    return [
+      warning(
+        `Kubernetes ${spec.kubernetesVersion} is no longer maintained, and keelson supports ${supportedVersions}`,
+        'Upgrade the cluster, and then remove spec.allowUntestedVersion.',
+      ),
+    ];
   return [
     warning(
       `this keelson was tested with Kubernetes ${supportedVersions}, but not with ${spec.kubernetesVersion}`,

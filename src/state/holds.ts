@@ -1,13 +1,17 @@
 import { hostFilesOf } from '../desired/host-files.ts';
 import { API_SERVER_PORT, controlPlaneEndpoint } from '../desired/kubeadm-cluster.ts';
 import { signsKubelets } from '../desired/kubelet-serving.ts';
+import { FIRST_WITH_UPGRADE_PHASES } from '../desired/kubernetes-versions.ts';
 import { urlHost } from '../desired/members.ts';
 import { paths } from '../desired/paths.ts';
 import { HAPROXY, KEEPALIVED } from '../desired/units.ts';
+import { inventoryIn } from '../facts/inventory.ts';
 import { isLoopback, placesIn } from '../facts/survey/cluster.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { list } from '../model/text.ts';
+import { minorOf } from '../model/version.ts';
 import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
 import { clusterOf } from './cluster-view.ts';
 
@@ -277,7 +281,25 @@ const unlistedNodes: Row = (view) => {
   ];
 };
 
+const oldKubernetes: Row = (view) => {
+  const wanted = view.desired.config.spec.kubernetesVersion;
+  const running = inventoryIn(view)?.kubernetesVersion ?? wanted;
+  if (minorOf(running) >= OLDEST_MINOR) return [];
+  return [
+    {
+      hosts: [],
+      what: `The cluster runs Kubernetes ${running}, whose kubeadm lacks phases that keelson needs.`,
+      blocks: {
+        'joining a control plane': always,
+        ...(minorOf(wanted) < FIRST_WITH_UPGRADE_PHASES && { upgrade: always }),
+      },
+      lift: `Upgrade to v1.${OLDEST_MINOR} or later: change spec.kubernetesVersion, and add machines afterwards.`,
+    },
+  ];
+};
+
 const table: Readonly<Record<string, Row>> = {
+  'old-kubernetes': oldKubernetes,
   'other-runtime': otherRuntime,
   'node-load-balancer': nodeBalancer,
   'hosts-file': hostsFile,

@@ -84,12 +84,12 @@ describe('a control plane and a worker that somebody has made and edited by hand
   });
 
   it('keep them through an upgrade', { timeout: 1_500_000 }, async () => {
-    await Promise.all([offerNewerImages(cluster.machines()), installNewer(cluster.machines(), 'kubeadm')]);
+    await Promise.all([offerNewerImages(cluster.machines()), installNewer(cluster.machines(), ['kubeadm'])]);
     cluster.editConfig(({ spec }) => {
       spec.kubernetesVersion = NEWEST;
     });
     expect(await keepsAll(cluster, ['apply'], 5)).toContain('upgrade.programs-awaited');
-    await installNewer(cluster.machines(), 'kubelet');
+    await installNewer(cluster.machines(), ['kubelet']);
     await keepsAll(cluster, ['apply']);
     await expectNewest(cluster);
   });

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { ensureBundle } from '../../lab/bundle/index.ts';
+import { defaultKubernetesVersion } from '../../lab/bundle/versions.ts';
 import { importImage } from '../../lab/extra-images.ts';
 import type { Lab, Machine } from '../../lab/index.ts';
 import { MAX_PODS } from './in-use/workloads.ts';
@@ -201,18 +202,25 @@ function memberConfig({ name, address }: Machine, members: readonly Machine[], k
   );
 }
 
-/** Puts binaries of the default version in the place of the machines' own, and restarts nothing. */
-export async function installNewer(machines: readonly Machine[], ...names: readonly string[]): Promise<void> {
-  const { dir, manifest } = await ensureBundle({ content: 'cluster' });
+/** Puts binaries of a version, by default the default one, in the place of the machines' own. Restarts nothing. */
+export async function installNewer(
+  machines: readonly Machine[],
+  names: readonly string[],
+  kubernetesVersion = defaultKubernetesVersion,
+): Promise<void> {
+  const { dir, manifest } = await ensureBundle({ content: 'cluster', kubernetesVersion });
   for (const file of manifest.files.filter(({ name }) => names.includes(name))) {
     const content = readFileSync(join(dir, file.path));
     await Promise.all(machines.map((machine) => machine.writeFile(file.install, content, 0o755)));
   }
 }
 
-/** Gives nodes the images of the default version, in place of a registry from which they could pull them. */
-export async function offerNewerImages(machines: readonly Machine[]): Promise<void> {
-  const { dir, manifest } = await ensureBundle({ content: 'cluster' });
+/** Gives nodes the images of a version, in place of a registry from which they could pull them. */
+export async function offerNewerImages(
+  machines: readonly Machine[],
+  kubernetesVersion = defaultKubernetesVersion,
+): Promise<void> {
+  const { dir, manifest } = await ensureBundle({ content: 'cluster', kubernetesVersion });
   const offer = async (machine: Machine): Promise<void> => {
     const present = (await sh(machine, 'ctr --namespace=k8s.io images list --quiet')).split('\n');
     const needed = machine.name.startsWith('cp-') ? /^registry\.k8s\.io\// : /\/(?:kube-proxy|coredns|pause):/;
@@ -224,9 +232,9 @@ export async function offerNewerImages(machines: readonly Machine[]): Promise<vo
 
 /** Follows "Upgrading kubeadm clusters" for one control plane and its workers, without the drains. `first` and `others` are the commands of kubeadm. */
 export async function upgradeWithKubeadm(lab: Lab, first: string, others: string): Promise<void> {
-  await Promise.all([offerNewerImages(lab.machines()), installNewer(lab.machines(), 'kubeadm')]);
+  await Promise.all([offerNewerImages(lab.machines()), installNewer(lab.machines(), ['kubeadm'])]);
   await sh(lab.machine('cp-0'), `${first} --yes`);
   for (const worker of named(lab, 'worker')) await sh(worker, others);
-  await installNewer(lab.machines(), 'kubelet', 'kubectl');
+  await installNewer(lab.machines(), ['kubelet', 'kubectl']);
   for (const machine of lab.machines()) await sh(machine, 'systemctl restart kubelet');
 }

@@ -10,8 +10,27 @@ interface Gate {
   versionedSpecs: { default: boolean; lockToDefault: boolean; version: string }[];
 }
 
+/** Returns the feature gates from the list that Kubernetes' linter keeps. That list has moved in 1.33, and 1.31 has only Go source. */
+function listedGates(module: string, release: string): Gate[] {
+  if (minorOf(release) > 32)
+    return parse(read(module, 'test/compatibility_lifecycle/reference/versioned_feature_list.yaml'));
+  if (minorOf(release) === 32)
+    return parse(read(module, 'test/featuregates_linter/test_data/versioned_feature_list.yaml'));
+  const lines = read(module, 'pkg/features/kube_features.go').matchAll(/^\t(?:\w+\.)?(\w+): \{(Default: .*)\}/gm);
+  return [...lines].map(([, name = '', spec = '']) => ({
+    name,
+    versionedSpecs: [
+      {
+        default: spec.startsWith('Default: true'),
+        lockToDefault: spec.includes('LockToDefault: true'),
+        version: '1.0',
+      },
+    ],
+  }));
+}
+
 export function gatesOf(module: string, release: string) {
-  const all = parse(read(module, 'test/compatibility_lifecycle/reference/versioned_feature_list.yaml')) as Gate[];
+  const all = listedGates(module, release);
   const lockedTo = (value: boolean) =>
     all.flatMap(({ name, versionedSpecs }) => {
       const spec = versionedSpecs.findLast(({ version }) => minorOf(`${version}.0`) <= minorOf(release));

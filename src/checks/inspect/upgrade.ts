@@ -5,7 +5,7 @@ import { flagsOn, type Seen, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, finding } from '../../model/finding.ts';
-import { NEWEST_MINOR, nearestMinor, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { NEWEST_MINOR, nearestMinor, OLDEST_ADOPTED } from '../../model/kubernetes/minors.ts';
 import { minorOf } from '../../model/version.ts';
 import { parsedFields } from '../../render/fields.ts';
 import type { NameValue } from '../../render/kubeadm-config.ts';
@@ -39,7 +39,7 @@ export function upgrade({ survey, managed }: InspectInput): Answer {
   if (survey.api.is === 'unknown') return notChecked('no API server answers');
   const next = minorOf(from) + 1;
   const change = { from, to: `v1.${next}.0` };
-  const isKnown = next > OLDEST_MINOR && next <= NEWEST_MINOR;
+  const isKnown = next > OLDEST_ADOPTED && next <= NEWEST_MINOR;
   const all = [
     ...[kubeadmConfig, versions, cgroups].flatMap((check) => check(survey, next)),
     ...(isKnown ? [...refusedIn(placesOf(survey), change.to), ...etcdFlags(survey, change.to)] : []),
@@ -56,7 +56,7 @@ export function upgrade({ survey, managed }: InspectInput): Answer {
     findings,
     unchecked: [
       ...all.flatMap(({ code, message }) => (code === 'check.unknown' ? message : [])),
-      ...(isKnown ? [] : [`removed flags and feature gates: keelson knows 1.${OLDEST_MINOR} to 1.${NEWEST_MINOR}`]),
+      ...(isKnown ? [] : [`removed flags and feature gates: keelson knows 1.${OLDEST_ADOPTED} to 1.${NEWEST_MINOR}`]),
       ...('unread' in managed ? [`drains, APIs in use, disks, kubelets and containerd: ${managed.unread}`] : []),
       ...(unread.length === 0 ? [] : [`disks and kubelet flags on ${list(unread.map(([id]) => id))}: no answer`]),
       ...unseenIn(survey, 'control-plane', 'worker'),

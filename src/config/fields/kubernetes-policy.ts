@@ -1,14 +1,15 @@
-import { NEWEST_MINOR, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { NEWEST_MINOR, OLDEST_ADOPTED, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
 import { parseVersion } from '../../model/version.ts';
 
 /**
  * Returns why keelson cannot create a cluster of this Kubernetes version; null when it can, or when the text is no version.
- * `ahead` is the number of minor versions by which the version may exceed the newest one that keelson knows.
+ * `hasReason` also accepts the next minor version, and the old ones that an adopted cluster may run.
  */
-export function unsupportedVersion(version: string, ahead = 0): string | null {
+export function unsupportedVersion(version: string, hasReason = false): string | null {
   const { major = 1, minor = NEWEST_MINOR } = parseVersion(version) ?? {};
-  if (major !== 1 || minor > NEWEST_MINOR + ahead) return 'is newer than the versions that this keelson supports';
-  return minor < OLDEST_MINOR
+  if (major !== 1 || minor > NEWEST_MINOR + Number(hasReason))
+    return 'is newer than the versions that this keelson supports';
+  return minor < (hasReason ? OLDEST_ADOPTED : OLDEST_MINOR)
     ? 'is no longer maintained, and this keelson does not support that version’s kubeadm configuration'
     : null;
 }

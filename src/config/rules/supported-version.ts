@@ -2,12 +2,12 @@ import { isUnknown } from '../../model/kubernetes/minors.ts';
 import { supportedVersions, unsupportedVersion } from '../fields/kubernetes-policy.ts';
 import type { ConfigRule } from './types.ts';
 
-/** Refuses a version of Kubernetes that keelson does not know. With `spec.allowUntestedVersion`, the next minor version is accepted too. */
+/** Refuses a version of Kubernetes that keelson does not know. With `spec.allowUntestedVersion`, the next minor version and those of old adopted clusters are accepted too. */
 export const supportedVersion: ConfigRule = ({ spec = {} }) => {
   const { kubernetesVersion = '' } = spec;
-  const why = unsupportedVersion(kubernetesVersion, 'allowUntestedVersion' in spec ? 1 : 0);
+  const why = unsupportedVersion(kubernetesVersion, 'allowUntestedVersion' in spec);
   if (why === null) return [];
-  const mayTry = unsupportedVersion(kubernetesVersion, 1) === null;
+  const mayTry = unsupportedVersion(kubernetesVersion, true) === null;
   const newer = mayTry
     ? ', install a newer keelson, or write it into cluster.yaml with a reason in spec.allowUntestedVersion'
     : ', or install a newer keelson';

@@ -4,13 +4,13 @@ import { patchTargets } from '../../config/fields/kubeadm-patches.ts';
 import { kubeletFieldProblem } from '../../config/fields/kubelet-fields.ts';
 import { lastStop } from '../../desired/etcd-versions.ts';
 import { minorOf } from '../version.ts';
-import { goneFrom, minors, OLDEST_MINOR } from './minors.ts';
+import { goneFrom, minors, OLDEST_ADOPTED } from './minors.ts';
 import { namesIn } from './record.ts';
 
 // These tests fail after a new record is added, until the hand-written tables know what it brings.
 
 it('no minor version is left out', () => {
-  expect(minors.map(({ release }) => minorOf(release))).toEqual(minors.map((_, n) => OLDEST_MINOR + n));
+  expect(minors.map(({ release }) => minorOf(release))).toEqual(minors.map((_, n) => OLDEST_ADOPTED + n));
 });
 
 it.each(minors)('cluster.yaml accepts each field and patch target of $release', (minor) => {

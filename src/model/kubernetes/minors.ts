@@ -1,5 +1,7 @@
 import { minorOf, withoutCandidate } from '../version.ts';
 import { type MinorRecord, namesIn } from './record.ts';
+import { record as v131 } from './v1-31.ts';
+import { record as v132 } from './v1-32.ts';
 import { record as v133 } from './v1-33.ts';
 import { record as v134 } from './v1-34.ts';
 import { record as v135 } from './v1-35.ts';
@@ -23,8 +25,10 @@ export interface Minor extends MinorRecord {
   readonly advice?: readonly { note: string; ifSet?: RegExp }[];
 }
 
-/** The supported versions, the oldest first. CONTRIBUTING.md says how to add one. */
+/** The known versions, the oldest first. CONTRIBUTING.md says how to add one. */
 export const minors: readonly [Minor, ...Minor[]] = [
+  { ...v131, supportedUntil: '2025-11-11' },
+  { ...v132, supportedUntil: '2026-02-28' },
   { ...v133, supportedUntil: '2026-06-28' },
   { ...v134, supportedUntil: '2026-10-27' },
   { ...v135, supportedUntil: '2027-02-28', kubeadmDrops: ['pod-infra-container-image'] },
@@ -49,8 +53,11 @@ export const minors: readonly [Minor, ...Minor[]] = [
   },
 ];
 
-export const OLDEST_MINOR = minorOf(minors[0].release);
-export const NEWEST_MINOR = OLDEST_MINOR + minors.length - 1;
+/** The oldest version that keelson adopts and upgrades. kubeadm reads the configuration format v1beta4 from this version on. */
+export const OLDEST_ADOPTED = minorOf(minors[0].release);
+/** The oldest supported version. An older kubeadm joins control planes in another order of phases. */
+export const OLDEST_MINOR = 33;
+export const NEWEST_MINOR = OLDEST_ADOPTED + minors.length - 1;
 
 /** The Kubernetes version that `keelson init`, the demo and the tests use: the newest known version that is not a release candidate. */
 export const DEFAULT_VERSION = (minors.findLast(({ release }) => release === withoutCandidate(release)) ?? minors[0])

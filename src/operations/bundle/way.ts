@@ -45,7 +45,7 @@ export function minorsBetween({ kubernetesVersion: to, from, through = [] }: Way
 }
 
 export function checkVersion(version: string): void {
-  const why = /^v\d+\.\d+\.\d+$/.test(version) ? unsupportedVersion(version, 1) : 'is not a release of Kubernetes';
+  const why = /^v\d+\.\d+\.\d+$/.test(version) ? unsupportedVersion(version, true) : 'is not a release of Kubernetes';
   if (why !== null)
     throw wrong(`${version} ${why}`, `Choose a version such as ${DEFAULT_VERSION}, from ${supportedVersions}.`);
 }

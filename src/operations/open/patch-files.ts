@@ -10,7 +10,7 @@ import { type Node, nodesOf } from '../../desired/nodes.ts';
 import type { OperatorFiles } from '../../desired/operator-files.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { cannotRead } from '../../model/file-error.ts';
-import { firstWith, OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
+import { firstWith, OLDEST_ADOPTED } from '../../model/kubernetes/minors.ts';
 import { minorOf } from '../../model/version.ts';
 import { resolvePath } from './paths.ts';
 
@@ -97,8 +97,8 @@ function targetOf({ name }: PatchFile): string | undefined {
 
 /** Finds a patch whose target the cluster's kubeadm does not know yet. */
 function tooNew(file: PatchFile, version: string): string | null {
-  const since = firstWith(({ patchTargets }) => patchTargets, targetOf(file) ?? '') ?? OLDEST_MINOR;
-  return since > Math.max(OLDEST_MINOR, minorOf(version))
+  const since = firstWith(({ patchTargets }) => patchTargets, targetOf(file) ?? '') ?? OLDEST_ADOPTED;
+  return since > Math.max(OLDEST_ADOPTED, minorOf(version))
     ? `has a target that kubeadm knows only since v1.${since}`
     : null;
 }

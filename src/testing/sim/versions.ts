@@ -6,6 +6,8 @@ import { manifestCommand, manifestImage } from '../../render/manifest.ts';
 
 /** kubeadm's default tag for the etcd image, by Kubernetes minor version. */
 const etcdTags: Readonly<Record<number, string>> = {
+  31: '3.5.15-0',
+  32: '3.5.16-0',
   33: '3.5.24-0',
   34: '3.6.5-0',
   35: '3.6.6-0',

@@ -32,7 +32,8 @@ make_manifests() {
   GOGC=off GOMAXPROCS=1 KUBEADM_INIT_DRYRUN_DIR="$folder" kubeadm init phase "$@" --dry-run --config "$folder/config" >"$folder/out" 2>&1
   code=$?
   case $code in
-    0) ;;
+    # kubeadm 1.31 writes to a directory with a random name.
+    0) [ ! -d "$folder/tmp" ] || find "$folder/tmp" -name '*.yaml' -exec mv -t "$folder" {} + || exit 74 ;;
     126 | 132 | 135 | 139) exit 127 ;;
     *)
       cat "$folder/out" >&2
