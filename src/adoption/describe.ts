@@ -18,6 +18,7 @@ import { yamlText } from '../render/yaml.ts';
 import { fieldsOfPatch, type OwnFlag, ownFlags, ownVolumes, patchBetween } from './differences.ts';
 import { type Draft, type DraftOptions, draftOf, imageOf, listedIn } from './draft.ts';
 import { validated } from './file.ts';
+import { converted, withPkiPaths } from './installers.ts';
 import { notAdopted } from './refusals.ts';
 
 /** Returns the manifests that a machine's own kubeadm makes from a configuration, in a dry run. */
@@ -58,10 +59,11 @@ const COMMON = 'patches/all-control-planes';
  * differences, which become patches. The third must give the running manifests.
  */
 export async function describeCluster(
-  survey: Survey,
+  surveyed: Survey,
   options: DraftOptions,
   render: Render,
 ): Promise<Description | Refused> {
+  const survey = withPkiPaths(surveyed);
   const machines = listedIn(survey).filter(({ role }) => role !== 'worker');
   const attempt = async (draft: Draft, patches: readonly Patch[]) => {
     const file = validated(draft);
@@ -69,7 +71,8 @@ export async function describeCluster(
     const pairs = machines.map(async (machine) => {
       const own = patches.filter(({ host }) => host === machine.id).map(fileOf);
       return [...(await render(machine, file.config, own))].map(([pod, made]): Pair => {
-        return { machine, pod, made, running: machine.seen.manifests.get(manifestPaths[pod]) ?? '' };
+        const running = machine.seen.manifests.get(manifestPaths[pod]) ?? '';
+        return { machine, pod, made, running: converted(survey, machine, pod, running, made) };
       });
     });
     return { ...file, pairs: (await Promise.all(pairs)).flat() };
@@ -112,6 +115,8 @@ export async function describeCluster(
 }
 
 const CHANGE_BY_HAND = 'Change the manifest by hand first, on one machine at a time. The pod restarts then.';
+const CHANGE_SERVICE =
+  'Change the setting of etcd.service first, often in /etc/etcd.env, and restart one member at a time.';
 
 /** Refuses a login through the endpoint. A virtual IP leads to another control plane as soon as this one restarts. */
 function movingLogins({ spec }: ClusterConfig): readonly Finding[] {
@@ -125,7 +130,7 @@ function movingLogins({ spec }: ClusterConfig): readonly Finding[] {
   });
 }
 
-function refusedFlags({ machine: { id }, pod, made, running }: Pair): readonly Finding[] {
+function refusedFlags({ machine: { id, seen }, pod, made, running }: Pair): readonly Finding[] {
   return ownFlags(made, running).flatMap(({ name, values }) => {
     const why =
       name === ''
@@ -136,7 +141,8 @@ function refusedFlags({ machine: { id }, pod, made, running }: Pair): readonly F
     if (why === undefined) return [];
     const has =
       name === '' ? 'has another command' : values.length === 0 ? `lacks kubeadm’s --${name}` : `has its own --${name}`;
-    return [notAdopted(`${pod} on ${id} ${has}, which cluster.yaml cannot say (${why})`, CHANGE_BY_HAND, id)];
+    const action = pod === 'etcd' && seen.etcd?.unit ? CHANGE_SERVICE : CHANGE_BY_HAND;
+    return [notAdopted(`${pod} on ${id} ${has}, which cluster.yaml cannot say (${why})`, action, id)];
   });
 }
 
@@ -226,7 +232,7 @@ function withFields(draft: Draft, pairs: readonly Pair[]): Draft {
 function etcdImage(members: readonly Pair[]): Fields {
   const other = members.find(({ made, running }) => manifestImage(made) !== manifestImage(running));
   if (other === undefined) return {};
-  const { repository, tag } = imageOf(other.machine, 'etcd');
+  const { repository, tag } = imageOf(other.running);
   const made = manifestImage(other.made) ?? '';
   return {
     imageRepository: made.startsWith(`${repository}/etcd:`) ? undefined : repository,

@@ -104,12 +104,12 @@ function podOf(text: string): Fields {
   return parsedFields(text) ?? {};
 }
 
-function itemsAt(fields: unknown, path: readonly string[]): readonly Fields[] {
+export function itemsAt(fields: unknown, path: readonly string[]): readonly Fields[] {
   const list = at(fields, path);
   return Array.isArray(list) ? list.filter(isMap) : [];
 }
 
-function ownContainer(pod: Fields): Fields | undefined {
+export function ownContainer(pod: Fields): Fields | undefined {
   const containers = itemsAt(pod, ['spec', 'containers']);
   return containers.find(({ name }) => name === at(pod, ['metadata', 'name'])) ?? containers[0];
 }

@@ -3,7 +3,7 @@ import { networkDefaults } from '../config/fields/network.ts';
 import { API_VERSION, defaults } from '../config/schema.ts';
 import { DEFAULT_CRI_SOCKET } from '../desired/desire.ts';
 import { paths } from '../desired/paths.ts';
-import { flagsOn, manifestPaths, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
+import { flagsOn, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { type Fields, isMap } from '../model/fields.ts';
 import { parseIp } from '../model/ip.ts';
@@ -105,7 +105,10 @@ export function draftOf(survey: Survey, { name, ssh, sshOf }: DraftOptions): Dra
         Number(flag('kube-apiserver', 'secure-port') ?? defaults.ports.apiServer),
         defaults.ports.apiServer,
       ),
-      imageRepository: unless(imageOf(first, 'kube-apiserver').repository, KUBEADM_REPOSITORY),
+      imageRepository: unless(
+        imageOf(first.seen.manifests.get(paths.apiServerManifest)).repository,
+        KUBEADM_REPOSITORY,
+      ),
       featureGates: kubeadm.featureGates,
       apiServer: { certSANs: extraNames(listed, 'apiserver.crt', [endpoint]) },
     },
@@ -186,9 +189,8 @@ export function criSocketOf({ seen, node }: Seen): string {
     : DEFAULT_CRI_SOCKET;
 }
 
-export function imageOf({ seen }: Seen, pod: StaticPod): { repository: string | undefined; tag: string | undefined } {
-  const [, repository, tag] =
-    /^(.+)\/[^/:]+:([^/:]+)$/.exec(manifestImage(seen.manifests.get(manifestPaths[pod]) ?? '') ?? '') ?? [];
+export function imageOf(manifest = ''): { repository: string | undefined; tag: string | undefined } {
+  const [, repository, tag] = /^(.+)\/[^/:]+:([^/:]+)$/.exec(manifestImage(manifest) ?? '') ?? [];
   return { repository, tag };
 }
 

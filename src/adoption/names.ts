@@ -15,10 +15,14 @@ export function extraNames(
 ): string[] {
   const known = endpoints.flatMap((endpoint) => placesIn(`https://${endpoint ?? ''}`)).map(({ address }) => address);
   const names = machines.flatMap((machine) => {
-    const { dns = [], ips = [] } =
-      tryParseCertificate(machine.seen.certificates.get(`${paths.pkiDirectory}/${file}`) ?? '') ?? {};
     const isServer = file === 'apiserver.crt';
-    const usual = [machine.id, machine.address, ...known, ...(isServer ? serviceNames(machine, ips) : [])];
+    // An etcd service has one certificate for clients and peers, and its installer has put the names of all members into it.
+    const ofService =
+      !isServer && machine.seen.etcd?.unit ? flagValue(flagsOn(machine.seen, 'etcd'), 'cert-file') : undefined;
+    const { dns = [], ips = [] } =
+      tryParseCertificate(machine.seen.certificates.get(ofService ?? `${paths.pkiDirectory}/${file}`) ?? '') ?? {};
+    const own = (ofService === undefined ? [machine] : machines).flatMap(({ id, address }) => [id, address]);
+    const usual = [...own, ...known, ...(isServer ? serviceNames(machine, ips) : [])];
     return [...dns, ...ips].filter((name) => !usual.includes(name) && (isServer || !isLoopback(name)));
   });
   return [...new Set(names)];

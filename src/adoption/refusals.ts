@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
 import { components } from '../desired/components.ts';
+import { ETCD_SERVICE, installerPaths } from '../desired/installers.ts';
 import { KUBELET_CERTIFICATE } from '../desired/node-certificates.ts';
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
-import { encryptionFileOn, installerMarks } from '../facts/survey/machine.ts';
+import { encryptionFileOn, installerMarks, keysBeside } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { hasEnded } from '../model/authority.ts';
 import { type Finding, finding } from '../model/finding.ts';
@@ -16,7 +17,8 @@ import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 import { hostPathIn } from '../render/manifest.ts';
 import { argumentsDigest } from '../state/arguments-digest.ts';
-import { controllerOf, listedIn, serverVersion } from './draft.ts';
+import { controllerOf, criSocketOf, listedIn, serverVersion } from './draft.ts';
+import { serviceCaOn, servicesIn } from './installers.ts';
 
 type Reason = (survey: Survey) => readonly Finding[];
 
@@ -29,7 +31,7 @@ export function notAdopted(message: string, action: string, host?: HostId): Find
 /** Returns why keelson cannot adopt the cluster, as far as a survey shows it. kubeadm's dry run may find further reasons. */
 export function adoptionRefusals(survey: Survey): readonly Finding[] {
   // Each of these makes the other reasons pointless.
-  const final = [recorded, controlled, unsupported, laidOutOtherwise, movedData]
+  const final = [recorded, controlled, unsupported, laidOutOtherwise, unconvertible, movedData]
     .map((reason) => reason(survey))
     .find((found) => found.length > 0);
   return (
@@ -105,14 +107,88 @@ const laidOutOtherwise: Reason = (survey) =>
     .flatMap(({ id, seen }) => {
       const way =
         'keelson inspect and keelson backup create --host work anyway. To move, create a new cluster: keelson init --from reads the settings of other installers.';
-      if (seen.etcd?.unit)
-        return [
-          notAdopted(`etcd on ${id} runs as ${seen.etcd.unit}, and keelson manages etcd only as a static pod`, way, id),
-        ];
+      const unit = seen.etcd?.unit ?? ETCD_SERVICE;
+      if (unit !== ETCD_SERVICE)
+        return [notAdopted(`etcd on ${id} runs as ${unit}, and keelson can only convert ${ETCD_SERVICE}`, way, id)];
+      if (
+        seen.files.get(paths.pkiDirectory)?.is === 'symlink' &&
+        seen.files.get(installerPaths.ssl)?.is !== 'directory'
+      )
+        return [notAdopted(`${paths.pkiDirectory} on ${id} is a link`, 'Move the directory itself to that path.', id)];
       const [client] = (flagValue(flagsOn(seen, 'etcd'), 'advertise-client-urls') ?? 'https').split(',');
       return client?.startsWith('https') ? [] : [notAdopted(`etcd on ${id} serves clients without TLS`, way, id)];
     })
     .slice(0, 1);
+
+/** Returns why etcd's services cannot become static pods one by one. */
+const unconvertible: Reason = (survey) => {
+  const services = servicesIn(survey);
+  const servers = seenIn(survey, 'control-plane');
+  if (services.length === 0) return [];
+  const first = (action: string) => `${action} first, with the installer that has made the cluster.`;
+  const ofCluster: readonly (readonly [found: boolean, message: string, action: string])[] = [
+    [
+      hasExpired(survey),
+      'certificates have expired, and etcd is a service',
+      'Run kubeadm certs renew all on each control plane, and restart its static pods.',
+    ],
+    [
+      new Set(servers.map(serverVersion)).size > 1,
+      'the API servers have different versions, and etcd is a service',
+      first('Finish the upgrade'),
+    ],
+    [
+      survey.members.some(({ members }) => members.length === 2),
+      'etcd has two members, so neither may stop for its conversion',
+      first('Add a third one'),
+    ],
+  ];
+  const ofMachines = ofControlPlane(survey).flatMap((machine) => {
+    const { id, role, node, seen } = machine;
+    const refused = (message: string, action: string) => [notAdopted(message, action, id)];
+    if (seen.manifests.has(paths.manifest))
+      return refused(
+        `${id} has ${paths.manifest}, but etcd is a service on ${services[0]?.id}`,
+        first('Run all members in one way'),
+      );
+    if (!services.some((one) => one.id === id))
+      return role === 'etcd' || services.some((one) => one.role === role)
+        ? refused(
+            `no etcd runs on ${id}`,
+            `Start ${ETCD_SERVICE} there. keelson needs a member on every control plane, or on none.`,
+          )
+        : [];
+    if (role === 'etcd' && node !== undefined)
+      return refused(
+        `${id} is a worker and an etcd member`,
+        first('Make it a control plane, or take it out of Kubernetes'),
+      );
+    if (survey.members.find(({ host }) => host === id)?.status.is !== 'ok')
+      return refused(`etcd on ${id} does not answer`, `Repair it first: journalctl -u ${ETCD_SERVICE} shows its log.`);
+    const lacking = role === 'etcd' ? ['containerd', 'kubelet', 'kubeadm'].filter((name) => !seen.tools.has(name)) : [];
+    if (lacking.length > 0)
+      return refused(
+        `${id} has no ${lacking.join(', no ')}, so it cannot run etcd as a static pod`,
+        'Install and start containerd, and install the kubelet and kubeadm of the cluster’s version. That does not disturb etcd.',
+      );
+    if (!criSocketOf(machine).includes('containerd'))
+      return refused(
+        `the container runtime on ${id} is not containerd, so etcd’s pod cannot be tried before the service stops`,
+        first('Move the machine to containerd'),
+      );
+    const trusts = (flag: string) => seen.certificates.get(flagValue(flagsOn(seen, 'etcd'), flag) ?? '');
+    return trusts('trusted-ca-file') === undefined || trusts('trusted-ca-file') !== trusts('peer-trusted-ca-file')
+      ? refused(
+          `etcd on ${id} does not trust one CA for clients and peers`,
+          'Issue all of etcd’s certificates from one CA first.',
+        )
+      : [];
+  });
+  return [
+    ...ofCluster.flatMap(([found, message, action]) => (found ? notAdopted(message, action) : [])),
+    ...ofMachines,
+  ];
+};
 
 /** The guide for a restore on kubernetes.io changes only the hostPath of etcd's volume. The old data then stays at the path that `--data-dir` names. */
 const movedData: Reason = (survey) =>
@@ -226,7 +302,14 @@ const keys: Reason = (survey) => {
       : [notAdopted(`${other.id} and ${among[0]?.id} have different ${what}`, action, other.id)];
   };
   const servers = seenIn(survey, 'control-plane');
-  const authorities = ['ca', 'front-proxy-ca', 'etcd/ca'].flatMap((name) => {
+  const services = servicesIn(survey);
+  const [ca] = services.map(serviceCaOn);
+  const ofServices = differing('CAs of etcd', services, (one) => one.seen.certificates.get(serviceCaOn(one).path));
+  if (ca !== undefined && !services.some((one) => serviceCaOn(one).key !== undefined)) {
+    const action = `Put it beside that file on one member, as ${keysBeside(ca.path)[0]} with mode 600. KubeKey 4 keeps it as pki/root.key in its work directory.`;
+    ofServices.push(notAdopted(`no machine has the key of etcd’s CA ${ca.path}`, action));
+  }
+  const authorities = ['ca', 'front-proxy-ca', ...(ca === undefined ? ['etcd/ca'] : [])].flatMap((name) => {
     const [path, among] = [`${paths.pkiDirectory}/${name}`, name === 'etcd/ca' ? machines : servers];
     const action = `keelson signs certificates itself, so it cannot adopt a cluster with an external CA. If you have the key, put it there on one machine.`;
     return [
@@ -242,11 +325,11 @@ const keys: Reason = (survey) => {
     const file = seen.files.get(encryptionFileOn(seen) ?? '');
     return file?.is === 'file' ? file.sha256 : undefined;
   });
-  return [...authorities, ...encryption];
+  return [...authorities, ...ofServices, ...encryption];
 };
 
 const members: Reason = (survey) => {
-  const running = ofControlPlane(survey).filter(({ seen }) => seen.manifests.has(paths.manifest));
+  const running = ofControlPlane(survey).filter(({ seen }) => flagsOn(seen, 'etcd').length > 0);
   const ids = new Set(running.map(({ seen }) => seen.etcdClusterId));
   if (ids.size !== 1 || ids.has(null)) {
     const says =

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { installerPaths, rootDirectories } from '../desired/installers.ts';
 import { managedPaths, ownFolders } from '../desired/managed.ts';
 import { paths } from '../desired/paths.ts';
 import { plainPaths } from '../desired/release.ts';
@@ -25,10 +26,14 @@ import type { DataDirectoryFact, DirectoryEntry, FilesFact, RecordFact } from '.
 export const filesProbe = defineProbe<FilesFact>({
   commands: (desired, on) => {
     const { text, plain, keys, folders } = managedPaths(desired, on);
+    const isAdopted = desired.cluster.adoptedAt !== undefined;
+    const ofInstallers = isAdopted ? [installerPaths.ssl, installerPaths.converting, ...rootDirectories] : [];
+    // Kubespray's pki is a link, which is followed only with a slash after it.
+    const own = ownFolders.map((path) => (isAdopted && path === paths.pkiDirectory ? `${path}/` : path));
     return [
-      inspectFiles([...text, ...plain, ...keys, ...folders]),
+      inspectFiles([...text, ...plain, ...keys, ...folders, ...ofInstallers]),
       readFiles(text),
-      listDirectories(desired.files.released === true ? [...ownFolders, plainPaths.patchDirectory] : ownFolders),
+      listDirectories(desired.files.released === true ? [...own, plainPaths.patchDirectory] : own),
       publicKeys(keys),
       ...(plain.length === 0 ? [] : [readTexts(plain)]),
     ];

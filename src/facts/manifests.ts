@@ -74,9 +74,10 @@ export const etcdProcessProbe = defineProbe<EtcdProcessFact>({
     if (process === undefined || words === undefined) throw new UnreadableFact('no result');
     const directories = [desired.config.spec.etcd.dataDir, desired.formerDataDir].map((path) => `--data-dir=${path}`);
     for (const line of lines(process.stdout)) {
-      const [pid = '', base64 = '', cgroups = '', ofSystem = '', moved = ''] = line.split('|');
+      const [pid = '', base64 = '', cgroups = '', ofSystem = '', moved = '', inherits] = line.split('|');
       const argv = joinedFlags(atob(base64).split('\0')).filter((arg) => arg !== '');
-      if (!directories.some((directory) => argv.includes(directory))) continue;
+      const isService = inherits !== undefined && desired.cluster.adoptedAt !== undefined;
+      if (!isService && !directories.some((directory) => argv.includes(directory))) continue;
       const podsIn = podsCgroupOf(atob(cgroups), atob(ofSystem));
       return {
         is: 'running',

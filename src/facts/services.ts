@@ -1,3 +1,4 @@
+import { ETCD_SERVICE } from '../desired/installers.ts';
 import { mayBalance } from '../desired/managed.ts';
 import { metricsOn } from '../desired/metrics.ts';
 import { ownTimer } from '../desired/own-timers.ts';
@@ -19,6 +20,7 @@ export const unitsProbe = defineProbe<ReadonlyMap<string, UnitFacts>>({
   commands: (desired, on) => [
     units([
       ...watchedUnits,
+      ...(desired.cluster.adoptedAt === undefined ? [] : [ETCD_SERVICE]),
       ...(mayBalance(desired, on) ? balancerUnits : []),
       ...(desired.config.spec.backup === undefined ? [] : [BACKUP_TIMER]),
       ...dutiesOf(desired, on).map((name) => ownTimer(name).timer),

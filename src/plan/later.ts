@@ -76,6 +76,7 @@ const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ whe
 
 /** All reasons why another plan must follow this one. The first one that applies is shown to the user. */
 const reasons: readonly Reason[] = [
+  { left: (view) => situationOf(view).layout === 'installer' && when('the machines have kubeadm’s layout') },
   { left: (view) => situationOf(view).etcd === 'needs-certificates' && when('etcd answers again') },
   { left: (view) => awaitsRestoredData(view) && when('etcd has the data of the backup') },
   { after: ENCRYPTING, left: (view) => hasNextPass(view) && when('this pass of the encryption is complete') },

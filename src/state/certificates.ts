@@ -5,6 +5,7 @@ import type { HostId } from '../model/ids.ts';
 import { certificatesIn, isTrusted } from '../model/trusted.ts';
 import { chainsTo, kindOfKey, type ParsedCertificate, tryParseCertificate, verifyPair } from '../model/x509.ts';
 import { chainIn, formerSigns } from '../ports/rotation.ts';
+import { isService } from './conversion.ts';
 import { isCutOff } from './cut-off-member.ts';
 import { factOf, isThere } from './fact.ts';
 import { isToJoin } from './new-member.ts';
@@ -175,6 +176,8 @@ export interface CertificateFault {
 export function certificateFaults(view: View, on: HostId): CertificateFault[] {
   const host = view.desired.hosts.get(on);
   if (host === undefined || view.facts.hosts.get(on)?.files.is !== 'known' || isToJoin(view, on)) return [];
+  // A service has its certificates elsewhere.
+  if (isService(view, on)) return [];
   const leaves = host.certificates.flatMap((spec) => {
     // `foreign` is ignored while the cluster's CA certificate is unknown, because keelson then cannot check the signature.
     const harmless = ['exposed', 'other', ...(view.desired.caCertificate === null ? ['foreign'] : [])];

@@ -11,6 +11,7 @@ import { list } from '../model/text.ts';
 import { kubeadmNetworking } from '../render/cluster-configuration.ts';
 import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
 import { clusterOf } from './cluster-view.ts';
+import { hasInstallersDirectories, isService } from './conversion.ts';
 
 /** A trait of an adopted cluster that cluster.yaml cannot express. keelson keeps it, and refuses the operations that would lose or break it. */
 export interface Hold {
@@ -26,11 +27,13 @@ export interface Hold {
 
 export type Operation =
   | `joining ${'a node' | 'a control plane' | 'an etcd member'}`
-  | 'removing a control plane'
+  | `removing ${'a control plane' | 'an etcd member'}`
   | 'upgrade'
   // The refusals of every cluster check the version skew of all Nodes.
   | 'an upgrade beyond the version skew'
   | 'restore'
+  | 'reset'
+  | 'release'
   | `rotate ${'etcd-ca' | 'kubernetes-ca' | 'front-proxy-ca' | 'service-account'}`
   | 'changing kubelet settings'
   | `spec.${'backup' | 'etcd.maintenance' | 'pki.autoRenew'}`;
@@ -107,6 +110,39 @@ const otherRuntime: Row = (view) => {
       'spec.pki.autoRenew': has,
     },
     lift: 'Move the nodes to containerd, one at a time, and then remove spec.runtime.criSocket.',
+  }));
+};
+
+const ROTATIONS = {
+  'rotate etcd-ca': always,
+  'rotate kubernetes-ca': always,
+  'rotate front-proxy-ca': always,
+  'rotate service-account': always,
+};
+
+const etcdService: Row = (view) => {
+  const has = (on: HostId): boolean => isService(view, on);
+  return among(view, has, () => ({
+    what: 'etcd runs as etcd.service, and keelson manages it only as a static pod.',
+    blocks: {
+      upgrade: has,
+      restore: has,
+      reset: has,
+      release: always,
+      'removing a control plane': has,
+      'removing an etcd member': has,
+      ...ROTATIONS,
+    },
+    lift: 'Run keelson apply with the machines and the version that were adopted. It converts one member at a time. If etcd is too damaged for that, run systemctl disable --now etcd.service on these machines, delete the unit’s file, and run systemctl daemon-reload.',
+  }));
+};
+
+const installerDirectories: Row = (view) => {
+  const has = (on: HostId): boolean => hasInstallersDirectories(view, on);
+  return among(view, has, () => ({
+    what: `keelson cannot write to /etc/kubernetes: directories there belong to another user than root, or ${paths.pkiDirectory} is a link.`,
+    blocks: { restore: has, ...ROTATIONS },
+    lift: 'Run keelson apply, which changes that without a restart. Or make /etc/kubernetes, manifests and pki real directories of root, and ssl a link to pki.',
   }));
 };
 
@@ -243,7 +279,7 @@ const foreignKubelet: Row = (view) => {
   return among(view, has, () => ({
     what: `The kubelet does not start with kubeadm’s ${paths.kubeletFlags} and ${paths.nodeKubeletConfig}.`,
     blocks: { upgrade: has, 'changing kubelet settings': has, 'joining a node': has },
-    lift: 'Move its flags and settings into these two files, give kubelet.service kubeadm’s drop-in 10-kubeadm.conf, and restart it, one node at a time.',
+    lift: 'Move its flags and settings into these two files, give kubelet.service kubeadm’s drop-in 10-kubeadm.conf, and restart it, one node at a time. The guide adopting.md has the commands for Kubespray’s kubelet.',
   }));
 };
 
@@ -292,6 +328,8 @@ const unlistedNodes: Row = (view) => {
 };
 
 const table: Readonly<Record<string, Row>> = {
+  'etcd-service': etcdService,
+  'installer-directories': installerDirectories,
   'other-runtime': otherRuntime,
   'node-load-balancer': nodeBalancer,
   'hosts-file': hostsFile,

@@ -1,4 +1,5 @@
 import { componentManifests } from '../desired/components.ts';
+import { inPki } from '../desired/installers.ts';
 import { KUBEADM_IMAGES, kubeadmClusterOf } from '../desired/kubeadm-cluster.ts';
 import { paths } from '../desired/paths.ts';
 import type { View } from '../facts/types.ts';
@@ -14,8 +15,10 @@ const flag = (name: string) => (text: string) => flagValue(flagsOf(manifestComma
  * Corrects the fixed settings in an adopted cluster's ClusterConfiguration, which its owner may have changed only on the machines. A setting is corrected if
  * cluster.yaml has the value that all reachable control planes run with.
  */
-export function withRunningSettings(view: View, text: string): string {
-  if (!isAdopted(view)) return text;
+export function withRunningSettings(view: View, stored: string): string {
+  if (!isAdopted(view)) return stored;
+  // A machine that joins has no directory of Kubespray.
+  const text = stored.replace(/^certificatesDir: .*/m, inPki);
   const { networking, imageRepository = KUBEADM_IMAGES } = kubeadmClusterOf(view.desired.config);
   const [server, manager] = [paths.apiServerManifest, componentManifests['kube-controller-manager']];
   const settings = [

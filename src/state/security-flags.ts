@@ -3,6 +3,7 @@ import { type ArgumentOwner, entriesOf, flagsSetBy } from '../config/extra-args.
 import type { ClusterConfig } from '../config/schema.ts';
 import { componentFields, componentManifests, components, nextManifest } from '../desired/components.ts';
 import { serialOf } from '../desired/encryption.ts';
+import { inPki } from '../desired/installers.ts';
 import { kubeadmClusterOf } from '../desired/kubeadm-cluster.ts';
 import { paths } from '../desired/paths.ts';
 import { inventoryIn } from '../facts/inventory.ts';
@@ -121,7 +122,7 @@ function keeps(wanted: NameValue, { name, value }: NameValue): boolean {
   if (wanted.name !== name) return false;
   return name === 'authorization-mode'
     ? furtherModes(value).every((mode) => wanted.value.includes(mode))
-    : wanted.value === value;
+    : wanted.value === value || wanted.value === inPki(value);
 }
 
 /** Returns the authorization modes besides kubeadm's. `AlwaysAllow` does not count, because it is no protection. */

@@ -4,6 +4,7 @@ import { isBootstrapped } from '../ports/vault.ts';
 import { hasRepairableCertificates } from './certificates.ts';
 import { isMade } from './cluster-complete.ts';
 import { clusterOf } from './cluster-view.ts';
+import { needsConversion } from './conversion.ts';
 import { lossOf } from './lost-member.ts';
 import { currentLists, memberLists } from './member-lists.ts';
 import { holdsData, presentMembers } from './new-member.ts';
@@ -28,13 +29,20 @@ export type Situation = Goal & {
   etcd: 'usable' | 'needs-certificates' | 'stopped';
   /** `silent` means that the cluster has had API servers, and none answers. `absent` means that it has had none. */
   api: 'answers' | 'silent' | 'absent';
+  /** `installer` means that etcd's services or the directories of Kubespray or KubeKey are left. The plan only converts them. */
+  layout: 'kubeadm' | 'installer';
 };
 
 const known = new WeakMap<View, Situation>();
 
 /** Returns the cluster's situation, which is computed once for each view. */
 export function situationOf(view: View): Situation {
-  const situation = known.get(view) ?? { ...goalOf(view), etcd: etcdOf(view), api: apiOf(view) };
+  const situation = known.get(view) ?? {
+    ...goalOf(view),
+    etcd: etcdOf(view),
+    api: apiOf(view),
+    layout: needsConversion(view) ? 'installer' : 'kubeadm',
+  };
   known.set(view, situation);
   return situation;
 }

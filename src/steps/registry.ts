@@ -4,6 +4,8 @@ import { rightsRevoked } from './access/rights-revoked.ts';
 import { backupKey } from './backup/backup-key.ts';
 import { backupMade } from './backup/backup-made.ts';
 import { backupSchedule } from './backup/backup-schedule.ts';
+import { directoriesConverted } from './conversion/directories-converted.ts';
+import { etcdConverted } from './conversion/etcd-converted.ts';
 import { batchBegins } from './drain/batch-begins.ts';
 import { encryptionFilePlaced, encryptionFilesRemoved } from './encryption/encryption-file.ts';
 import { encryptionKept } from './encryption/encryption-kept.ts';
@@ -211,6 +213,8 @@ export const stepKinds: readonly Step[] = [
   etcdDefragment,
   etcdCorrupt,
   etcdSurvivor,
+  directoriesConverted,
+  etcdConverted,
   etcdDataBrought,
   restoreStop,
   etcdRestored,

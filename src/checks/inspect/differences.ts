@@ -143,7 +143,7 @@ function imageDifferences(config: Fields, machine: Seen, pod: StaticPod): readon
   // kubeadm itself moves from the former registry to the present one.
   const present = (repository: unknown): string => String(repository).replace(/^k8s\.gcr\.io$/, 'registry.k8s.io');
   const becomes = present(sectionOf(config, pod, 'imageRepository') || config.imageRepository || 'registry.k8s.io');
-  const { repository = becomes } = imageOf(machine, pod);
+  const { repository = becomes } = imageOf(machine.seen.manifests.get(manifestPaths[pod]));
   return present(repository) === becomes
     ? []
     : [{ kind: 'image', name: 'repository', value: said(repository), becomes: said(becomes) }];

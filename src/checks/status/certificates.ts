@@ -13,6 +13,7 @@ import { type ParsedCertificate, tryParseCertificate } from '../../model/x509.ts
 import type { Reply } from '../../ports/etcd-admin.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { type CertificateFault, certificateFaults, ofMember } from '../../state/certificates.ts';
+import { isService } from '../../state/conversion.ts';
 import { list, said, span } from '../text.ts';
 import { lostData } from './data.ts';
 import { insteadOfApply } from './refused.ts';
@@ -44,7 +45,7 @@ function etcdCertificates(
 ): CertificateReport[] {
   const host = view.desired.hosts.get(id);
   const files = view.facts.hosts.get(id)?.files;
-  if (host === undefined || files?.is !== 'known') return [];
+  if (host === undefined || files?.is !== 'known' || isService(view, id)) return [];
   return [etcdCa, ...host.certificates].flatMap(({ name, certPath }): CertificateReport[] => {
     const parsed = tryParseCertificate(files.value.text.get(certPath) ?? '');
     if (parsed === null) return [];

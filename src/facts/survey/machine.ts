@@ -1,4 +1,5 @@
 import { type Component, componentManifests, components } from '../../desired/components.ts';
+import { installerPaths } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import { KUBELET } from '../../desired/units.ts';
 import { askAll } from '../../ports/answer.ts';
@@ -60,7 +61,9 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
   ];
   const config = flagValue(flagsOf(kubelet?.argv ?? []), 'config') ?? paths.nodeKubeletConfig;
   const certificates = [...new Set([...CERTIFICATES, ...named.filter((path) => /\.(?:crt|pem)$/.test(path))])];
-  const files = [...new Set([...KEYS, ...Object.values(installerMarks), ...named])];
+  const ofInstallers = [...Object.values(installerMarks), paths.pkiDirectory, installerPaths.ssl];
+  const serviceKeys = etcd?.unit ? keysBeside(flagValue(etcd.flags, 'trusted-ca-file') ?? '') : [];
+  const files = [...new Set([...KEYS, ...serviceKeys, ...ofInstallers, ...named])];
   const more = await askAll(host, [certificatesIn(certificates), inspectFiles(files), readFiles([config])], signal);
   const text = parseTexts(more[2]?.stdout ?? '').get(config);
   return {
@@ -83,6 +86,12 @@ export async function surveyMachine(host: ReadHost, clock: Clock, signal: AbortS
       name: line.slice(line.indexOf('|') + 1),
     })),
   };
+}
+
+/** Returns where kubeadm and Kubespray keep the key of a CA. No flag names most of these keys. */
+export function keysBeside(certificate: string): readonly string[] {
+  const stem = certificate.replace(/\.(?:crt|pem)$/, '');
+  return stem === '' ? [] : [`${stem}.key`, `${stem}-key.pem`];
 }
 
 /** Whether a flag names a file that its program reads. Logs and data are left out, because they are large. */

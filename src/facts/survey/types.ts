@@ -44,7 +44,7 @@ export interface SeenMachine {
   servers: ReadonlyMap<string, string>;
   /** The first certificate of each file (PEM), by its path: kubeadm's files, kubeconfigs, the kubelet's files, and the files that flags name. */
   certificates: ReadonlyMap<string, string>;
-  /** The existing files among the CAs' keys, the marks of installers, and the files that flags name. Their content is not read. */
+  /** The existing files among the CAs' keys, the marks and directories of installers, and the files that flags name. Their content is not read. */
   files: ReadonlyMap<string, FileFact>;
   /** The running etcd; null if there is none. */
   etcd: EtcdProcess | null;

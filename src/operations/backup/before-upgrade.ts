@@ -2,8 +2,10 @@ import { join } from 'node:path';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { Plan } from '../../plan/types.ts';
+import { isConverting, isService } from '../../state/conversion.ts';
 import { nextEtcd } from '../../state/etcd-change.ts';
 import { hasBegun, savedBeforeUpgrade, versionChangeOf } from '../../state/upgrade.ts';
+import { etcdConverted } from '../../steps/conversion/etcd-converted.ts';
 import { etcdMemberRun } from '../../steps/etcd/etcd-member.ts';
 import { controlPlaneUpgraded } from '../../steps/upgrade/control-plane-upgraded.ts';
 import { type BackupContext, type BackupReport, type BackupRequest, createBackup } from './create.ts';
@@ -15,11 +17,11 @@ import { verifyBackup } from './verify.ts';
  */
 export function needsBackup({ steps }: Pick<Plan, 'steps'>, view: View): boolean {
   const has = (step: { kind: string }): boolean => steps.some(({ kind }) => kind === step.kind);
-  return has(controlPlaneUpgraded) || (has(etcdMemberRun) && nextEtcd(view) !== null);
+  return has(controlPlaneUpgraded) || has(etcdConverted) || (has(etcdMemberRun) && nextEtcd(view) !== null);
 }
 
 /**
- * Saves the cluster's data to `folder` before an upgrade, and verifies the file. Returns null if no member answers in an upgrade that has already
+ * Saves the cluster's data to `folder` before an upgrade or etcd's conversion, and verifies the file. Returns null if no member answers in an upgrade that has already
  * begun. That upgrade must continue without a backup, because the members may only work again when it has finished.
  */
 export async function saveBeforeUpgrade(
@@ -30,12 +32,13 @@ export async function saveBeforeUpgrade(
   folder = '.',
 ): Promise<BackupReport | null> {
   const change = versionChangeOf(view);
-  const to = change === null ? `etcd-${nextEtcd(view)}` : change.to;
+  const members = view.desired.members.map(({ host }) => host);
+  const to = change?.to ?? (members.some((on) => isService(view, on)) ? 'conversion' : `etcd-${nextEtcd(view)}`);
   const out = join(folder, nameBeforeUpgrade(context.subject.config.metadata.name, to, context.ports.clock.now()));
   try {
     return await verifiedBackup(createBackup(context, { ...request, out, force: false }, signal), context.identityFile);
   } catch (error) {
-    const isBegun = change !== null && hasBegun(view, change);
+    const isBegun = change === null ? members.some((on) => isConverting(view, on)) : hasBegun(view, change);
     if (isBegun && error instanceof KeelsonError && error.code === 'backup.member') return null;
     throw error;
   }

@@ -1,7 +1,9 @@
+import { serviceCaOn, servicesIn } from '../../adoption/installers.ts';
 import { notAdopted } from '../../adoption/refusals.ts';
 import { etcdCa } from '../../desired/certificates.ts';
 import { clusterKeyFiles } from '../../desired/cluster-keys.ts';
 import type { Ports } from '../../engine/types.ts';
+import { parseTexts } from '../../facts/files.ts';
 import { manifestPaths, seenIn } from '../../facts/survey/cluster.ts';
 import type { Survey } from '../../facts/survey/types.ts';
 import type { View } from '../../facts/types.ts';
@@ -9,29 +11,48 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { publicHalvesIn } from '../../model/trusted.ts';
+import { ask } from '../../ports/answer.ts';
+import { readFiles } from '../../ports/commands/files/files.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
 import { textOn } from '../../state/adopted.ts';
 import { settingsDigest } from '../../state/adoption.ts';
 import type { RecoveredVault } from '../../vault/recover.ts';
 import { contentsOf } from '../recover/contents.ts';
 import { inventoryOf } from '../recover/judge.ts';
-import { keysOf } from '../recover/keys.ts';
+import { type FoundKey, keysOf } from '../recover/keys.ts';
 import { runningSettings } from '../recover/running.ts';
 import { readAll, refused, type Subject } from '../run/run.ts';
 
 const NO_VAULT = { identity: null, inventory: null, etcdCa: null, joining: [], told: null, backupAccess: new Map() };
 
 /** Refuses a file with several CAs or service account keys. The vault has one of each, so the first apply would remove the others. */
+function severalIn(text: string, path: string, host: HostId): readonly Finding[] {
+  const { length } = publicHalvesIn(text);
+  const message = `${path} on ${host} has ${length} certificates or keys, and keelson would keep only the first`;
+  const action =
+    'Finish any rotation first. Remove the others only if no client needs them: tokens and certificates that they have signed stop working, and OpenSSL needs the root of an intermediate CA.';
+  return length > 1 ? [notAdopted(message, action, host)] : [];
+}
+
 function severalKeys(view: View, host: HostId): readonly Finding[] {
   const { controlPlanes, hosts } = view.desired;
   const shared = controlPlanes.has(host) ? clusterKeyFiles.map((file) => file.public) : [];
-  return [...shared, ...(controlPlanes.has(host) || hosts.has(host) ? [etcdCa.certPath] : [])].flatMap((path) => {
-    const { length } = publicHalvesIn(textOn(view, host, path) ?? '');
-    const message = `${path} on ${host} has ${length} certificates or keys, and keelson would keep only the first`;
-    const action =
-      'Finish any rotation first. Remove the others only if no client needs them: tokens and certificates that they have signed stop working, and OpenSSL needs the root of an intermediate CA.';
-    return length > 1 ? [notAdopted(message, action, host)] : [];
-  });
+  const files = [...shared, ...(controlPlanes.has(host) || hosts.has(host) ? [etcdCa.certPath] : [])];
+  return files.flatMap((path) => severalIn(textOn(view, host, path) ?? '', path, host));
+}
+
+/** Returns the CA of etcd's services; undefined if etcd runs as static pods. */
+async function serviceCa(survey: Survey, ports: Ports, signal: AbortSignal): Promise<FoundKey | undefined> {
+  for (const machine of servicesIn(survey)) {
+    const { path, key } = serviceCaOn(machine);
+    const host = ports.machines.get(machine.id)?.read;
+    if (key === undefined || host === undefined) continue;
+    const text = parseTexts((await ask(host, readFiles([path]), signal)).stdout).get(path) ?? '';
+    const several = severalIn(text, path, machine.id);
+    if (several.length > 0) throw refused(several);
+    return { name: 'etcd-ca', public: text, path: key, on: machine.id };
+  }
+  return undefined;
 }
 
 /** Returns the vault of a cluster that cluster.yaml describes already. Its keys come from the machines, as in a recovery. */
@@ -64,7 +85,7 @@ export async function adoptedVault(
       `a manifest on ${edited.id} has changed while keelson was reading the cluster`,
       { host: edited.id, action: 'Run the same command again.' },
     );
-  const { keys, problems, rotation } = keysOf(view, own);
+  const { keys, problems, rotation } = keysOf(view, own, await serviceCa(survey, ports, signal));
   const ca = keys.find(({ name }) => name === 'etcd-ca');
   if (problems.length > 0 || ca === undefined) throw refused(problems);
   const bundles = own.flatMap((host) => severalKeys(view, host));

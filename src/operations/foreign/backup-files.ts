@@ -5,7 +5,7 @@ import { ENCRYPTION_FLAG } from '../../desired/encryption.ts';
 import { paths } from '../../desired/paths.ts';
 import { lines } from '../../facts/probe.ts';
 import { flagsOn, manifestPaths, type Seen } from '../../facts/survey/cluster.ts';
-import { isPath } from '../../facts/survey/machine.ts';
+import { isPath, keysBeside } from '../../facts/survey/machine.ts';
 import { fitsTar } from '../../files/tar.ts';
 import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
 import { ask } from '../../ports/answer.ts';
@@ -81,7 +81,7 @@ export async function readMachineFiles(machine: Seen, host: ReadHost, signal: Ab
   };
   try {
     const flagged = namedByFlags(machine);
-    await read([...USUAL, ...unitFiles(machine), ...flagged.flatMap(keysBeside)]);
+    await read([...USUAL, ...unitFiles(machine), ...flagged.flatMap(keysOfCa)]);
     const units = [...files.values()].filter(({ path }) => path.includes('/systemd/system/'));
     const variables = units.flatMap(({ path, content }) => environmentFiles(path, content.toString()));
     await read(variables.map(({ inside }) => inside));
@@ -117,7 +117,7 @@ export function missingKeys(all: readonly MachineFiles[]): readonly BackupGap[] 
     ({ file }) => file?.content.toString().trim(),
   );
   const keyless = [...authorities.values()]
-    .filter((uses) => !uses.some((one) => keysBeside(one).some((path) => one.of.files.has(path))))
+    .filter((uses) => !uses.some((one) => keysOfCa(one).some((path) => one.of.files.has(path))))
     .map(([one]) => `the key of the CA ${one?.file?.path}: no machine that was read has it`);
   const usesKms = configurations.some(({ file }) => /^[\s-]*kms:|"kms"\s*:/m.test(file?.content.toString() ?? ''));
   const kms = usesKms ? ['the keys of the KMS provider: the Secrets can be read only with this KMS'] : [];
@@ -144,10 +144,8 @@ function onHost({ inside, manifest }: Named): string | null {
   return manifest === undefined ? posix.normalize(inside) : hostPathIn(manifest, inside);
 }
 
-/** Returns where kubeadm and Kubespray keep the key of a CA. No flag names most of these keys. */
-function keysBeside(named: Named): readonly string[] {
-  const stem = CA_FLAG.test(named.by) ? onHost(named)?.replace(/\.(?:crt|pem)$/, '') : undefined;
-  return stem === undefined ? [] : [`${stem}.key`, `${stem}-key.pem`];
+function keysOfCa(named: Named): readonly string[] {
+  return CA_FLAG.test(named.by) ? keysBeside(onHost(named) ?? '') : [];
 }
 
 function unitFiles({ seen }: Seen): readonly string[] {

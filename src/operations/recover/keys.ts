@@ -33,14 +33,16 @@ interface Place {
 
 /**
  * Finds the key pairs that the machines of a cluster share. All copies of a public key must match, because certificates from the wrong CA would break the
- * machines that do not trust it.
+ * machines that do not trust it. `etcd` is etcd's CA, if it is not at kubeadm's path.
  */
 export function keysOf(
   view: View,
   among: readonly HostId[],
+  etcd?: FoundKey,
 ): { keys: readonly FoundKey[]; problems: readonly Finding[]; rotation: FoundRotation | null } {
   const rotation = rotationOf(view, among);
   const found = placesOf(view, among).map((place) => {
+    if (place.name === etcd?.name) return { key: etcd, problems: [] };
     const both = place.name === 'etcd-ca' ? undefined : rotation?.keys.get(place.name);
     return both === undefined ? keyAt(view, place) : keyInRotation(view, place, both);
   });

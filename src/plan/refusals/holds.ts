@@ -27,13 +27,16 @@ import type { PlanRefusal } from './types.ts';
 
 type Work = readonly [operation: Operation, hosts: readonly HostId[]];
 
+/** No hold of these operations rests on the fact `traits`. */
+const WITHOUT_TRAITS: readonly Operation[] = ['restore', 'reset', 'release', 'removing an etcd member'];
+
 /** Refuses the operations that would lose or break a trait of an adopted cluster. */
 export const holds: PlanRefusal = (view, intent) => {
   const work = isAdopted(view) ? workOf(view, intent).filter(([, hosts]) => hosts.length > 0) : [];
   if (work.length === 0) return [];
-  // A machine whose traits are unknown may have any hold. No hold of a restore rests on this fact.
+  // A machine whose traits are unknown may have any hold.
   const unknown = [...view.facts.hosts].flatMap(([on, { machine }]) =>
-    machine.is === 'known' && work.some(([operation]) => operation !== 'restore')
+    machine.is === 'known' && work.some(([operation]) => !WITHOUT_TRAITS.includes(operation))
       ? (factProblem([{ on, fact: 'traits' }], view, on) ?? [])
       : [],
   );
@@ -61,6 +64,10 @@ function workOf(view: View, intent: Intent): readonly Work[] {
       return [restore, ...ofMachines(view), ...ofSettings(view, { kind: 'apply' })];
     case 'survivors':
       return intent.work === 'begin' ? [restore] : [];
+    case 'reset':
+      return [['reset', intent.hosts]];
+    case 'release':
+      return [['release', [OPERATOR]]];
     case 'rotate': {
       const begins = intent.encryption !== true && intent.undo !== true && (rotation ?? keyRotation) === undefined;
       const keys = begins ? (intent.keys ?? (['etcd-ca'] as const)) : [];
@@ -83,6 +90,7 @@ function ofMachines(view: View): readonly Work[] {
     ['joining a control plane', joining.filter((on) => controlPlanes.has(on))],
     ['joining an etcd member', members.flatMap(({ host }) => (isToJoin(view, host) || lossOf(view, host) ? host : []))],
     ['removing a control plane', going.map(({ host }) => host)],
+    ['removing an etcd member', leaving.flatMap(({ host, role }) => (role === 'etcd' ? host : []))],
   ];
 }
 

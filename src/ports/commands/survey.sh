@@ -15,6 +15,7 @@ for name in kubelet admin; do
   [ ! -f "$file" ] || sed -n "s/^ *server: *[\"']*\([^\"' ]*\).*/server=$name|\1/p" "$file" || exit 74
 done
 
+served=
 # An etcd in another network namespace belongs to a workload.
 for process in /proc/[0-9]*; do
   read -r name <"$process/comm" && [ "$name" = etcd ] && [ "$process/ns/net" -ef /proc/self/ns/net ] || continue
@@ -26,11 +27,14 @@ for process in /proc/[0-9]*; do
     grep -qs -e --data-dir /etc/kubernetes/manifests/* && echo "etcd=$arguments|$settings|"
   else
     echo "etcd=$arguments|$settings|${unit:-a container}"
+    [ "$unit" != etcd.service ] ||
+      served=$(cat "$process/environ" "$process/cmdline" | tr '\0' '\n' | sed -nE 's/^(ETCD_DATA_DIR|--data-dir)=//p; /^--data-dir$/ { n; p }' | tail -n 1)
   fi
 done 2>/dev/null
 
 # Each file of etcd's write-ahead log begins with the ids of the member and of its cluster.
 data=$(sed -n "s/^[ -]*[\"']*--data-dir=\([^\"' ]*\).*/\1/p" /etc/kubernetes/manifests/etcd.yaml 2>/dev/null | tr -d '\r' | tail -n 1)
+data=${data:-$served}
 for file in "${data:-/var/lib/etcd}"/member/wal/*.wal; do
   [ -f "$file" ] && start=$(head -c 128 -- "$file" | base64 -w0) && echo "log=$start" && break
 done

@@ -21,6 +21,7 @@ import { keptManifest, sameCommand, sameManifest } from '../../render/manifest-d
 import { withOmissions, withoutOmitted } from '../../render/omitted-flags.ts';
 import { damageElsewhere, knowsFormerCa } from '../../state/certificates.ts';
 import { componentProblem } from '../../state/components-at-work.ts';
+import { isService } from '../../state/conversion.ts';
 import { isCutOff } from '../../state/cut-off-member.ts';
 import { lacksSpace } from '../../state/etcd-disk-space.ts';
 import { factOf, isThere } from '../../state/fact.ts';
@@ -212,7 +213,7 @@ function waitsForPeers(view: View): boolean {
 type MemberCheck = Extract<Check, { is: 'blocked' }> | { is: 'judged'; changes: readonly Change[] };
 
 /** Checks the data directory and kubeadm's configuration, which a member needs both during and after the bootstrap. */
-function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
+export function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
   const host = view.desired.hosts.get(on);
   if (host === undefined) throw new Error(`${on} is not in the configuration`);
   const files = factOf(view, on, 'files');
@@ -240,7 +241,7 @@ function memberCheck(view: View, on: HostId, phase: Phase): MemberCheck {
   return { is: 'judged', changes };
 }
 
-function manifestDifference(view: View, on: HostId, manifest: ManifestFact): Change[] {
+export function manifestDifference(view: View, on: HostId, manifest: ManifestFact): Change[] {
   if (manifest.is === 'made')
     return fileChanges(factOf(view, on, 'files'), manifestFile(memberText(view, on, manifest.text)));
   const { kubernetesVersion } = view.desired.config.spec;
@@ -337,6 +338,11 @@ export async function makeManifest(world: World, view: View, on: HostId, phase: 
 }
 
 export async function placeMember(world: World, view: View, on: HostId): Promise<void> {
+  if (isService(view, on))
+    throw new KeelsonError('adopt.hold', `${on} has etcd.service, and no static pod may run beside it`, {
+      host: on,
+      action: 'Run keelson apply, which converts it. During a rotation, stop the service and remove its unit file.',
+    });
   const made = await makeManifest(world, view, on, 'running');
   await bringApiServerBack(world, view, on);
   await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));

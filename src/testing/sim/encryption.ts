@@ -1,3 +1,4 @@
+import { inPki } from '../../desired/installers.ts';
 import { parse } from 'yaml';
 import { remembered } from '../../model/remembered.ts';
 import { manifestCommand } from '../../render/manifest.ts';
@@ -28,7 +29,7 @@ const parsed = remembered(
 
 const pathIn = remembered(
   (manifest) =>
-    manifestCommand(manifest)
+    manifestCommand(inPki(manifest))
       .findLast((one) => one.startsWith(`${FLAG}/etc/kubernetes/pki/`))
       ?.slice(FLAG.length) ?? null,
 );

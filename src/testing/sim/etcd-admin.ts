@@ -18,7 +18,6 @@ import type { InProcess } from './ports.ts';
 import type { MemberData } from './raft.ts';
 import { isAccepted } from './trust.ts';
 
-const PKI = '/etc/kubernetes/pki/etcd';
 const DEADLINE_MS = 3_000;
 /** This key is a lock, so no step writes it. */
 const HOLDS_TIMERS = 'keelson/apply';
@@ -93,7 +92,7 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
 
   /** Returns a certificate of the member; null when it is missing, or its key does not fit. */
   function leafOf(host: HostId, name: 'server' | 'peer'): string | null {
-    const [pem, key] = ['crt', 'key'].map((half) => machines.get(host)?.files.get(`${PKI}/${name}.${half}`)?.content);
+    const [pem, key] = etcd.pairOf(host, name);
     return pem !== undefined && sim.belongTogether(pem, key) ? pem : null;
   }
 

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { ETCD_SERVICE } from '../../desired/installers.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { remembered } from '../../model/remembered.ts';
@@ -18,7 +19,9 @@ import { isAccepted } from './trust.ts';
 import { refusedByEtcd } from './versions.ts';
 
 const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
-const PEER = '/etc/kubernetes/pki/etcd/peer';
+const PKI = '/etc/kubernetes/pki/etcd';
+/** The version of an etcd that runs as a service. It is not kubeadm's, as in real clusters. */
+const SERVICE_IMAGE = 'etcd:v3.6.7';
 /** The write-ahead log's path in the data directory. */
 const WAL = '/member/wal/0.wal';
 /** The time from a new manifest, or from the kubelet's start, until etcd listens. */
@@ -40,7 +43,7 @@ interface SimProcess {
   readonly trusts: string;
   /** The address on which etcd listens for peers. */
   readonly address: string;
-  /** Whether etcd runs in a standalone container that the kubelet does not manage. */
+  /** Whether etcd runs without the kubelet, in a standalone container or as a service. */
   readonly contained: boolean;
   readonly pid: number;
   /** The time from which etcd answers, in milliseconds since 1970. */
@@ -364,12 +367,22 @@ export class SimEtcd {
   }
 
   #peerOf(id: HostId): string {
-    return this.#options.machines.get(id)?.files.get(`${PEER}.crt`)?.content ?? '';
+    return this.pairOf(id, 'peer')[0] ?? '';
+  }
+
+  /** Returns the certificate and the key that a member reads at a handshake. Only a service has them at other paths than kubeadm's. */
+  pairOf(id: HostId, name: 'server' | 'peer'): readonly [certificate: string | undefined, key: string | undefined] {
+    const process = this.#processes.get(id);
+    const flags = process?.contained === true ? flagsOf(process.argv) : undefined;
+    const read = (flag: string, half: string) =>
+      this.#options.machines
+        .get(id)
+        ?.files.get(flags?.get(`${name === 'peer' ? 'peer-' : ''}${flag}`) ?? `${PKI}/${name}.${half}`)?.content;
+    return [read('cert-file', 'crt'), read('key-file', 'key')];
   }
 
   #hasPeerPair(id: HostId): boolean {
-    const files = this.#options.machines.get(id)?.files;
-    return this.#options.belongTogether(files?.get(`${PEER}.crt`)?.content, files?.get(`${PEER}.key`)?.content);
+    return this.#options.belongTogether(...this.pairOf(id, 'peer'));
   }
 
   /** Returns the running members. The result is cached, because one simulated run calls this about 5,000 times. */
@@ -407,6 +420,13 @@ export class SimEtcd {
       if (process?.argv === machine.founding) return;
       if (process !== undefined) this.#stop(machine);
       this.#start(machine, { command: machine.founding, image: machine.foundingImage }, START_MS, 0);
+      return;
+    }
+    const service = unitOf(machine, ETCD_SERVICE);
+    if (service.state === 'active') {
+      if (this.#processes.get(id)?.argv.join() === service.argv.join()) return;
+      if (this.#processes.has(id)) this.#stop(machine);
+      this.#start(machine, { command: service.argv, image: SERVICE_IMAGE }, START_MS, 0);
       return;
     }
     if (this.#processes.get(id)?.contained === true) this.#stop(machine);
@@ -476,7 +496,7 @@ export class SimEtcd {
     const version = etcdVersionOf(image);
     const opened = this.#open(machine, argv, version);
     const crashed = opened ? { crashedAt: null, crashes } : { crashedAt: now, crashes: crashes + 1 };
-    const contained = machine.founding !== null;
+    const contained = machine.founding !== null || image === SERVICE_IMAGE;
     const podsIn = contained ? null : (unitOf(machine, 'kubelet.service').podsIn ?? null);
     const process = {
       argv,
@@ -508,7 +528,8 @@ export class SimEtcd {
     if (refusedByEtcd(argv) !== null || machine.freeBytes < LOG_FILE_BYTES) return false;
     const flag = (name: string): string => flags.get(name) ?? '';
     const text = (name: string): string | undefined => machine.files.get(flag(name))?.content;
-    if (text('trusted-ca-file') === undefined) return false;
+    // A simulated machine has no directory /missing, and etcd exits if it cannot open its log.
+    if (text('trusted-ca-file') === undefined || flag('log-outputs').startsWith('/missing/')) return false;
     if (!this.#options.belongTogether(text('cert-file'), text('key-file'))) return false;
     if (!this.#options.belongTogether(text('peer-cert-file'), text('peer-key-file'))) return false;
     const known = this.#data.get(machine.id);

@@ -1,6 +1,7 @@
 import type { BuilderName } from '../../ports/command.ts';
 import type { CommandResult } from '../../ports/host.ts';
 import { balancerHandlers } from './balancer-handlers.ts';
+import { conversionHandlers, serviceToPod } from './conversion.ts';
 import { type Command, fail, type Handler, type HandlerWorld, ok, type Work } from './handler.ts';
 import { runKubeadm } from './kubeadm-run.ts';
 import { lockHandlers } from './lock-handlers.ts';
@@ -20,6 +21,7 @@ const works = {
   kubeadm: runKubeadm,
   'swap-manifest': swapManifest,
   'exchange-component': swapManifest,
+  'service-to-pod': serviceToPod,
 };
 
 /** The handlers that simulate commands on a machine, by the name of the command's builder. */
@@ -34,6 +36,7 @@ export const handlers = {
   ...nodeHandlers,
   ...balancerHandlers,
   ...upgradeHandlers,
+  ...conversionHandlers,
 } satisfies Record<BuilderName, Handler | typeof runKubeadm>;
 
 export function handle(machine: SimMachine, command: Command, world: HandlerWorld): CommandResult {

@@ -1,3 +1,4 @@
+import { ETCD_SERVICE } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import { isReady } from '../../etcd-cluster/facts/conditions.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -7,12 +8,12 @@ import { separateHolders } from './keepalived.ts';
 import { expiryOf } from './kube.ts';
 import { BOOTSTRAP } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
-import { fragmentOf } from './systemd.ts';
+import { fragmentOf, unitOf } from './systemd.ts';
 import { recordedIn } from './vault.ts';
 
 const KEYS = '/etc/kubernetes/pki/';
-/** Other folders in which keelson may store private keys: for access to backup targets, for prepared replacement certificates, and for the kubelet. */
-const OWN_KEYS = [paths.backupAccess, paths.nextCertificates, '/var/lib/kubelet/pki/'];
+/** Other folders in which keelson may store private keys: for access to backup targets, for prepared replacement certificates, and for the kubelet. An installer's keys stay where they are. */
+const OWN_KEYS = [paths.backupAccess, paths.nextCertificates, '/var/lib/kubelet/pki/', '/etc/ssl/etcd/'];
 const CA_KEY = '/etc/kubernetes/pki/etcd/ca.key';
 /** Keys that only control planes may have. */
 const CONTROL_PLANE_KEYS = [
@@ -63,7 +64,12 @@ function withRole({ options }: SimCluster, ...roles: readonly string[]): Set<Hos
   return new Set(hosts.map(({ name }) => name as HostId));
 }
 
-function bootstraps({ etcd, refounding }: SimCluster): string[] {
+function bootstraps({ etcd, refounding, machines }: SimCluster): string[] {
+  for (const machine of machines.values()) {
+    const { enabled, state } = unitOf(machine, ETCD_SERVICE);
+    if ((enabled || state !== 'inactive') && machine.files.has(paths.manifest))
+      return [`${machine.id} has a static pod of etcd beside ${ETCD_SERVICE}`];
+  }
   const ids = [...(refounding ? etcd.raft.elected : etcd.clusterIds)];
   if (ids.length > 1) return [`${ids.length} etcd clusters were founded: ${ids.join(', ')}`];
   // A restore creates a new cluster. The old and the new cluster must never serve at the same time.

@@ -365,7 +365,7 @@ export class SimKube {
         manifest,
         podsIn,
         // The API server loads etcd's CAs only at startup.
-        trusts: machine.files.get(ETCD_CA)?.content ?? '',
+        trusts: machine.files.get(commandOf(manifest).get('etcd-cafile') ?? ETCD_CA)?.content ?? '',
         startedAt: this.#options.wallMs(),
         tokens: tokenKeysOn(machine),
         envelopes,

@@ -154,15 +154,17 @@ export const readHandlers = {
     );
   },
   'list-directories': (m, c) => {
-    const found = args(c).flatMap((directory) =>
-      m
-        .children(directory)
-        .filter((path) => path.slice(directory.length + 1).split('/').length <= 2)
-        .map((path) => {
-          const file = m.files.get(path);
-          return `${LETTERS[file?.type ?? 'file']}|${file?.mode}|${file?.owner}|${path}`;
-        }),
-    );
+    const found = args(c)
+      .map((path) => path.replace(/\/$/, ''))
+      .flatMap((directory) =>
+        m
+          .children(directory)
+          .filter((path) => path.slice(directory.length + 1).split('/').length <= 2)
+          .map((path) => {
+            const file = m.files.get(path);
+            return `${LETTERS[file?.type ?? 'file']}|${file?.mode}|${file?.owner}|${path}`;
+          }),
+      );
     return ok(text(found));
   },
   'public-keys': ofFiles((path, content) => (publicHalf(content) === '' ? [] : [`${path}|${publicHalf(content)}`])),

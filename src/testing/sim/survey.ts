@@ -1,8 +1,10 @@
+import { ETCD_SERVICE } from '../../desired/installers.ts';
 import { hasEnded } from '../../model/authority.ts';
 import { base64, type HandlerWorld, text } from './handler.ts';
 import type { SimMachine } from './machine.ts';
+import { unitOf } from './systemd.ts';
 
-/** Returns what the command `survey` prints. A simulated machine has jobs only in /etc/cron.d, and only pods run etcd there. */
+/** Returns what the command `survey` prints. A simulated machine has jobs only in /etc/cron.d, and its etcd.service has flags instead of variables. */
 export function surveyOf(m: SimMachine, { etcd, wallMs }: HandlerWorld): string {
   const manifests = [...m.files].filter(([path]) => /^\/etc\/kubernetes\/manifests\/[^./][^/]*$/.test(path));
   const servers = ['kubelet', 'admin'].flatMap((name) => {
@@ -10,6 +12,7 @@ export function surveyOf(m: SimMachine, { etcd, wallMs }: HandlerWorld): string 
     return url === undefined ? [] : [`server=${name}|${url}`];
   });
   const [process, data] = [etcd.process(m.id), etcd.data(m.id)];
+  const unit = unitOf(m, ETCD_SERVICE).state === 'active' ? ETCD_SERVICE : '';
   const certificate = m.files.get('/etc/kubernetes/pki/etcd/server.crt')?.content;
   const stored = certificate !== undefined && hasEnded(certificate, new Date(wallMs())) ? (data?.members ?? []) : [];
   return text([
@@ -19,7 +22,7 @@ export function surveyOf(m: SimMachine, { etcd, wallMs }: HandlerWorld): string 
     ...m
       .children('/etc/cron.d')
       .flatMap((job) => (m.files.get(job)?.content.includes('certs renew') ? `job=renewal|${job}` : [])),
-    ...(process === null ? [] : [`etcd=${base64(`${process.argv.join('\0')}\0`)}||`]),
+    ...(process === null ? [] : [`etcd=${base64(`${process.argv.join('\0')}\0`)}||${unit}`]),
     ...(data === undefined ? [] : [`log=${Buffer.from(logStart(data.clusterId)).toString('base64')}`]),
   ]);
 }

@@ -18,6 +18,7 @@ import { type Add, type Candidate, candidateList } from '../../candidate.ts';
 import { heldIn } from '../../held.ts';
 import { makeBackupKey, scheduleBackups } from './backups.ts';
 import { makeCluster } from './cluster.ts';
+import { convertLayout } from './conversion.ts';
 import { completePass } from './encryption.ts';
 import { defragment, letWrite } from './etcd-space.ts';
 import { makeEtcd } from './external-etcd.ts';
@@ -36,9 +37,10 @@ import { scheduleUpkeep } from './upkeep-schedule.ts';
  */
 export function applyCandidates(view: View, after: readonly string[] = [], held = heldIn(view)): readonly Candidate[] {
   const { found, add } = candidateList();
-  const { change, etcd } = situationOf(view);
+  const { change, etcd, layout } = situationOf(view);
   const members = view.desired.members.map(({ host }) => host);
-  if (etcd === 'needs-certificates') repairCertificates(view, members, claims(after, add), add);
+  if (layout === 'installer') convertLayout(view, after, add);
+  else if (etcd === 'needs-certificates') repairCertificates(view, members, claims(after, add), add);
   else if (change !== null) upgradeCluster(view, change, held, add);
   else upgradeBehind(view, held, [converge(view, after, add, found)], add);
   return found;

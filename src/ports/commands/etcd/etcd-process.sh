@@ -37,6 +37,8 @@ for process in /proc/[0-9]*; do
     '' | 0.0.0.0) ;;
     *) address=$(ip -o addr show to "$listens" 2>/dev/null) && [ -z "$address" ] && moved=moved ;;
   esac
-  [ -n "$gone" ] || printf '%s|%s|%s|%s|%s\n' "${process#/proc/}" "$arguments" "$cgroups" "$first" "$moved"
+  inherits=
+  ! grep -qsxzF -e "ETCD_DATA_DIR=$1" "$process/environ" || inherits='|inherits'
+  [ -n "$gone" ] || printf '%s|%s|%s|%s|%s%s\n' "${process#/proc/}" "$arguments" "$cgroups" "$first" "$moved" "$inherits"
 done
 exit 0

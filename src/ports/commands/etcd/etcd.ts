@@ -43,6 +43,8 @@ export function isPatched(config: string): string {
  * - CGROUPS: the cgroups of the process, in base64
  * - INIT_CGROUPS: the cgroups of PID 1, in base64
  * - MOVED: `moved` when the machine no longer has the address at which the process listens for peers
+ *
+ * The line ends with `|inherits` if the process has `dataDir` from its environment, as an installer's service does.
  */
 export function etcdProcess(dataDir: string): ReadCommand {
   const text = shellFile(import.meta.url, './etcd-process.sh');

@@ -1,9 +1,11 @@
 import { isLeftOut } from '../../../config/fields/kubelet-fields.ts';
 import { nodeKubeletSettings } from '../../../desired/hardening.ts';
+import { inPki } from '../../../desired/installers.ts';
 import { KUBEADM_GIVES, kubeletOf } from '../../../desired/kubelet.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { at, type FieldPath, fieldDifferences, parsedFields, sameValue, withFields } from '../../../render/fields.ts';
+import { isAdopted } from '../../../state/adopted.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { possiblyApplied, wasApplied } from '../../../state/last-applied.ts';
 import { recordedKubelet } from '../../../state/own-kubelet.ts';
@@ -33,7 +35,7 @@ export const kubeletConfig = defineStep({
   reads: () => ['kube', 'vault'],
   judge: (_params, view) => {
     const text = clusterOf(view)?.kubeletConfig ?? null;
-    const wanted = text === null ? null : withKubeletSettings(view, text);
+    const wanted = text === null ? null : forNewNodes(view, text);
     if (text === null || wanted === null || wanted === text) return { is: 'satisfied' };
     return needed([{ summary: 'change ConfigMap kube-system/kubelet-config', diff: diffLines(text, wanted) }]);
   },
@@ -42,9 +44,14 @@ export const kubeletConfig = defineStep({
     if (cluster === null) return noApiServer(world, view);
     const place = { name: 'kubelet-config', key: 'kubelet' };
     await recordLastApplied(world, view);
-    await changeConfigMap(world, cluster.through, place, (text) => ({ text: withKubeletSettings(view, text) }));
+    await changeConfigMap(world, cluster.through, place, (text) => ({ text: forNewNodes(view, text) }));
   },
 });
+
+/** Returns the wanted text of the ConfigMap. A new node has its CA at kubeadm's path, also in a cluster that Kubespray has made. */
+function forNewNodes(view: View, text: string): string {
+  return withKubeletSettings(view, isAdopted(view) ? text.replace(/clientCAFile: .*/, inPki) : text);
+}
 
 /**
  * Returns the KubeletConfiguration with the settings of cluster.yaml applied. With `on`, these are that node's settings; without `on`, the settings common to

@@ -1,0 +1,92 @@
+import { etcdImageOf } from '../desired/etcd-versions.ts';
+import { ETCD_SERVICE, inPki } from '../desired/installers.ts';
+import { paths } from '../desired/paths.ts';
+import { flagsOn, isLoopback, placesIn, type Seen, type StaticPod, seenIn } from '../facts/survey/cluster.ts';
+import { keysBeside } from '../facts/survey/machine.ts';
+import type { Survey } from '../facts/survey/types.ts';
+import type { Fields } from '../model/fields.ts';
+import { minorOf } from '../model/version.ts';
+import { parsedFields } from '../render/fields.ts';
+import { flagValue } from '../render/flags.ts';
+import { flagsIn, manifestCommand, manifestImage, manifestVersion } from '../render/manifest.ts';
+import { itemsAt, ownContainer } from './differences.ts';
+
+// cluster.yaml describes a cluster of Kubespray or KubeKey as the first apply leaves it. These functions give the manifests that it will have then.
+
+/** Returns the machines whose etcd member is a service that keelson can convert. */
+export function servicesIn(survey: Survey): readonly Seen[] {
+  return seenIn(survey).filter(({ seen }) => seen.etcd?.unit === ETCD_SERVICE);
+}
+
+/** Returns the survey with kubeadm's directory of certificates in the manifests, on machines where that is a link to Kubespray's. */
+export function withPkiPaths(survey: Survey): Survey {
+  const machines = survey.machines.map((machine) => {
+    const { seen } = machine;
+    if (seen.is === 'unknown' || seen.value.files.get(paths.pkiDirectory)?.is !== 'symlink') return machine;
+    const manifests = new Map([...seen.value.manifests].map(([path, text]) => [path, inPki(text)]));
+    return { ...machine, seen: { ...seen, value: { ...seen.value, manifests } } };
+  });
+  return { ...survey, machines };
+}
+
+/** Returns the path of the CA that a service trusts, and that of its key if the machine has it. */
+export function serviceCaOn({ seen }: Seen): { path: string; key: string | undefined } {
+  const path = flagValue(flagsOn(seen, 'etcd'), 'trusted-ca-file') ?? '';
+  return { path, key: keysBeside(path).find((file) => seen.files.has(file)) };
+}
+
+/** Matches the service's settings that the conversion replaces by kubeadm's, or that no supported etcd needs. */
+const REPLACED =
+  /^(?:name=|(?:peer-)?(?:cert-file|key-file|trusted-ca-file|client-cert-auth)=|proxy=off$|enable-v2=|enable-systemd-notify=|unsupported-arch=|experimental-initial-corrupt-check=|[\w-]*watch-progress-notify-interval=5s$|[^=]*=$)/;
+const CLIENT_FLAGS = ['etcd-servers', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'];
+
+/** Returns a static pod as it runs after etcd's conversion. `running` is its manifest now, and `made` is kubeadm's. */
+export function converted(survey: Survey, machine: Seen, pod: StaticPod, running: string, made: string): string {
+  if (servicesIn(survey).length === 0) return running;
+  if (pod === 'etcd') return serviceAsPod(survey, machine, made);
+  if (pod !== 'kube-apiserver') return running;
+  const given = flagsIn(manifestCommand(made));
+  const isKept = ({ name }: Fields): boolean => !/^etcd-certs-\d+$/.test(String(name));
+  const flags = CLIENT_FLAGS.map((name) => [name, given.get(name) ?? []] as const);
+  return edited(running, flags, (container, spec) => {
+    container.volumeMounts = itemsAt(container, ['volumeMounts']).filter(isKept);
+    spec.volumes = itemsAt(spec, ['volumes']).filter(isKept);
+  });
+}
+
+function serviceAsPod({ members }: Survey, { id, seen }: Seen, made: string): string {
+  const status = members.find(({ host }) => host === id)?.status;
+  const version = status?.is === 'ok' ? status.value.version : '';
+  const outside = (urls: string | undefined) =>
+    JSON.stringify(placesIn(urls).filter(({ address }) => !isLoopback(address)));
+  const listens = outside(flagsIn(manifestCommand(made)).get('listen-client-urls')?.[0]);
+  const flags = flagsOn(seen, 'etcd')
+    .filter(({ name, value }) => !REPLACED.test(`${name}=${value}`))
+    .filter(({ name, value }) => name !== 'listen-client-urls' || outside(value) !== listens)
+    // etcd 3.6 refuses this flag's old name beside the new one, which kubeadm writes.
+    .map(
+      ({ name, value }) =>
+        [minorOf(version) > 5 ? name.replace(/^experimental-(?=watch-progress)/, '') : name, [value]] as const,
+    );
+  return edited(made, flags, (container) => {
+    if (manifestVersion(made) !== version) container.image = etcdImageOf(manifestImage(made) ?? '', version);
+  });
+}
+
+type Writable = Record<string, unknown>;
+
+/** Returns a manifest in which these flags replace those of the same name, after `change` has edited its container and its spec. */
+function edited(
+  text: string,
+  flags: readonly (readonly [name: string, values: readonly string[]])[],
+  change: (container: Writable, spec: Writable) => void,
+): string {
+  const pod = structuredClone(parsedFields(text) ?? {});
+  const container: Writable = ownContainer(pod) ?? {};
+  container.args = undefined;
+  container.command = [...new Map([...flagsIn(manifestCommand(text)), ...flags])].flatMap(([name, values]) =>
+    values.map((value) => (name === '' ? value : `--${name}=${value}`)),
+  );
+  change(container, pod.spec as Writable);
+  return JSON.stringify(pod);
+}

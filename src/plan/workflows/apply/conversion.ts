@@ -1,0 +1,30 @@
+import type { View } from '../../../facts/types.ts';
+import type { HostId } from '../../../model/ids.ts';
+import { isConverting, isService } from '../../../state/conversion.ts';
+import { careOrder } from '../../../state/quorum.ts';
+import { directoriesConverted } from '../../../steps/conversion/directories-converted.ts';
+import { etcdConverted } from '../../../steps/conversion/etcd-converted.ts';
+import { etcdCertificates } from '../../../steps/etcd/etcd-certificates.ts';
+import { kubeletService } from '../../../steps/etcd/kubelet-service.ts';
+import type { Add } from '../../candidate.ts';
+import { bringSoftware } from './machines.ts';
+
+/**
+ * Lists the steps that give an installer's cluster kubeadm's layout. No other step may run before, because all of them expect that layout. The next plan
+ * switches the API servers and kubeadm's ConfigMap.
+ */
+export function convertLayout(view: View, after: readonly string[], add: Add): void {
+  const { machines, controlPlanes } = view.desired;
+  const owned = machines.map(({ id }) =>
+    add(directoriesConverted, id, after, 'only root may replace keys and manifests'),
+  );
+  const services = careOrder(view).flatMap(({ host }) => (isService(view, host) ? [host] : []));
+  // Every member is prepared before the first one stops.
+  let last = services.flatMap((on) => [
+    add(etcdCertificates, on, owned, 'the static pod reads them at kubeadm’s paths'),
+    ...(controlPlanes.has(on) ? [] : [add(kubeletService, on, bringSoftware(view, on, owned, add), 'it runs the pod')]),
+  ]);
+  const rank = (on: HostId): number => (isConverting(view, on) ? 0 : 1);
+  for (const on of services.toSorted((a, b) => rank(a) - rank(b)))
+    last = [add(etcdConverted, on, last, 'keelson manages etcd only as a static pod')];
+}

@@ -1,0 +1,27 @@
+import { shellFile } from '../../../model/shell-file.ts';
+import { quote } from '../../../model/shell-word.ts';
+import { type BuilderName, script, type WriteCommand, writeCommand } from '../../command.ts';
+import { UNITS } from '../kubeadm/replace-static-pod.ts';
+
+/** Builds a command that must not stay half done. Its last argument is its own recovery script, which runs it again without that argument. */
+function toItsEnd(builder: BuilderName, text: string, args: readonly string[]): WriteCommand {
+  const again = `set -- ${args.map(quote).join(' ')}\n${text}\n`;
+  return writeCommand(builder, script(text, [...args, again]), { mayBeLong: true, timeoutMs: 180_000 });
+}
+
+/** Swaps a directory and the link to it: the directory gets the link's name, and its old name becomes a link. Containers keep their mounts of it. */
+export function reverseLink(link: string, directory: string, units = UNITS): WriteCommand {
+  return toItsEnd('reverse-link', shellFile(import.meta.url, './reverse-link.sh'), [units, link, directory]);
+}
+
+/** Stops and masks etcd's service, and only then places the prepared manifest. `copy` gets the text of the unit file. */
+export function serviceToPod(unit: string, copy: string, prepared: string, manifest: string): WriteCommand {
+  const text = shellFile(import.meta.url, './service-to-pod.sh');
+  return toItsEnd('service-to-pod', text, [UNITS, unit, copy, prepared, manifest]);
+}
+
+/** Restores etcd's unit file from `copy`, and starts the service. Fails while the manifest exists, or a pod uses the data. */
+export function podToService(unit: string, copy: string, manifest: string, dataDir: string): WriteCommand {
+  const text = shellFile(import.meta.url, './pod-to-service.sh');
+  return toItsEnd('pod-to-service', text, [UNITS, unit, copy, manifest, dataDir]);
+}

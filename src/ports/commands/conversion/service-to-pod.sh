@@ -1,0 +1,26 @@
+#!/bin/sh
+# Stops and masks etcd's service, and then gives the kubelet etcd's manifest.
+# Arguments: the folder of systemd's units, the unit, the path for a copy of its file, the prepared manifest, its target path, and the recovery script.
+trap '' TERM INT HUP
+umask 077
+units=$1
+unit=$2
+copy=$3
+new=$4
+target=$5
+. ../lib/to-its-end.sh
+. ../lib/place-manifest.sh
+[ -f "$new" ] || give_up "$new does not exist"
+begin "$6"
+if [ ! "$units/$unit" -ef /dev/null ]; then
+  file=$(systemctl show --property FragmentPath --value -- "$unit") && cp -L -- "$file" "$copy" && sync -- "$copy" ||
+    give_up "the file of $unit cannot be copied"
+  systemctl stop -- "$unit" || exit 1
+  # `systemctl mask` would refuse, because installers put the unit's file exactly where the mask belongs.
+  systemctl --no-reload disable -- "$unit" && ln -sfT /dev/null "$units/$unit" && sync -- "$units" || exit 1
+fi
+systemctl daemon-reload || exit 1
+# Somebody may have started the service again before it was masked.
+[ "$(systemctl show --property MainPID --value -- "$unit")" = 0 ] || systemctl stop -- "$unit" || exit 1
+systemctl reset-failed -- "$unit" 2>/dev/null
+place "$new" "$target" && end_unfinished

@@ -1,0 +1,33 @@
+import { installerPaths } from '../../desired/installers.ts';
+import { paths } from '../../desired/paths.ts';
+import { reverseLink } from '../../ports/commands/conversion/conversion.ts';
+import { ownByRoot } from '../../ports/commands/files/files.ts';
+import { hasLinkedPki, othersDirectories } from '../../state/conversion.ts';
+import { needed } from '../lib/compare.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { defineStep } from '../lib/types.ts';
+
+/** Makes kubeadm's directories real directories of root, because keelson writes no key where another user could replace it, or through a link. */
+export const directoriesConverted = defineStep({
+  kind: 'directories-converted',
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: noParams,
+  title: (_params, on) => `lay out /etc/kubernetes on ${on} as kubeadm does`,
+  reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
+  judge: (_params, view, on) =>
+    needed([
+      ...othersDirectories(view, on).map((path) => ({ summary: `make root the owner of ${path}` })),
+      ...(hasLinkedPki(view, on)
+        ? [{ summary: `rename ${installerPaths.ssl} to ${paths.pkiDirectory}, and leave a link at the old path` }]
+        : []),
+    ]),
+  apply: async (_params, world, view, on) => {
+    const isLinked = hasLinkedPki(view, on);
+    const directories = [...othersDirectories(view, on), ...(isLinked ? [installerPaths.ssl] : [])];
+    await must(world, ownByRoot(directories));
+    if (isLinked) await must(world, reverseLink(paths.pkiDirectory, installerPaths.ssl));
+  },
+});

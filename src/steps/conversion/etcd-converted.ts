@@ -1,0 +1,143 @@
+import { ETCD_SERVICE, installerPaths } from '../../desired/installers.ts';
+import { paths } from '../../desired/paths.ts';
+import { KUBELET } from '../../desired/units.ts';
+import { clientEndpoint } from '../../facts/etcd.ts';
+import type { View } from '../../facts/types.ts';
+import { asKeelsonError, KeelsonError } from '../../model/errors.ts';
+import { finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { minorOf } from '../../model/version.ts';
+import { podToService, serviceToPod } from '../../ports/commands/conversion/conversion.ts';
+import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
+import { endStaticPod } from '../../ports/commands/reset/reset.ts';
+import type { World } from '../../ports/world.ts';
+import { hostOf } from '../../state/certificates.ts';
+import { clusterOf } from '../../state/cluster-view.ts';
+import { isService } from '../../state/conversion.ts';
+import { wantedEtcd } from '../../state/etcd-change.ts';
+import { lacksSpace } from '../../state/etcd-disk-space.ts';
+import { factOf, isUp } from '../../state/fact.ts';
+import { hasManifest, memberHealth } from '../../state/member-health.ts';
+import { statusOf } from '../../state/member-status.ts';
+import { makeManifest, manifestDifference, memberCheck } from '../etcd/etcd-member.ts';
+import { etcdStarts } from '../etcd/etcd-starts.ts';
+import { letAnotherLead } from '../etcd/leadership.ts';
+import { tryMember } from '../etcd/try-member.ts';
+import { apiServerBack } from '../kubernetes/control-plane/api-server.ts';
+import { must } from '../lib/must.ts';
+import { noParams } from '../lib/params.ts';
+import { placeFiles } from '../lib/place-files.ts';
+import { defineStep } from '../lib/types.ts';
+import { waitUntil } from '../lib/wait.ts';
+
+const { converting, formerUnit } = installerPaths;
+
+/**
+ * Turns an etcd member that is a systemd service into a static pod, with the same data, member ID and URLs. If the pod does not become healthy, the step starts
+ * the service again. A file marks the machine in between, so that a later run can still take either way.
+ */
+export const etcdConverted = defineStep({
+  kind: 'etcd-converted',
+  risk: 'disruptive',
+  attempts: 2,
+  settleMs: 10_000,
+  parse: noParams,
+  // The API servers still use all members.
+  stops: () => [],
+  title: (_params, on) => `convert etcd on ${on} from ${ETCD_SERVICE} to a static pod`,
+  reads: (_params, on) => [
+    ...(['files', 'manifests', 'etcdData', 'units'] as const).map((fact) => ({ on, fact })),
+    'etcd',
+    'vault',
+  ],
+  judge: (_params, view, on) => {
+    if (!isService(view, on)) return { is: 'satisfied' };
+    const check = memberCheck(view, on, 'running');
+    if (check.is === 'blocked') return check;
+    if (hasManifest(view, on)) {
+      const summary = `wait for the static pod that an interrupted run has placed, or start ${ETCD_SERVICE} again`;
+      return { is: 'needed', changes: [...check.changes, { summary }] };
+    }
+    const obstacle = otherMinor(view, on) ?? lacksSpace(view, on);
+    if (obstacle !== null) return { is: 'blocked', finding: obstacle };
+    const changes = [
+      { summary: `stop and mask ${ETCD_SERVICE}, and keep its file as ${formerUnit}` },
+      ...manifestDifference(view, on, factOf(view, on, 'manifests').running),
+      ...check.changes,
+    ];
+    const alone = view.desired.members.length === 1 ? 'The API is unavailable for up to two minutes. ' : '';
+    const effect = `${alone}The member keeps its data and its ID. If the pod does not become healthy, the service starts again.`;
+    return { is: 'needed', changes, effect };
+  },
+  apply: async (_params, world, view, on) => {
+    if (!hasManifest(view, on)) await startPod(world, view, on);
+    const failure = await failureOf(world, view, on);
+    if (failure !== null) throw await rolledBack(world, view, on, failure);
+    await must(world, makeDirectory(view.desired.config.spec.etcd.dataDir, '700'));
+    await must(world, removePaths([converting]));
+    if (clusterOf(view) !== null) await apiServerBack(world, view);
+  },
+});
+
+/** Refuses another minor version, because the service might not read the data after the pod has written to it. */
+function otherMinor(view: View, on: HostId) {
+  const [wanted, running] = [wantedEtcd(view, on), statusOf(view, on)?.version];
+  if (wanted === null || running === undefined || minorOf(wanted) === minorOf(running)) return null;
+  return finding('upgrade.etcd', 'error', `${ETCD_SERVICE} on ${on} is ${running}, but its pod would be ${wanted}`, {
+    host: on,
+    action: `Set spec.etcd.imageTag to v${running}, and change it after the conversion.`,
+  });
+}
+
+async function startPod(world: World, view: View, on: HostId): Promise<void> {
+  if (!isUp(factOf(view, on, 'units').get(KUBELET)))
+    throw new KeelsonError('etcd.ends', `the kubelet on ${on} does not run, so it could not start etcd’s pod`, {
+      host: on,
+      action: `Start ${KUBELET} there, and run the same command again.`,
+    });
+  const { config, text } = await makeManifest(world, view, on, 'running');
+  await tryMember(world, view, on, text);
+  if (memberHealth(view, on) === null) await letAnotherLead(world, view, on);
+  await placeFiles(world, view, on, [
+    { path: paths.kubeadmConfig, content: config, mode: '600' },
+    { path: paths.preparedManifest, content: text, mode: '600' },
+    { path: converting, content: '', mode: '600' },
+  ]);
+  await must(world, serviceToPod(ETCD_SERVICE, formerUnit, paths.preparedManifest, paths.manifest));
+}
+
+/** Waits for the static pod, and returns why it is not healthy; null when it is. */
+async function failureOf(world: World, view: View, on: HostId): Promise<KeelsonError | null> {
+  try {
+    await etcdStarts(world, view, on);
+  } catch (error) {
+    world.signal.throwIfAborted();
+    return asKeelsonError(error);
+  }
+  const late = await untilHealthy(world, view, on);
+  return late === null ? null : new KeelsonError('etcd.ends', `etcd’s pod on ${on} does not become healthy: ${late}`);
+}
+
+function untilHealthy(world: World, view: View, on: HostId): Promise<string | null> {
+  const endpoint = clientEndpoint(view.desired, hostOf(view, on).member);
+  return waitUntil(world, { withinMs: 60_000, everyMs: 500, mayStop: false }, async () => {
+    const read = await world.etcd.get(endpoint, 'keelson/cluster', world.signal, { linearizable: true });
+    return read.is === 'ok' ? null : read.message;
+  });
+}
+
+/** Removes the static pod and starts the service. Returns the error to report. */
+async function rolledBack(world: World, view: View, on: HostId, failure: KeelsonError): Promise<KeelsonError> {
+  const { dataDir } = view.desired.config.spec.etcd;
+  world.note(`starting ${ETCD_SERVICE} again`);
+  await must(world, endStaticPod(paths.manifest, dataDir));
+  await must(world, podToService(ETCD_SERVICE, formerUnit, paths.manifest, dataDir));
+  await must(world, removePaths([converting]));
+  const late = await untilHealthy(world, view, on);
+  const state = late === null ? 'is healthy again' : `is started again, but is not healthy either: ${late}`;
+  return new KeelsonError('etcd.ends', `${failure.message}. ${ETCD_SERVICE} ${state}`, {
+    action: `Read why the pod did not start: journalctl -u kubelet on ${on}, and /var/log/pods. Then run the same command again.`,
+    ...failure.details,
+    host: on,
+  });
+}

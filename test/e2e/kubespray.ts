@@ -1,0 +1,352 @@
+import { randomBytes } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { olderKubernetesVersion as kubernetesVersion } from '../../lab/bundle/versions.ts';
+import type { Lab, Machine } from '../../lab/index.ts';
+import type { TestCluster } from './harness.ts';
+import { createNodes, kubectl, LAB_KUBE_PROXY, LAB_KUBELET } from './nodes.ts';
+import { sh } from './plain-kubeadm.ts';
+
+// The fixture "a cluster of Kubespray": its paths, owners, units and flags, as its roles etcd, kubernetes/node and kubernetes/control-plane set them by default.
+// Secrets are encrypted too. Lab machines cannot have its cgroup settings and protectKernelDefaults, and they have flannel instead of Calico and the DNS cache.
+
+export const ETCD_SSL = '/etc/ssl/etcd/ssl';
+const SSL = '/etc/kubernetes/ssl';
+const DNS = '10.233.0.3';
+const KUBEADM = 'kubeadm.k8s.io/v1beta4';
+const IGNORED = '--ignore-preflight-errors=SystemVerification';
+
+const lines = (...all: readonly string[]): string => `${all.join('\n')}\n`;
+const documents = (...all: readonly object[]): string => all.map((one) => stringify(one)).join('---\n');
+const listed = (flags: Readonly<Record<string, string | number | boolean>>) =>
+  Object.entries(flags).map(([name, value]) => ({ name, value: String(value) }));
+
+/** Returns three control planes that also run workloads. The cluster's directory has no cluster.yaml. */
+export async function createAsKubespray(name: string): Promise<TestCluster> {
+  const machines = ['cp-0', 'cp-1', 'cp-2'].map((one) => ({ name: one }));
+  const cluster = await createNodes({ name, machines, kubernetesVersion });
+  try {
+    rmSync(cluster.configFile);
+    await issueEtcdCertificates(cluster.lab);
+    await Promise.all(cluster.machines().map((one) => Promise.all([startEtcd(cluster.lab, one), prepareNode(one)])));
+    await initAndJoin(cluster.lab);
+    return cluster;
+  } catch (error) {
+    console.error(await logsOf(cluster));
+    await cluster[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** Returns what explains a failure on the machines. */
+export async function logsOf({ machines }: TestCluster): Promise<string> {
+  const script = `journalctl --no-pager -n 12 -u etcd; journalctl --no-pager -n 25 -u kubelet; ls -l /etc/kubernetes /etc/kubernetes/manifests
+    tail -n 8 /var/log/pods/kube-system_{etcd,kube-apiserver}-*/*/*.log`;
+  const all = machines().map(
+    async (one) => `${one.name}\n${await sh(one, `set +e; { ${script}; } 2>&1 | cut -c1-300; :`)}`,
+  );
+  return (await Promise.all(all)).join('\n');
+}
+
+/** Gives every member all certificates and the CA's key. */
+async function issueEtcdCertificates(lab: Lab): Promise<void> {
+  const [first, all] = [lab.machine('cp-0'), lab.machines()];
+  const names = ['localhost', ...all.map(({ name }) => name), 'etcd.kube-system.svc', 'etcd'].map(
+    (one) => `DNS:${one}`,
+  );
+  const addresses = [...all.map(({ address }) => address), '127.0.0.1', '::1'].map((one) => `IP:${one}`);
+  const extensions = ['extendedKeyUsage=clientAuth,serverAuth', `subjectAltName=${[...names, ...addresses].join()}`];
+  await first.writeFile('/root/leaf.conf', lines('basicConstraints=CA:FALSE', ...extensions));
+  const archive = await sh(
+    first,
+    `mkdir -p ${ETCD_SSL}; cd ${ETCD_SSL}
+    openssl genrsa -out ca-key.pem 2048
+    openssl req -x509 -new -key ca-key.pem -days 36500 -subj /CN=etcd-ca -out ca.pem
+    for leaf in {member,admin,node}-cp-{0,1,2}; do
+      openssl req -new -newkey rsa:2048 -nodes -keyout $leaf-key.pem -subj /CN=etcd-$leaf |
+        openssl x509 -req -CA ca.pem -CAkey ca-key.pem -set_serial $RANDOM$RANDOM -days 36500 -extfile /root/leaf.conf -out $leaf.pem
+    done
+    tar c . | base64 -w0`,
+  );
+  for (const machine of all) {
+    await machine.writeFile('/root/etcd.tar', Buffer.from(archive, 'base64'), 0o600);
+    await sh(
+      machine,
+      `for user in etcd kube; do useradd --system $user; done
+      mkdir -p ${ETCD_SSL}; tar xf /root/etcd.tar -C ${ETCD_SSL}; chown -R etcd ${ETCD_SSL}; chmod -R u=rwX,go= ${ETCD_SSL}`,
+    );
+  }
+}
+
+async function startEtcd(lab: Lab, machine: Machine): Promise<void> {
+  const { name, address } = machine;
+  const memberOf = (one: Machine): string => `etcd${Number(one.name.at(-1)) + 1}`;
+  const tls = { TRUSTED_CA_FILE: 'ca', CERT_FILE: `member-${name}`, KEY_FILE: `member-${name}-key` };
+  const settings = {
+    NAME: memberOf(machine),
+    DATA_DIR: '/var/lib/etcd',
+    ADVERTISE_CLIENT_URLS: `https://${address}:2379`,
+    LISTEN_CLIENT_URLS: `https://${address}:2379,https://127.0.0.1:2379`,
+    INITIAL_ADVERTISE_PEER_URLS: `https://${address}:2380`,
+    LISTEN_PEER_URLS: `https://${address}:2380`,
+    INITIAL_CLUSTER: lab
+      .machines()
+      .map((one) => `${memberOf(one)}=https://${one.address}:2380`)
+      .join(),
+    INITIAL_CLUSTER_STATE: 'new',
+    INITIAL_CLUSTER_TOKEN: 'k8s_etcd',
+    METRICS: 'basic',
+    ELECTION_TIMEOUT: 5000,
+    HEARTBEAT_INTERVAL: 250,
+    PROXY: 'off',
+    AUTO_COMPACTION_RETENTION: 8,
+    SNAPSHOT_COUNT: 100_000,
+    QUOTA_BACKEND_BYTES: 2 ** 31,
+    MAX_REQUEST_BYTES: 1_572_864,
+    LOG_LEVEL: 'info',
+    MAX_SNAPSHOTS: 5,
+    MAX_WALS: 5,
+    CLIENT_CERT_AUTH: true,
+    PEER_CLIENT_CERT_AUTH: 'True',
+    EXPERIMENTAL_INITIAL_CORRUPT_CHECK: 'True',
+    EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL: '5s',
+  };
+  const variables = [
+    ...Object.entries(settings).map(([key, value]) => `ETCD_${key}=${value}`),
+    ...Object.entries(tls).flatMap(([key, file]) =>
+      ['', 'PEER_'].map((of) => `ETCD_${of}${key}=${ETCD_SSL}/${file}.pem`),
+    ),
+  ];
+  await machine.writeFile('/etc/etcd.env', lines(...variables, 'ETCDCTL_ENDPOINTS=https://127.0.0.1:2379'), 0o640);
+  await machine.writeFile(
+    '/etc/systemd/system/etcd.service',
+    unit('Type=notify', 'NotifyAccess=all', 'EnvironmentFile=/etc/etcd.env', 'ExecStart=/usr/local/bin/etcd'),
+  );
+  // The binary comes from the image, because the lab has no release archive of etcd.
+  await sh(
+    machine,
+    `mkdir /root/image; cd /root/image
+    ctr -n k8s.io images export image.tar "$(kubeadm config images list --kubernetes-version ${kubernetesVersion} | grep /etcd:)"
+    tar xf image.tar
+    for blob in blobs/sha256/*; do tar xf $blob 2>/dev/null || :; done
+    install usr/local/bin/etcd /usr/local/bin/etcd; cd; rm -r /root/image
+    install -d -o etcd -m 700 /var/lib/etcd
+    systemctl enable --now etcd`,
+  );
+}
+
+function unit(...service: readonly string[]): string {
+  return lines('[Service]', ...service, 'Restart=always', 'RestartSec=10s', '[Install]', 'WantedBy=multi-user.target');
+}
+
+const encryption = stringify({
+  apiVersion: 'apiserver.config.k8s.io/v1',
+  kind: 'EncryptionConfiguration',
+  resources: [
+    {
+      resources: ['secrets'],
+      providers: [
+        { secretbox: { keys: [{ name: 'key', secret: randomBytes(32).toString('base64') }] } },
+        { identity: {} },
+      ],
+    },
+  ],
+});
+
+async function prepareNode(machine: Machine): Promise<void> {
+  const { name, address } = machine;
+  const reserved = { cpu: '100m', memory: '256Mi', 'ephemeral-storage': '500Mi', pid: '1000' };
+  const kubelet = {
+    apiVersion: 'kubelet.config.k8s.io/v1beta1',
+    kind: 'KubeletConfiguration',
+    nodeStatusUpdateFrequency: '10s',
+    authentication: {
+      anonymous: { enabled: false },
+      webhook: { enabled: true },
+      x509: { clientCAFile: `${SSL}/ca.crt` },
+    },
+    authorization: { mode: 'Webhook' },
+    staticPodPath: '/etc/kubernetes/manifests',
+    cgroupDriver: 'systemd',
+    containerLogMaxFiles: 5,
+    containerLogMaxSize: '10Mi',
+    containerRuntimeEndpoint: 'unix:///var/run/containerd/containerd.sock',
+    maxPods: 110,
+    podPidsLimit: -1,
+    address,
+    readOnlyPort: 0,
+    healthzPort: 10248,
+    healthzBindAddress: '127.0.0.1',
+    clusterDomain: 'cluster.local',
+    rotateCertificates: true,
+    clusterDNS: [DNS],
+    kubeReserved: reserved,
+    resolvConf: '/etc/resolv.conf',
+    eventRecordQPS: 50,
+    maxParallelImagePulls: 1,
+    ...LAB_KUBELET,
+  };
+  const files =
+    '--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf';
+  await machine.writeFile('/etc/kubernetes/kubelet-config.yaml', stringify(kubelet), 0o600);
+  await machine.writeFile(
+    '/etc/kubernetes/kubelet.env',
+    lines(
+      'KUBE_LOG_LEVEL="--v=2"',
+      `KUBELET_ADDRESS="--node-ip=${address}"`,
+      `KUBELET_HOSTNAME="--hostname-override=${name}"`,
+      `KUBELET_ARGS="${files} --config=/etc/kubernetes/kubelet-config.yaml"`,
+    ),
+  );
+  await machine.writeFile(
+    '/etc/kubernetes/kubescheduler-config.yaml',
+    stringify({
+      apiVersion: 'kubescheduler.config.k8s.io/v1',
+      kind: 'KubeSchedulerConfiguration',
+      clientConnection: { kubeconfig: '/etc/kubernetes/scheduler.conf' },
+    }),
+  );
+  await machine.writeFile(`${SSL}/secrets_encryption.yaml`, encryption, 0o640);
+  const start = `${await sh(machine, 'command -v kubelet')} $KUBE_LOG_LEVEL $KUBELET_ADDRESS $KUBELET_HOSTNAME $KUBELET_ARGS`;
+  await machine.writeFile(
+    '/etc/systemd/system/kubelet.service',
+    unit('EnvironmentFile=-/etc/kubernetes/kubelet.env', `ExecStart=${start}`),
+  );
+  await sh(
+    machine,
+    `rm -f /{etc,usr/lib}/systemd/system/kubelet.service.d/10-kubeadm.conf
+    mkdir -p /etc/kubernetes/manifests; chown kube /etc/kubernetes{,/manifests}; ln -sT ${SSL} /etc/kubernetes/pki
+    echo net.ipv4.ip_forward=1 >>/etc/sysctl.d/99-sysctl.conf; sysctl net.ipv4.ip_forward=1
+    systemctl daemon-reload; systemctl enable kubelet`,
+  );
+}
+
+function clusterConfiguration(lab: Lab): object {
+  const machines = lab.machines();
+  const scheduler = '/etc/kubernetes/kubescheduler-config.yaml';
+  const external = {
+    endpoints: machines.map(({ address }) => `https://${address}:2379`),
+    caFile: `${ETCD_SSL}/ca.pem`,
+    certFile: `${ETCD_SSL}/node-cp-0.pem`,
+    keyFile: `${ETCD_SSL}/node-cp-0-key.pem`,
+  };
+  const common = { 'bind-address': '::', profiling: 'False' };
+  return {
+    apiVersion: KUBEADM,
+    kind: 'ClusterConfiguration',
+    clusterName: 'cluster.local',
+    kubernetesVersion,
+    encryptionAlgorithm: 'RSA-2048',
+    certificatesDir: SSL,
+    controlPlaneEndpoint: `${lab.machine('cp-0').address}:6443`,
+    etcd: { external },
+    networking: { dnsDomain: 'cluster.local', serviceSubnet: '10.233.0.0/18', podSubnet: '10.244.0.0/16' },
+    apiServer: {
+      certSANs: [
+        'localhost',
+        '127.0.0.1',
+        '::1',
+        'lb-apiserver.kubernetes.local',
+        ...machines.flatMap(({ name, address }) => [name, address]),
+      ],
+      extraArgs: listed({
+        ...common,
+        'etcd-compaction-interval': '5m0s',
+        'default-not-ready-toleration-seconds': 300,
+        'default-unreachable-toleration-seconds': 300,
+        'anonymous-auth': 'True',
+        'authorization-mode': 'Node,RBAC',
+        'endpoint-reconciler-type': 'lease',
+        'service-node-port-range': '30000-32767',
+        'service-cluster-ip-range': '10.233.0.0/18',
+        'kubelet-preferred-address-types': 'InternalDNS,InternalIP,Hostname,ExternalDNS,ExternalIP',
+        'request-timeout': '1m0s',
+        'enable-aggregator-routing': 'False',
+        'service-account-lookup': 'True',
+        'encryption-provider-config': `${SSL}/secrets_encryption.yaml`,
+        'storage-backend': 'etcd3',
+        'allow-privileged': true,
+        'event-ttl': '1h0m0s',
+      }),
+      extraVolumes: [
+        {
+          name: 'usr-share-ca-certificates',
+          hostPath: '/usr/share/ca-certificates',
+          mountPath: '/usr/share/ca-certificates',
+          readOnly: true,
+        },
+      ],
+    },
+    controllerManager: {
+      extraArgs: listed({
+        ...common,
+        'node-monitor-grace-period': '40s',
+        'node-monitor-period': '5s',
+        'cluster-cidr': '10.244.0.0/16',
+        'service-cluster-ip-range': '10.233.0.0/18',
+        'node-cidr-mask-size-ipv4': 24,
+        'terminated-pod-gc-threshold': 12_500,
+        'leader-elect-lease-duration': '15s',
+        'leader-elect-renew-deadline': '10s',
+        'configure-cloud-routes': false,
+      }),
+    },
+    scheduler: {
+      extraArgs: listed({ ...common, config: scheduler }),
+      extraVolumes: [{ name: 'kubescheduler-config', hostPath: scheduler, mountPath: scheduler, readOnly: true }],
+    },
+  };
+}
+
+async function initAndJoin(lab: Lab): Promise<void> {
+  const first = lab.machine('cp-0');
+  const certificateKey = await sh(first, 'kubeadm certs certificate-key');
+  const config = (dns: object): string =>
+    documents(
+      {
+        apiVersion: KUBEADM,
+        kind: 'InitConfiguration',
+        certificateKey,
+        localAPIEndpoint: { advertiseAddress: first.address },
+        nodeRegistration: { taints: [] },
+      },
+      { ...clusterConfiguration(lab), dns },
+      {
+        apiVersion: 'kubelet.config.k8s.io/v1beta1',
+        kind: 'KubeletConfiguration',
+        failCgroupV1: false,
+        clusterDNS: [DNS],
+      },
+      { apiVersion: 'kubeproxy.config.k8s.io/v1alpha1', kind: 'KubeProxyConfiguration', ...LAB_KUBE_PROXY },
+    );
+  await first.writeFile('/root/kubeadm.yaml', config({ disabled: true }), 0o600);
+  await first.writeFile('/root/dns.yaml', config({}), 0o600);
+  await first.writeFile(
+    '/root/flannel.yaml',
+    readFileSync(join(import.meta.dirname, '../../lab/testing/flannel.yaml')),
+  );
+  // Kubespray's own CoreDNS has a Service of another name, at the third address.
+  await sh(
+    first,
+    `kubeadm init --config /root/kubeadm.yaml --upload-certs ${IGNORED}
+    kubeadm init phase addon coredns --config /root/dns.yaml
+    export KUBECONFIG=/etc/kubernetes/admin.conf
+    kubectl -n kube-system get service kube-dns -o yaml | sed 's/^  name: kube-dns/  name: coredns/; s/10.233.0.10/${DNS}/; /^  resourceVersion:/d; /^  uid:/d' | kubectl create -f -
+    kubectl -n kube-system delete service kube-dns
+    kubectl apply -f /root/flannel.yaml`,
+  );
+  const joins = `${await sh(first, 'kubeadm token create --print-join-command')} ${IGNORED} --control-plane --certificate-key ${certificateKey}`;
+  await Promise.all(
+    lab
+      .machines()
+      .slice(1)
+      .map((other) => sh(other, `${joins} --apiserver-advertise-address ${other.address}`)),
+  );
+  // Each control plane's clients use its own API server.
+  const local = `sed -i 's#server: .*#server: https://127.0.0.1:6443#' /etc/kubernetes/{admin,kubelet,scheduler,controller-manager}.conf`;
+  await Promise.all(lab.machines().map((machine) => sh(machine, `${local}; systemctl restart kubelet`)));
+  await kubectl(first, 'create', 'secret', 'generic', 'kept', '--from-literal=is=there');
+  await kubectl(first, 'wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=300s');
+  await kubectl(first, 'wait', 'pods', '--all', '--all-namespaces', '--for=condition=Ready', '--timeout=300s');
+}

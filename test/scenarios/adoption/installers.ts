@@ -1,0 +1,114 @@
+import { parse, stringify } from 'yaml';
+import { componentManifests } from '../../../src/desired/components.ts';
+import { paths } from '../../../src/desired/paths.ts';
+import { flagsOf } from '../../../src/render/flags.ts';
+import { manifestCommand } from '../../../src/render/manifest.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import type { SimMachine } from '../../../src/testing/sim/machine.ts';
+import { control } from '../../../src/testing/sim/systemd.ts';
+import { editManifest, putByHand } from './by-hand.ts';
+import { byHand, type Edited, editObject, restart } from './owner.ts';
+
+export const ETCD_SSL = '/etc/ssl/etcd/ssl';
+export const UNIT = '/etc/systemd/system/etcd.service';
+const SSL = '/etc/kubernetes/ssl';
+const PKI = paths.pkiDirectory;
+
+const SETTINGS = {
+  Kubespray: ['experimental-initial-corrupt-check=True', 'experimental-watch-progress-notify-interval=5s'],
+  KubeKey: ['enable-v2=true'],
+};
+const COMMON = ['election-timeout=5000', 'heartbeat-interval=250', 'auto-compaction-retention=8', 'proxy=off'];
+
+export type Installer = keyof typeof SETTINGS;
+
+/** Returns a running cluster with the paths, owners and etcd services of Kubespray, or of KubeKey 3. Kubespray's has encrypted Secrets. */
+export async function madeBy(installer: Installer, shape = 'stacked-3+1'): Promise<SimCluster> {
+  const sim = await byHand(shape);
+  const machines = [...sim.machines.values()];
+  const members = machines.filter(({ files }) => files.has(paths.manifest));
+  const external = {
+    endpoints: members.map(({ address }) => `https://${address}:2379`),
+    caFile: `${ETCD_SSL}/ca.pem`,
+    certFile: `${ETCD_SSL}/node.pem`,
+    keyFile: `${ETCD_SSL}/node-key.pem`,
+  };
+  for (const machine of machines) moveCertificates(machine);
+  for (const member of members) runAsService(sim, member, [...COMMON, ...SETTINGS[installer]]);
+  for (const { id } of machines.filter(({ files }) => files.has(paths.apiServerManifest)))
+    await editManifest(sim, id, 'kube-apiserver', (container, pod) => {
+      const { endpoints, ...files } = external;
+      container.command = [
+        ...container.command.filter((word: string) => !word.startsWith('--etcd-')),
+        `--etcd-servers=${endpoints.join()}`,
+        ...Object.entries(files).map(([name, path]) => `--etcd-${name.toLowerCase()}=${path}`),
+        '--bind-address=0.0.0.0',
+      ];
+      container.volumeMounts.push({ name: 'etcd-certs-0', mountPath: ETCD_SSL, readOnly: true });
+      pod.spec.volumes.push({ name: 'etcd-certs-0', hostPath: { path: ETCD_SSL, type: 'DirectoryOrCreate' } });
+    });
+  editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }: Edited) => {
+    const certificatesDir = installer === 'Kubespray' ? SSL : PKI;
+    data.ClusterConfiguration = stringify({ ...parse(data.ClusterConfiguration), certificatesDir, etcd: { external } });
+  });
+  for (const machine of machines.filter(({ files }) => files.has(paths.kubernetesCa))) {
+    for (const path of ['/etc/kubernetes', paths.manifestDirectory]) machine.alter(path, { owner: 'kube' });
+    if (installer === 'Kubespray') await asKubespray(sim, machine);
+    else machine.alter(PKI, { owner: 'kube' });
+  }
+  return sim;
+}
+
+function moveCertificates(machine: SimMachine): void {
+  for (const [from, to] of Object.entries({
+    'etcd/ca': 'ca',
+    'etcd/server': 'member',
+    'apiserver-etcd-client': 'node',
+  })) {
+    machine.move(`${PKI}/${from}.crt`, `${ETCD_SSL}/${to}.pem`);
+    machine.move(`${PKI}/${from}.key`, `${ETCD_SSL}/${to}-key.pem`);
+  }
+  machine.remove(paths.etcdPkiDirectory);
+}
+
+function runAsService(sim: SimCluster, machine: SimMachine, settings: readonly string[]): void {
+  const { id, files } = machine;
+  const own = flagsOf(manifestCommand(files.get(paths.manifest)?.content ?? ''))
+    .filter(({ name }) => /^(?:name|data-dir|initial-.*|.*-(?:client|peer)-urls)$/.test(name))
+    .map(({ name, value }) => `${name}=${value}`);
+  const tls = ['trusted-ca-file=ca', 'cert-file=member', 'key-file=member-key'].flatMap((flag) =>
+    ['', 'peer-'].map((of) => `${of}${flag.replace('=', `=${ETCD_SSL}/`)}.pem`),
+  );
+  const start = ['/usr/local/bin/etcd', ...[...own, ...tls, ...settings].map((flag) => `--${flag}`)].join(' ');
+  machine.remove(paths.manifest);
+  machine.alter('/var/lib/etcd', { owner: 'etcd' });
+  putByHand(sim, id, '/usr/local/bin/etcd', '', '755');
+  putByHand(sim, id, UNIT, `[Service]\nExecStart=${start}\n`, '644');
+  for (const verb of ['enable', 'start']) control(machine, verb, 'etcd.service', sim.clock.wallMs());
+  if (files.has(paths.apiServerManifest)) return;
+  // The owner of a machine for etcd alone has only just installed the kubelet.
+  for (const verb of ['stop', 'disable']) control(machine, verb, 'kubelet.service', sim.clock.wallMs());
+  for (const path of [paths.kubeletDropInDirectory, '/etc/kubernetes']) machine.remove(path);
+}
+
+/** The simulation follows no links, so the files in `ssl` keep the paths that they have through the link `pki`. */
+async function asKubespray(sim: SimCluster, machine: SimMachine): Promise<void> {
+  const { id, files } = machine;
+  const text = (path: string): string => (files.get(path)?.content ?? '').replaceAll(PKI, SSL);
+  if (files.has(paths.apiServerManifest)) {
+    const providers = [{ secretbox: { keys: [{ name: 'key', secret: btoa('k'.repeat(32)) }] } }, { identity: {} }];
+    const config = { kind: 'EncryptionConfiguration', resources: [{ resources: ['secrets'], providers }] };
+    putByHand(sim, id, `${PKI}/secrets_encryption.yaml`, stringify(config));
+    await editManifest(sim, id, 'kube-apiserver', ({ command }) =>
+      command.push(`--encryption-provider-config=${SSL}/secrets_encryption.yaml`),
+    );
+  }
+  machine.makeDirectory(SSL, '755', 0);
+  machine.alter(PKI, { type: 'symlink' });
+  for (const path of Object.values(componentManifests)) if (files.has(path)) putByHand(sim, id, path, text(path));
+  const config = '/etc/kubernetes/kubelet-config.yaml';
+  putByHand(sim, id, '/etc/kubernetes/kubelet.env', '');
+  putByHand(sim, id, config, text(paths.nodeKubeletConfig));
+  putByHand(sim, id, paths.kubeadmDropIn, `[Service]\nExecStart=\nExecStart=/usr/bin/kubelet --config=${config}\n`);
+  await restart(sim, id);
+}
