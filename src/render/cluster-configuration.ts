@@ -71,7 +71,7 @@ const changeable: readonly FieldPath[] = [
   ['etcd', 'local', 'extraArgs'],
   ['etcd', 'local', 'imageRepository'],
   ['etcd', 'local', 'imageTag'],
-  ['etcd', 'external', 'endpoints'],
+  ...['endpoints', 'caFile', 'certFile', 'keyFile'].map((name) => ['etcd', 'external', name]),
 ];
 
 /**

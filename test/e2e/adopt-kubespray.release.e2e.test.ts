@@ -44,7 +44,7 @@ afterAll(async () => {
 
 it('a cluster of Kubespray is adopted without a restart, and status works', PATIENT, async () => {
   const report = await adopt(cluster);
-  expect(report).toMatchObject({ installer: 'Kubespray', topology: 'stacked', firstApply: { steps: 9 } });
+  expect.soft(report).toMatchObject({ installer: 'Kubespray', topology: 'stacked', firstApply: { steps: 9 } });
   await expectQuietFinish(cluster);
   expect(await holds()).toEqual(expect.arrayContaining(['etcd-service', 'installer-directories', 'foreign-kubelet']));
 });

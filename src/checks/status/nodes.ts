@@ -7,6 +7,7 @@ import { finding } from '../../model/finding.ts';
 import { minorOf } from '../../model/version.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import { nodeFactOf } from '../../state/cluster-view.ts';
+import { isService } from '../../state/conversion.ts';
 import { isNetworkSeen } from '../../state/network-seen.ts';
 import { notJoined } from '../../state/new-member.ts';
 import { formerSubnet } from '../../state/pod-subnet.ts';
@@ -86,11 +87,11 @@ function troubleOf({ failing, problem }: ApiServerReport): string {
 /** Finds static pods whose manifest is missing. The kubelet stops a static pod as soon as its manifest is removed. */
 export const staticPods = ofCluster(({ view, plan }) => {
   const stacked = view.desired.config.spec.etcd.topology === 'stacked';
-  const pods = [...components, ...(stacked ? ['etcd'] : [])];
   return view.desired.nodes.flatMap(({ host, role }): Finding[] => {
     const state = role === 'control-plane' ? nodeStateOf(view, host) : null;
     // kubeadm writes admin.conf before the manifests. A machine without admin.conf is not a control plane yet.
     if (state === null || !state.kubeconfigs.has('admin') || state.kubeadmPids.length > 0) return [];
+    const pods = [...components, ...(stacked && !isService(view, host) ? ['etcd'] : [])];
     const missing = pods.filter((name) => !state.manifests.has(name));
     if (missing.length === 0) return [];
     const what = `/etc/kubernetes/manifests on ${host} has no ${list(missing.map((name) => `${name}.yaml`))}`;

@@ -1,5 +1,5 @@
-import { inPki } from '../../desired/installers.ts';
 import { parse } from 'yaml';
+import { inPki } from '../../desired/installers.ts';
 import { remembered } from '../../model/remembered.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import type { SimMachine } from './machine.ts';

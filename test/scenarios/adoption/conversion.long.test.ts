@@ -138,11 +138,11 @@ it.each([
       await sim.clock.drive(apply(process, shapeOf('1', 'preinstalled'), { subject, request }));
       return process.gate.calls();
     };
-    const calls = await run(new SimCluster(start.options, start));
+    const calls = await run(new SimCluster({ ...start.options, from: start }));
     const stride = Math.ceil(calls / Number(process.env.CUTS ?? 40));
     const cut: SimCluster[] = [];
     for (let at = 1; at < calls; at += stride) {
-      const sim = new SimCluster(start.options, start);
+      const sim = new SimCluster({ ...start.options, from: start });
       await run(sim, sim.process({ cuts: [{ at, form: cutForms[cut.length % cutForms.length] ?? 'not-run' }] }));
       expect(sim.violations, `call ${at}`).toEqual([]);
       cut.push(sim);
