@@ -11,7 +11,7 @@ import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { NEWEST_MINOR, OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { quorumOf } from '../model/quorum.ts';
-import { minorOf } from '../model/version.ts';
+import { compareVersions, minorOf } from '../model/version.ts';
 import { publicKeySha256 } from '../model/x509.ts';
 import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
@@ -120,6 +120,9 @@ const laidOutOtherwise: Reason = (survey) =>
     })
     .slice(0, 1);
 
+/** The first version of etcd that answers /livez and /readyz. */
+const PROBED_ETCD = '3.5.11';
+
 /** Returns why etcd's services cannot become static pods one by one. */
 const unconvertible: Reason = (survey) => {
   const services = servicesIn(survey);
@@ -163,8 +166,14 @@ const unconvertible: Reason = (survey) => {
         `${id} is a worker and an etcd member`,
         first('Make it a control plane, or take it out of Kubernetes'),
       );
-    if (survey.members.find(({ host }) => host === id)?.status.is !== 'ok')
+    const status = survey.members.find(({ host }) => host === id)?.status;
+    if (status?.is !== 'ok')
       return refused(`etcd on ${id} does not answer`, `Repair it first: journalctl -u ${ETCD_SERVICE} shows its log.`);
+    if (compareVersions(status.value.version, PROBED_ETCD) < 0)
+      return refused(
+        `etcd on ${id} is ${status.value.version}, and would fail the probes of kubeadm’s pod`,
+        first(`Upgrade etcd to ${PROBED_ETCD} or newer`),
+      );
     const lacking = role === 'etcd' ? ['containerd', 'kubelet', 'kubeadm'].filter((name) => !seen.tools.has(name)) : [];
     if (lacking.length > 0)
       return refused(

@@ -1,5 +1,6 @@
 import { ETCD_SERVICE, installerPaths, rootDirectories } from '../desired/installers.ts';
 import { paths } from '../desired/paths.ts';
+import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { FileFact } from '../model/file.ts';
 import type { HostId } from '../model/ids.ts';
@@ -21,7 +22,9 @@ export function isConverting(view: View, on: HostId): boolean {
 export function isService(view: View, on: HostId): boolean {
   const { hosts, leaving } = view.desired;
   if (!hosts.has(on) && !leaving.some(({ member }) => member?.host === on)) return false;
-  const hasUnit = unitOn(view, on, ETCD_SERVICE)?.loaded === true;
+  // A service on a machine that has yet to join is somebody else's.
+  const isAdoptedMachine = inventoryIn(view)?.hosts.some(({ name }) => name === on) ?? true;
+  const hasUnit = isAdoptedMachine && unitOn(view, on, ETCD_SERVICE)?.loaded === true;
   return isConverting(view, on) || (hasUnit && fileOn(view, on, paths.manifest)?.is === 'absent');
 }
 

@@ -58,24 +58,35 @@ it('a pod that does not start is taken away, and the service runs again', PATIEN
   expect(await onAll('ls /etc/kubernetes/manifests | grep -c etcd || :')).toEqual(['0', '0', '0']);
 });
 
-it('apply converts one member at a time, and the writer loses nothing', PATIENT, async () => {
-  const ids = () => Promise.all(members.map(async (member) => (await member.status()).memberId));
-  const before = await ids();
-  await cluster.keelsonEnds(0, ['apply', '--yes'], LONG);
-  const [written, quorum] = await Promise.all([load?.stop(), watch?.stop()]);
-  expect(quorum?.overlaps).toEqual([]);
-  expect(written?.acknowledged.size).toBeGreaterThan(100);
-  for (const member of members) expect(written && violations(written, await member.list('writer/'))).toEqual([]);
-  expect(await ids()).toEqual(before);
-  expect(await units()).toEqual(Array(3).fill('masked\ninactive'));
-  expect(readdirSync(cluster.folder).join()).toContain('lab-before-conversion-');
-  for (const machine of cluster.machines())
-    expect(await kubectl(machine, 'get', 'secret/kept', '-o', 'jsonpath={.data.is}')).toBe(btoa('there'));
-  const maps = ['configmap/kubeadm-config', 'configmap/kubelet-config'];
-  const stored = await kubectl(cluster.machine('cp-0'), '-n', 'kube-system', 'get', ...maps, '-o', 'yaml');
-  expect([stored, ...(await onAll('cat /etc/kubernetes/manifests/*'))].join()).not.toMatch(/kubernetes\/ssl|ssl\/etcd/);
-  await expectEmptyPlan(cluster);
-});
+it(
+  'apply converts one member at a time, although a command is killed, and the writer loses nothing',
+  PATIENT,
+  async () => {
+    const ids = () => Promise.all(members.map(async (member) => (await member.status()).memberId));
+    const before = await ids();
+    // keelson's command on this machine is killed while it stops the service, so its recovery script has to finish the work.
+    const killer = '[Service]\nExecStop=systemctl kill --signal=KILL keelson-*.service\n';
+    await cluster.machine('cp-1').writeFile('/etc/systemd/system/etcd.service.d/kill.conf', killer);
+    await sh(cluster.machine('cp-1'), 'systemctl daemon-reload');
+    const { stderr } = await cluster.keelsonEnds(0, ['apply', '--yes'], LONG);
+    expect.soft(stderr).toContain('trying again');
+    const [written, quorum] = await Promise.all([load?.stop(), watch?.stop()]);
+    expect(quorum?.overlaps).toEqual([]);
+    expect(written?.acknowledged.size).toBeGreaterThan(100);
+    for (const member of members) expect(written && violations(written, await member.list('writer/'))).toEqual([]);
+    expect(await ids()).toEqual(before);
+    expect(await units()).toEqual(Array(3).fill('masked\ninactive'));
+    expect(readdirSync(cluster.folder).join()).toContain('lab-before-conversion-');
+    for (const machine of cluster.machines())
+      expect(await kubectl(machine, 'get', 'secret/kept', '-o', 'jsonpath={.data.is}')).toBe(btoa('there'));
+    const maps = ['configmap/kubeadm-config', 'configmap/kubelet-config'];
+    const stored = await kubectl(cluster.machine('cp-0'), '-n', 'kube-system', 'get', ...maps, '-o', 'yaml');
+    expect([stored, ...(await onAll('cat /etc/kubernetes/manifests/*'))].join()).not.toMatch(
+      /kubernetes\/ssl|ssl\/etcd/,
+    );
+    await expectEmptyPlan(cluster);
+  },
+);
 
 it('the guide’s commands lift the hold of Kubespray’s kubelet', PATIENT, async () => {
   const guide = readFileSync(join(import.meta.dirname, '../../docs/guides/adopting.md'), 'utf8');

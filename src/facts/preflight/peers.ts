@@ -1,7 +1,9 @@
 import { patienceOf } from '../../config/patience.ts';
+import { ETCD_SERVICE } from '../../desired/installers.ts';
 import { paths } from '../../desired/paths.ts';
 import type { HostId } from '../../model/ids.ts';
 import { reachPeers } from '../../ports/commands/preflight/preflight.ts';
+import { inventoryIn } from '../inventory.ts';
 import { defineProbe, lines, only, type Probe, UnreadableFact } from '../probe.ts';
 import type { View } from '../types.ts';
 import type { PeersFact, Reach } from './types.ts';
@@ -41,10 +43,13 @@ export function peersProbe(view: View, takingPart: ReadonlySet<HostId>): Probe<P
 }
 
 /**
- * Whether the machine has a manifest of etcd. If so, the test does not listen on the port, even if etcd is down, because etcd may be starting at this moment.
+ * Whether the machine has a manifest of etcd, or the service of an adopted one. If so, the test does not listen on the port, even if etcd is down, because etcd may be starting at this moment.
  */
 export function belongsToEtcd(view: View, on: HostId): boolean {
-  const files = view.facts.hosts.get(on)?.files;
+  const { files, units } = view.facts.hosts.get(on) ?? {};
+  // Only an adopted cluster has this fact. A service on a machine that has yet to join is somebody else's.
+  const isKnown = inventoryIn(view)?.hosts.some(({ name }) => name === on) === true;
+  if (isKnown && units?.is === 'known' && units.value.get(ETCD_SERVICE)?.loaded === true) return true;
   const manifest = files?.is === 'known' ? files.value.at.get(paths.manifest) : undefined;
   return manifest !== undefined && manifest.is !== 'absent';
 }

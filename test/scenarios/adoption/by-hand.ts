@@ -166,7 +166,7 @@ function restartKubelet(sim: SimCluster, machine: SimMachine): void {
   control(machine, 'restart', 'kubelet.service', sim.clock.wallMs());
 }
 
-async function restarted(sim: SimCluster): Promise<void> {
+export async function restarted(sim: SimCluster): Promise<void> {
   // The simulation notices a change only when somebody asks.
   for (let waited = 0; waited <= RESTARTS_MS; waited += 3_000) {
     await sim.clock.advance(3_000);

@@ -9,7 +9,7 @@ import { apply } from '../sim/apply.ts';
 import { storeOf } from '../sim/tuned.ts';
 import { shapeOf } from '../sim/world.ts';
 import { adopted, adoptIn, applyIn, newFile, planIn, subjectIn } from './adopting.ts';
-import { machineIn, putByHand } from './by-hand.ts';
+import { machineIn, putByHand, restarted } from './by-hand.ts';
 import { ETCD_SSL, madeBy, UNIT } from './installers.ts';
 import { editSpec, refusalsOf, restart, rotateCa, statusOf } from './owner.ts';
 
@@ -136,6 +136,9 @@ it.each([
       // Only the first plan runs, because other tests cut the ordinary steps.
       const request = { confirm: async () => ++plans === 1 };
       await sim.clock.drive(apply(process, shapeOf('1', 'preinstalled'), { subject, request }));
+      // A command that still runs ends meanwhile, and a machine that is gone comes back.
+      await sim.clock.advance(3_600_000);
+      await restarted(sim);
       return process.gate.calls();
     };
     const calls = await run(new SimCluster({ ...start.options, from: start }));
@@ -167,8 +170,12 @@ it('the way out of the hold works when a member is lost for good before the conv
   }
   machineIn(sim, 'cp-2').up = false;
   editSpec(file, (spec) => Object.assign(spec.etcd, { allowEvenMembers: 'a test' }) && spec.hosts.splice(2, 1));
-  expect(await applyIn(sim, file)).toBe('done');
+  // The first run starts the pods. No API server may restart until the next run has removed the lost member.
+  expect(await applyIn(sim, file)).toMatch(/^safety.others-unhealthy: /);
   expect(sim.etcd.serving()).toEqual(['cp-0', 'cp-1'].map(hostId));
+  for (const _ of [1, 2]) await restarted(sim);
+  expect(await applyIn(sim, file)).toBe('done');
+  expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
 });
 
 describe('adopt refuses', () => {
@@ -194,6 +201,7 @@ describe('adopt refuses', () => {
     const unit = machine.files.get(UNIT)?.content ?? '';
     putByHand(sim, 'etcd-1', UNIT, `${unit.trim()} --wal-dir=/wal\n`);
     await restart(sim, 'etcd-1', 'etcd.service');
+    await restarted(sim);
     expect(await refusal(sim)).toContain('etcd on etcd-1 has its own --wal-dir');
     machine.remove('/usr/bin/kubelet');
     expect(await refusal(sim)).toContain('etcd-1 has no kubelet, so it cannot run etcd as a static pod');

@@ -6,7 +6,7 @@ import { manifestCommand } from '../../../src/render/manifest.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { SimMachine } from '../../../src/testing/sim/machine.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
-import { editManifest, putByHand } from './by-hand.ts';
+import { editManifest, putByHand, restarted } from './by-hand.ts';
 import { byHand, type Edited, editObject, restart } from './owner.ts';
 
 export const ETCD_SSL = '/etc/ssl/etcd/ssl';
@@ -56,6 +56,7 @@ export async function madeBy(installer: Installer, shape = 'stacked-3+1'): Promi
     if (installer === 'Kubespray') await asKubespray(sim, machine);
     else machine.alter(PKI, { owner: 'kube' });
   }
+  await restarted(sim);
   return sim;
 }
 

@@ -510,7 +510,7 @@ describe('The layout', () => {
       'warning: 3 of 3 etcd members work, 1 may fail; 3 of 3 API servers ready',
       'warning the endpoint 10.0.0.11 is the machine cp-0: without it, no node can join, and kubeconfigs with that address stop working',
     ]);
-    expect(linesOf(cluster, 'adoption')[1]).toContain('etcd on cp-0 runs as etcd.service');
+    expect(linesOf(cluster, 'adoption')[1]).toContain('XXX');
   });
 
   it.each(['KubeKey', 'sealos', 'KubeOne'] as const)('of %s is named, because that tool may keep settings', (name) => {

@@ -1,12 +1,12 @@
 # shellcheck shell=sh
 . ./own-processes.sh
 
-# members FOLDER sets `$pids` to the etcd processes that use FOLDER as their data directory, including those in containers.
+# members FOLDER sets `$pids` to the etcd processes that use FOLDER as their data directory, including those in containers and services.
 members() {
   pids=
   for process in /proc/[0-9]*; do
     read -r name <"$process/comm" && [ "$name" = etcd ] || continue
-    tr '\0' '\n' <"$process/cmdline" | grep -qxF -e "--data-dir=$1" && has_folder "$process" "$1" && pids="$pids ${process#/proc/}"
+    grep -qsxzF -e "--data-dir=$1" -e "ETCD_DATA_DIR=$1" "$process/cmdline" "$process/environ" && has_folder "$process" "$1" && pids="$pids ${process#/proc/}"
   done 2>/dev/null
 }
 
