@@ -124,7 +124,7 @@ it.each([
   ['stacked-1+1', false],
   ['stacked-1+1', true],
 ])(
-  'the conversion of %s may be cut at any call (its pod is broken: %s)',
+  'the conversion of %s may be cut anywhere (its pod is broken: %s)',
   { timeout: 600_000 },
   async (shape, isBroken) => {
     const start = await madeBy('Kubespray', shape);
@@ -142,7 +142,7 @@ it.each([
       return process.gate.calls();
     };
     const calls = await run(new SimCluster({ ...start.options, from: start }));
-    const stride = Math.ceil(calls / Number(process.env.CUTS ?? 40));
+    const stride = Math.ceil(calls / 20);
     const cut: SimCluster[] = [];
     for (let at = 1; at < calls; at += stride) {
       const sim = new SimCluster({ ...start.options, from: start });

@@ -499,6 +499,7 @@ describe('The layout', () => {
       seen.manifests.delete(paths.manifest);
       seen.certificates.set('/etc/kubernetes/ssl/apiserver.crt', seen.certificates.get(`${PKI}/apiserver.crt`) ?? '');
       seen.certificates.set(external.certFile, client);
+      seen.certificates.set('/etc/kubernetes/ssl/etcd/ca.crt', seen.certificates.get(`${PKI}/ca.crt`) ?? '');
     }
     const { installer, dropped, certificates, topics } = reportOf(cluster);
     expect([installer, dropped]).toEqual(['Kubespray', []]);
@@ -510,7 +511,11 @@ describe('The layout', () => {
       'warning: 3 of 3 etcd members work, 1 may fail; 3 of 3 API servers ready',
       'warning the endpoint 10.0.0.11 is the machine cp-0: without it, no node can join, and kubeconfigs with that address stop working',
     ]);
-    expect(linesOf(cluster, 'adoption')[1]).toContain('XXX');
+    expect(linesOf(cluster, 'adoption').slice(1)).toEqual([
+      expect.stringContaining('no machine has the key of etcd’s CA'),
+    ]);
+    for (const { seen } of on(cluster, 'cp')) seen.etcd &&= { ...seen.etcd, unit: 'a container' };
+    expect(linesOf(cluster, 'adoption')[1]).toContain('etcd on cp-0 runs as a container');
   });
 
   it.each(['KubeKey', 'sealos', 'KubeOne'] as const)('of %s is named, because that tool may keep settings', (name) => {
