@@ -11,13 +11,14 @@ import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { NEWEST_MINOR, OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { quorumOf } from '../model/quorum.ts';
-import { compareVersions, minorOf } from '../model/version.ts';
+import { minorOf } from '../model/version.ts';
 import { publicKeySha256 } from '../model/x509.ts';
 import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 import { hostPathIn } from '../render/manifest.ts';
 import { argumentsDigest } from '../state/arguments-digest.ts';
-import { controllerOf, criSocketOf, listedIn, serverVersion } from './draft.ts';
+import { conversionObstacles } from './conversion-obstacles.ts';
+import { controllerOf, listedIn, serverVersion } from './draft.ts';
 import { serviceCaOn, servicesIn } from './installers.ts';
 
 type Reason = (survey: Survey) => readonly Finding[];
@@ -120,84 +121,8 @@ const laidOutOtherwise: Reason = (survey) =>
     })
     .slice(0, 1);
 
-/** The first version of etcd that answers /livez and /readyz. */
-const PROBED_ETCD = '3.5.11';
-
-/** Returns why etcd's services cannot become static pods one by one. */
-const unconvertible: Reason = (survey) => {
-  const services = servicesIn(survey);
-  const servers = seenIn(survey, 'control-plane');
-  if (services.length === 0) return [];
-  const first = (action: string) => `${action} first, with the installer that has made the cluster.`;
-  const ofCluster: readonly (readonly [found: boolean, message: string, action: string])[] = [
-    [
-      hasExpired(survey),
-      'certificates have expired, and etcd is a service',
-      'Run kubeadm certs renew all on each control plane, and restart its static pods.',
-    ],
-    [
-      new Set(servers.map(serverVersion)).size > 1,
-      'the API servers have different versions, and etcd is a service',
-      first('Finish the upgrade'),
-    ],
-    [
-      survey.members.some(({ members }) => members.length === 2),
-      'etcd has two members, so neither may stop for its conversion',
-      first('Add a third one'),
-    ],
-  ];
-  const ofMachines = ofControlPlane(survey).flatMap((machine) => {
-    const { id, role, node, seen } = machine;
-    const refused = (message: string, action: string) => [notAdopted(message, action, id)];
-    if (seen.manifests.has(paths.manifest))
-      return refused(
-        `${id} has ${paths.manifest}, but etcd is a service on ${services[0]?.id}`,
-        first('Run all members in one way'),
-      );
-    if (!services.some((one) => one.id === id))
-      return role === 'etcd' || services.some((one) => one.role === role)
-        ? refused(
-            `no etcd runs on ${id}`,
-            `Start ${ETCD_SERVICE} there. keelson needs a member on every control plane, or on none.`,
-          )
-        : [];
-    if (role === 'etcd' && node !== undefined)
-      return refused(
-        `${id} is a worker and an etcd member`,
-        first('Make it a control plane, or take it out of Kubernetes'),
-      );
-    const status = survey.members.find(({ host }) => host === id)?.status;
-    if (status?.is !== 'ok')
-      return refused(`etcd on ${id} does not answer`, `Repair it first: journalctl -u ${ETCD_SERVICE} shows its log.`);
-    if (compareVersions(status.value.version, PROBED_ETCD) < 0)
-      return refused(
-        `etcd on ${id} is ${status.value.version}, and would fail the probes of kubeadm’s pod`,
-        first(`Upgrade etcd to ${PROBED_ETCD} or newer`),
-      );
-    const lacking = role === 'etcd' ? ['containerd', 'kubelet', 'kubeadm'].filter((name) => !seen.tools.has(name)) : [];
-    if (lacking.length > 0)
-      return refused(
-        `${id} has no ${lacking.join(', no ')}, so it cannot run etcd as a static pod`,
-        'Install and start containerd, and install the kubelet and kubeadm of the cluster’s version. That does not disturb etcd.',
-      );
-    if (!criSocketOf(machine).includes('containerd'))
-      return refused(
-        `the container runtime on ${id} is not containerd, so etcd’s pod cannot be tried before the service stops`,
-        first('Move the machine to containerd'),
-      );
-    const trusts = (flag: string) => seen.certificates.get(flagValue(flagsOn(seen, 'etcd'), flag) ?? '');
-    return trusts('trusted-ca-file') === undefined || trusts('trusted-ca-file') !== trusts('peer-trusted-ca-file')
-      ? refused(
-          `etcd on ${id} does not trust one CA for clients and peers`,
-          'Issue all of etcd’s certificates from one CA first.',
-        )
-      : [];
-  });
-  return [
-    ...ofCluster.flatMap(([found, message, action]) => (found ? notAdopted(message, action) : [])),
-    ...ofMachines,
-  ];
-};
+const unconvertible: Reason = (survey) =>
+  conversionObstacles(survey, hasExpired(survey)).map(({ message, action, host }) => notAdopted(message, action, host));
 
 /** The guide for a restore on kubernetes.io changes only the hostPath of etcd's volume. The old data then stays at the path that `--data-dir` names. */
 const movedData: Reason = (survey) =>

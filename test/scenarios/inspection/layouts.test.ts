@@ -514,6 +514,13 @@ describe('The layout', () => {
     expect(linesOf(cluster, 'adoption').slice(1)).toEqual([
       expect.stringContaining('no machine has the key of etcd’s CA'),
     ]);
+    const [, old, without] = on(cluster, 'cp');
+    Object.assign(old?.member ?? {}, { version: '3.5.9' });
+    Object.assign(without?.seen ?? {}, { etcd: null });
+    expect(linesOf(cluster, 'adoption').slice(1)).toEqual([
+      'warning etcd on cp-1 is 3.5.9, and would fail the probes of kubeadm’s pod',
+      'warning no etcd runs on cp-2',
+    ]);
     for (const { seen } of on(cluster, 'cp')) seen.etcd &&= { ...seen.etcd, unit: 'a container' };
     expect(linesOf(cluster, 'adoption')[1]).toContain('etcd on cp-0 runs as a container');
   });
