@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
 import { components } from '../desired/components.ts';
+import { ETCD_SERVICE, installerPaths } from '../desired/installers.ts';
 import { KUBELET_CERTIFICATE } from '../desired/node-certificates.ts';
 import { paths } from '../desired/paths.ts';
 import { flagsOn, isLoopback, manifestPaths, placesIn, type Seen, seenIn } from '../facts/survey/cluster.ts';
-import { encryptionFileOn, installerMarks } from '../facts/survey/machine.ts';
+import { encryptionFileOn, installerMarks, keysBeside } from '../facts/survey/machine.ts';
 import type { Survey } from '../facts/survey/types.ts';
 import { hasEnded } from '../model/authority.ts';
 import { type Finding, finding } from '../model/finding.ts';
@@ -16,7 +17,9 @@ import { parsedFields, textAt } from '../render/fields.ts';
 import { flagValue } from '../render/flags.ts';
 import { hostPathIn } from '../render/manifest.ts';
 import { argumentsDigest } from '../state/arguments-digest.ts';
+import { conversionObstacles } from './conversion-obstacles.ts';
 import { controllerOf, listedIn, serverVersion } from './draft.ts';
+import { serviceCaOn, servicesIn } from './installers.ts';
 
 type Reason = (survey: Survey) => readonly Finding[];
 
@@ -29,7 +32,7 @@ export function notAdopted(message: string, action: string, host?: HostId): Find
 /** Returns why keelson cannot adopt the cluster, as far as a survey shows it. kubeadm's dry run may find further reasons. */
 export function adoptionRefusals(survey: Survey): readonly Finding[] {
   // Each of these makes the other reasons pointless.
-  const final = [recorded, controlled, unsupported, laidOutOtherwise, movedData]
+  const final = [recorded, controlled, unsupported, laidOutOtherwise, unconvertible, movedData]
     .map((reason) => reason(survey))
     .find((found) => found.length > 0);
   return (
@@ -105,14 +108,21 @@ const laidOutOtherwise: Reason = (survey) =>
     .flatMap(({ id, seen }) => {
       const way =
         'keelson inspect and keelson backup create --host work anyway. To move, create a new cluster: keelson init --from reads the settings of other installers.';
-      if (seen.etcd?.unit)
-        return [
-          notAdopted(`etcd on ${id} runs as ${seen.etcd.unit}, and keelson manages etcd only as a static pod`, way, id),
-        ];
+      const unit = seen.etcd?.unit ?? ETCD_SERVICE;
+      if (unit !== ETCD_SERVICE)
+        return [notAdopted(`etcd on ${id} runs as ${unit}, and keelson can only convert ${ETCD_SERVICE}`, way, id)];
+      if (
+        seen.files.get(paths.pkiDirectory)?.is === 'symlink' &&
+        seen.files.get(installerPaths.ssl)?.is !== 'directory'
+      )
+        return [notAdopted(`${paths.pkiDirectory} on ${id} is a link`, 'Move the directory itself to that path.', id)];
       const [client] = (flagValue(flagsOn(seen, 'etcd'), 'advertise-client-urls') ?? 'https').split(',');
       return client?.startsWith('https') ? [] : [notAdopted(`etcd on ${id} serves clients without TLS`, way, id)];
     })
     .slice(0, 1);
+
+const unconvertible: Reason = (survey) =>
+  conversionObstacles(survey, hasExpired(survey)).map(({ message, action, host }) => notAdopted(message, action, host));
 
 /** The guide for a restore on kubernetes.io changes only the hostPath of etcd's volume. The old data then stays at the path that `--data-dir` names. */
 const movedData: Reason = (survey) =>
@@ -226,7 +236,14 @@ const keys: Reason = (survey) => {
       : [notAdopted(`${other.id} and ${among[0]?.id} have different ${what}`, action, other.id)];
   };
   const servers = seenIn(survey, 'control-plane');
-  const authorities = ['ca', 'front-proxy-ca', 'etcd/ca'].flatMap((name) => {
+  const services = servicesIn(survey);
+  const [ca] = services.map(serviceCaOn);
+  const ofServices = differing('CAs of etcd', services, (one) => one.seen.certificates.get(serviceCaOn(one).path));
+  if (ca !== undefined && !services.some((one) => serviceCaOn(one).key !== undefined)) {
+    const action = `Put it beside that file on one member, as ${keysBeside(ca.path)[0]} with mode 600. KubeKey 4 keeps it as pki/root.key in its work directory.`;
+    ofServices.push(notAdopted(`no machine has the key of etcd’s CA ${ca.path}`, action));
+  }
+  const authorities = ['ca', 'front-proxy-ca', ...(ca === undefined ? ['etcd/ca'] : [])].flatMap((name) => {
     const [path, among] = [`${paths.pkiDirectory}/${name}`, name === 'etcd/ca' ? machines : servers];
     const action = `keelson signs certificates itself, so it cannot adopt a cluster with an external CA. If you have the key, put it there on one machine.`;
     return [
@@ -242,11 +259,11 @@ const keys: Reason = (survey) => {
     const file = seen.files.get(encryptionFileOn(seen) ?? '');
     return file?.is === 'file' ? file.sha256 : undefined;
   });
-  return [...authorities, ...encryption];
+  return [...authorities, ...ofServices, ...encryption];
 };
 
 const members: Reason = (survey) => {
-  const running = ofControlPlane(survey).filter(({ seen }) => seen.manifests.has(paths.manifest));
+  const running = ofControlPlane(survey).filter(({ seen }) => flagsOn(seen, 'etcd').length > 0);
   const ids = new Set(running.map(({ seen }) => seen.etcdClusterId));
   if (ids.size !== 1 || ids.has(null)) {
     const says =

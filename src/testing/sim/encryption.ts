@@ -1,4 +1,5 @@
 import { parse } from 'yaml';
+import { inPki } from '../../desired/installers.ts';
 import { remembered } from '../../model/remembered.ts';
 import { manifestCommand } from '../../render/manifest.ts';
 import type { SimMachine } from './machine.ts';
@@ -28,7 +29,7 @@ const parsed = remembered(
 
 const pathIn = remembered(
   (manifest) =>
-    manifestCommand(manifest)
+    manifestCommand(inPki(manifest))
       .findLast((one) => one.startsWith(`${FLAG}/etc/kubernetes/pki/`))
       ?.slice(FLAG.length) ?? null,
 );
