@@ -1,9 +1,16 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from './command.ts';
+import type { Recipe } from './recipe.ts';
 
 /** The old releases of Kubernetes that come from conda-forge. Only one test needs them, and each would take a quarter of an hour to build. */
 export const condaReleases: readonly string[] = ['v1.31.4', 'v1.32.2', 'v1.33.4'];
+
+/** Adds the dynamic loader to the images of Kubernetes' components, because some of conda-forge's builds need it. It comes with any program of Debian. */
+export function withLoader(recipe: Recipe): Recipe {
+  const base = { programs: ['/usr/bin/true'], plugins: [], links: {} };
+  return { ...recipe, images: recipe.images.map((one) => (one.name.startsWith('kube-') ? { base, ...one } : one)) };
+}
 
 /** Takes one program out of conda-forge's packages, each given as `NAME=VERSION`. Needs `micromamba`. */
 export async function takeFromConda(packages: readonly string[], name: string, workDir: string, output: string) {

@@ -7,6 +7,7 @@ import { baseDirectory, ensureBase } from '../base-image.ts';
 import { buildBundle, linkOrCopy } from './build.ts';
 import { pauseSource, startBuilds } from './builds.ts';
 import { clusterRecipe } from './cluster-recipe.ts';
+import { condaReleases, withLoader } from './conda-program.ts';
 import { controlPlaneRecipe } from './control-plane-recipe.ts';
 import { requireGo } from './go-program.ts';
 import { withLock } from './lock.ts';
@@ -127,7 +128,8 @@ async function placesFor(request: BundleRequest): Promise<Places> {
   const architecture = ownArchitecture();
   const pause = await readFile(pauseSource, 'utf8');
   const release = releaseOf(kubernetesVersion);
-  const recipe = withEtcdStop(recipes[content], kubernetesVersion);
+  const tables = condaReleases.includes(release) ? withLoader(recipes[content]) : recipes[content];
+  const recipe = withEtcdStop(tables, kubernetesVersion);
   const id = [release, architecture, ...bundleKey(content, recipe, pause)].join('-');
   const cache = cacheDir();
   return {
