@@ -48,8 +48,8 @@ export const TRUSTED_SINCE = 'keelson.dev/trusted-since';
  * keelson read it only there. It is also set on kubeadm-config, because `kubeadm init` replaces cluster-info in a restore on new machines.
  */
 export const LAST_ROTATION = 'keelson.dev/last-rotation';
-/** The annotation on cluster-info while clients move to a new endpoint. Its value is the endpoint's URL. */
-export const ENDPOINT_CHANGES = 'keelson.dev/new-endpoint';
+/** The annotation on cluster-info while clients move to a new endpoint. Its value is the URL that they leave. */
+export const FORMER_SERVER = 'keelson.dev/former-server';
 export const SERVER_LINE = /^( *server: *)(\S+)/m;
 /** Matches the line of a kubeconfig that contains the CAs in base64. */
 export const AUTHORITY_LINE = /^( *certificate-authority-data: *)(\S+)/m;

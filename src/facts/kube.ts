@@ -17,11 +17,12 @@ import { readReleases } from './kube-releases.ts';
 import { readRights } from './kube-rights.ts';
 import {
   CLUSTER_INFO,
-  ENDPOINT_CHANGES,
+  FORMER_SERVER,
   joinAuthorities,
   KUBEADM_CONFIG,
   LAST_ROTATION,
   readTrust,
+  SERVER_LINE,
 } from './kube-trust.ts';
 import { hasAllPods, workloadFact } from './kube-workloads.ts';
 import type {
@@ -155,7 +156,8 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     const clients = [...own.filter((one) => !isWeak(one)), ...(addons?.clients ?? [])];
     const info = madeBy('ConfigMap', 'cluster-info');
     const joining = joinAuthorities(info);
-    const endpointChanges = info?.metadata.annotations?.[ENDPOINT_CHANGES];
+    const joinServer = SERVER_LINE.exec((info && dataOf(info, 'kubeconfig')) ?? '')?.[2];
+    const formerServer = info?.metadata.annotations?.[FORMER_SERVER];
     const marks = [info, kubeadmConfig].flatMap((map) => map?.metadata.annotations?.[LAST_ROTATION] ?? []);
     const lastRotation = marks.toSorted().at(-1);
     const isSettled = desired.keyRotation === undefined && (lastRotation ?? '') >= replacedAt(desired, 'kubernetes-ca');
@@ -164,7 +166,8 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     return {
       through: call.on,
       ...(joining === null ? {} : { joinAuthorities: joining }),
-      ...(endpointChanges === undefined ? {} : { endpointChanges }),
+      ...(joinServer === undefined ? {} : { joinServer }),
+      ...(formerServer === undefined ? {} : { formerServer }),
       ...(lastRotation === undefined ? {} : { lastRotation }),
       ...(trust === undefined ? {} : { trust }),
       nodes: new Map(nodes.objects.map((node) => [node.metadata.name, nodeFact(node)])),

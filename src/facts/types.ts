@@ -463,8 +463,10 @@ export interface KubeClusterFact {
   joinTokens: readonly string[];
   /** The CAs (PEM) that cluster-info gives to machines that join; absent when it has none. */
   joinAuthorities?: string;
-  /** The URL of the new endpoint, while clients move to it. */
-  endpointChanges?: string;
+  /** The server URL that cluster-info gives to machines that join. */
+  joinServer?: string;
+  /** The URL that cluster-info had before; present only while clients move to a new endpoint. */
+  formerServer?: string;
   /** The start time of the last key rotation that was applied to the cluster's objects; absent if there was none. */
   lastRotation?: string;
   /** Set only during a rotation of Kubernetes' keys, or when the cluster's objects predate the last rotation. */

@@ -54,6 +54,7 @@ export type BuilderName =
   // writing
   | 'make-directory'
   | 'own-by-root'
+  | 'set-server'
   | 'close-file'
   | 'remove-paths'
   | 'found-member'

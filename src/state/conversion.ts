@@ -24,7 +24,9 @@ export function isService(view: View, on: HostId): boolean {
   if (!hosts.has(on) && !leaving.some(({ member }) => member?.host === on)) return false;
   // A service on a machine that has yet to join is somebody else's.
   const isAdoptedMachine = inventoryIn(view)?.hosts.some(({ name }) => name === on) ?? true;
-  const hasUnit = isAdoptedMachine && unitOn(view, on, ETCD_SERVICE)?.loaded === true;
+  // A distribution's package may have left a unit that nothing starts.
+  const { enabled = false, active = '' } = unitOn(view, on, ETCD_SERVICE) ?? {};
+  const hasUnit = isAdoptedMachine && (enabled || ['active', 'activating'].includes(active));
   return isConverting(view, on) || (hasUnit && fileOn(view, on, paths.manifest)?.is === 'absent');
 }
 

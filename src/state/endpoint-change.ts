@@ -17,8 +17,24 @@ export function endpointChange(view: View): 'wanted' | 'published' | null {
   const cluster = clusterOf(view);
   const running = runningEndpoint(view);
   if (cluster === null || running === undefined) return null;
-  if (running === controlPlaneEndpoint(view.desired.config)) return cluster.endpointChanges ? 'published' : null;
-  return view.desired.endpoint !== null && (running === null || ownerOf(view, running) !== undefined) ? 'wanted' : null;
+  if (running === controlPlaneEndpoint(view.desired.config))
+    return cluster.formerServer === undefined ? null : 'published';
+  const mayChange = running === null || ownerOf(view, running) !== undefined || isOnMachines(view);
+  return view.desired.endpoint !== null && mayChange ? 'wanted' : null;
+}
+
+/** Whether the control planes already use the endpoint. The ConfigMaps are then older than the machines, as after the restore of a backup. */
+function isOnMachines(view: View): boolean {
+  const servers = [...view.desired.controlPlanes.keys()].flatMap((on) => {
+    const node = view.facts.hosts.get(on)?.node;
+    return (node?.is === 'known' && node.value?.kubeconfigServers?.get('admin')) || [];
+  });
+  return servers.length > 0 && servers.every((server) => server === endpointUrl(view));
+}
+
+/** Returns the URL that clients had before the change. Its machine may have left the cluster since. */
+export function formerServer(view: View): string | undefined {
+  return clusterOf(view)?.formerServer ?? clusterOf(view)?.joinServer;
 }
 
 /** Returns the endpoint in kubeadm's ConfigMap as `host:port`; null if it has none, and undefined if the ConfigMap is unknown. */
@@ -36,7 +52,7 @@ export function isToMove(view: View, server: string | undefined, own?: HostId): 
   if (place === null || place === controlPlaneEndpoint(view.desired.config) || endpointChange(view) === null)
     return false;
   const owner = ownerOf(view, place);
-  return owner !== undefined && owner !== own;
+  return owner === undefined ? place === placeOf(view, formerServer(view) ?? '') : owner !== own;
 }
 
 export function endpointUrl({ desired }: View): string {

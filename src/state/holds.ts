@@ -5,11 +5,9 @@ import { FIRST_WITH_UPGRADE_PHASES } from '../desired/kubernetes-versions.ts';
 import { urlHost } from '../desired/members.ts';
 import { paths } from '../desired/paths.ts';
 import { HAPROXY, KEEPALIVED } from '../desired/units.ts';
-import { inventoryIn } from '../facts/inventory.ts';
 import { isLoopback, placesIn } from '../facts/survey/cluster.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
-import { OLDEST_MINOR } from '../model/kubernetes/minors.ts';
 import { list } from '../model/text.ts';
 import { minorOf } from '../model/version.ts';
 import { hasForeignKubelet, hasOtherRuntime, isAdopted, textOn, traitsOn, unitOn } from './adopted.ts';
@@ -35,6 +33,7 @@ export type Operation =
   // The refusals of every cluster check the version skew of all Nodes.
   | 'an upgrade beyond the version skew'
   | 'restore'
+  | 'certificates renew'
   | 'reset'
   | 'release'
   | `rotate ${'etcd-ca' | 'kubernetes-ca' | 'front-proxy-ca' | 'service-account'}`
@@ -132,11 +131,12 @@ const etcdService: Row = (view) => {
       restore: has,
       reset: has,
       release: always,
+      'certificates renew': always,
       'removing a control plane': has,
       'removing an etcd member': has,
       ...ROTATIONS,
     },
-    lift: 'Run keelson apply with the machines and the version that were adopted. It converts one member at a time. If etcd is too damaged for that, run systemctl disable --now etcd.service on these machines, delete the unit’s file, and run systemctl daemon-reload.',
+    lift: 'Run keelson apply with the machines and the version that were adopted. It converts one member at a time. If etcd is too damaged for that, run systemctl disable --now etcd.service on these machines.',
   }));
 };
 
@@ -144,7 +144,7 @@ const installerDirectories: Row = (view) => {
   const has = (on: HostId): boolean => hasInstallersDirectories(view, on);
   return among(view, has, () => ({
     what: `keelson cannot write to /etc/kubernetes: directories there belong to another user than root, or ${paths.pkiDirectory} is a link.`,
-    blocks: { restore: has, ...ROTATIONS },
+    blocks: { restore: has, 'certificates renew': always, ...ROTATIONS },
     lift: 'Run keelson apply, which changes that without a restart. Or make /etc/kubernetes, manifests and pki real directories of root, and ssl a link to pki.',
   }));
 };
@@ -318,18 +318,14 @@ const unlistedNodes: Row = (view) => {
 };
 
 const oldKubernetes: Row = (view) => {
-  const wanted = view.desired.config.spec.kubernetesVersion;
-  const running = inventoryIn(view)?.kubernetesVersion ?? wanted;
-  if (minorOf(running) >= OLDEST_MINOR) return [];
+  const version = view.desired.config.spec.kubernetesVersion;
+  if (minorOf(version) >= FIRST_WITH_UPGRADE_PHASES) return [];
   return [
     {
       hosts: [],
-      what: `The cluster runs Kubernetes ${running}, whose kubeadm lacks phases that keelson needs.`,
-      blocks: {
-        'joining a control plane': always,
-        ...(minorOf(wanted) < FIRST_WITH_UPGRADE_PHASES && { upgrade: always }),
-      },
-      lift: `Upgrade to v1.${OLDEST_MINOR} or later: change spec.kubernetesVersion, and add machines afterwards.`,
+      what: `kubeadm ${version} cannot skip the phases of an upgrade that keelson does itself.`,
+      blocks: { upgrade: always },
+      lift: `Upgrade to v1.${FIRST_WITH_UPGRADE_PHASES} or later, in spec.kubernetesVersion.`,
     },
   ];
 };

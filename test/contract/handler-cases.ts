@@ -27,7 +27,7 @@ import {
   removePaths,
   wholeFiles,
 } from '../../src/ports/commands/files/files.ts';
-import { certificatesIn } from '../../src/ports/commands/kubeadm/kubeadm.ts';
+import { certificatesIn, setServer } from '../../src/ports/commands/kubeadm/kubeadm.ts';
 import { exchangeComponent, swapManifest } from '../../src/ports/commands/kubeadm/replace-static-pod.ts';
 import {
   checkLoadBalancer,
@@ -523,6 +523,20 @@ export const contractCases = {
       await tree(s);
       const codes = [(await s.run(ownByRoot([`${D}/text`]))).exitCode];
       return [codes, attributes((await s.run(inspectFiles([`${D}/text`]))).stdout)];
+    },
+  },
+  'set-server': {
+    play: async (s) => {
+      await tree(s);
+      const file = `${D}/kubelet.conf`;
+      await s.write(file, '- cluster:\n    server: https://old:6443\n    tls-server-name: kept\n', '600');
+      const set = async (path: string) => (await s.run(setServer('https://[fd00::1]:8443', [path]))).exitCode;
+      const codes = [await set(file), await set(`${D}/absent`)];
+      return [
+        codes,
+        (await s.run(readFiles([file]))).stdout.trim(),
+        attributes((await s.run(inspectFiles([file]))).stdout),
+      ];
     },
   },
   'close-file': {

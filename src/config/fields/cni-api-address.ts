@@ -24,11 +24,15 @@ export function apiAddressProblems(manifests: readonly KubeManifest[], endpoint:
 
 /** Finds a Cilium whose address of the API server is none of `known`, the first of which is the endpoint's host. With a DNS name there, any address may be right. */
 export function wrongApiAddress(manifests: readonly KubeManifest[], known: readonly string[]): string[] {
-  const agent = named(manifests, 'DaemonSet', 'cilium');
-  const [, host = ''] =
-    /"KUBERNETES_SERVICE_HOST","value":"([^"]*)"/.exec(JSON.stringify(agent?.object.spec ?? {})) ?? [];
+  const [agent, host] = [named(manifests, 'DaemonSet', 'cilium'), apiAddressIn(manifests)];
   if (isIP(host) !== 4 || isIP(known[0] ?? '') === 0 || host.startsWith('127.') || known.includes(host)) return [];
   return [`${agent?.where}: DaemonSet cilium: k8sServiceHost is ${host}, but the API is at ${known[0]}`];
+}
+
+/** Returns Cilium's `k8sServiceHost`; empty if it has none. */
+export function apiAddressIn(manifests: readonly KubeManifest[]): string {
+  const spec = JSON.stringify(named(manifests, 'DaemonSet', 'cilium')?.object.spec ?? {});
+  return /"KUBERNETES_SERVICE_HOST","value":"([^"]*)"/.exec(spec)?.[1] ?? '';
 }
 
 function replaces(config: Fields): boolean {

@@ -55,7 +55,7 @@ export const minors: readonly [Minor, ...Minor[]] = [
 
 /** The oldest version that keelson adopts and upgrades. kubeadm reads the configuration format v1beta4 from this version on. */
 export const OLDEST_ADOPTED = minorOf(minors[0].release);
-/** The oldest supported version. An older kubeadm joins control planes in another order of phases. */
+/** The oldest supported version. cluster.yaml accepts an older one only with a reason. */
 export const OLDEST_MINOR = 33;
 export const NEWEST_MINOR = OLDEST_ADOPTED + minors.length - 1;
 

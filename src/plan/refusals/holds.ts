@@ -28,7 +28,13 @@ import type { PlanRefusal } from './types.ts';
 type Work = readonly [operation: Operation, hosts: readonly HostId[]];
 
 /** No hold of these operations rests on the fact `traits`. */
-const WITHOUT_TRAITS: readonly Operation[] = ['restore', 'reset', 'release', 'removing an etcd member'];
+const WITHOUT_TRAITS: readonly Operation[] = [
+  'restore',
+  'certificates renew',
+  'reset',
+  'release',
+  'removing an etcd member',
+];
 
 /** Refuses the operations that would lose or break a trait of an adopted cluster. */
 export const holds: PlanRefusal = (view, intent) => {
@@ -54,11 +60,16 @@ export const holds: PlanRefusal = (view, intent) => {
 
 /** Returns the operations that a run would begin, each with its machines. A rotation in progress is never stopped. */
 function workOf(view: View, intent: Intent): readonly Work[] {
-  const { members, rotation, keyRotation, cluster } = view.desired;
+  const { members, rotation, keyRotation, cluster, renewal } = view.desired;
   const restore: Work = ['restore', members.map(({ host }) => host)];
   switch (intent.kind) {
     case 'apply':
-      return [...(isBootstrapped(cluster.phase) ? [] : [restore]), ...ofMachines(view), ...ofSettings(view, intent)];
+      return [
+        ['certificates renew', renewal === undefined ? [] : [OPERATOR]],
+        ...(isBootstrapped(cluster.phase) ? [] : [restore]),
+        ...ofMachines(view),
+        ...ofSettings(view, intent),
+      ];
     case 'restore':
       // The apply that follows has to start the API servers again, so it must not be refused.
       return [restore, ...ofMachines(view), ...ofSettings(view, { kind: 'apply' })];

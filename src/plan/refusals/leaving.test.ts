@@ -81,6 +81,16 @@ it('keeps the machine whose own address is the endpoint', () => {
   expect(told(dead, ofCp9)).toEqual([]);
 });
 
+it('keeps the machine through which Cilium reaches the API', () => {
+  const through = (value: string) => (view: View) => {
+    const spec = { env: [{ name: 'KUBERNETES_SERVICE_HOST', value }] };
+    const object = { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'cilium' }, spec };
+    const files = { ...view.desired.files, manifests: [{ object, where: 'cilium.yaml:1' }] };
+    return { ...view, desired: { ...view.desired, files } };
+  };
+  expect([told({}, through('10.77.0.29')), told({}, through('10.77.0.100'))]).toEqual([['endpoint.one-machine'], []]);
+});
+
 it('keeps one of the control planes that have the virtual IP until others have their programs', () => {
   const unrecorded = ['cp-0', 'cp-1', 'cp-2'];
   expect(told({ unrecorded })).toEqual(['leave.last-holder']);

@@ -1,4 +1,6 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
+import { apiAddressIn } from '../../config/fields/cni-api-address.ts';
+import { chartManifests } from '../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import type { Leaving } from '../../desired/types.ts';
 import { isSilence } from '../../facts/load-balancer.ts';
@@ -30,7 +32,13 @@ export const leaving: PlanRefusal = (view) => {
     const other = renamed(view, machine);
     if (other.length > 0) return other;
     const ill = machine.member === null ? [] : unhealthyVoters(view, machine.host, (on) => repairedFirst(view, on));
-    return [...ownsEndpoint(view, machine), ...unclear(view, machine), ...alive(view, machine), ...ill];
+    return [
+      ...ownsEndpoint(view, machine),
+      ...servesCilium(view, machine),
+      ...unclear(view, machine),
+      ...alive(view, machine),
+      ...ill,
+    ];
   });
 };
 
@@ -54,6 +62,16 @@ function ownsEndpoint(view: View, { host, address, replaced }: Leaving): Finding
   if (replaced || isSilent(view, host) || parseEndpoint(endpoint)?.host !== address) return [];
   const message = `the endpoint ${endpoint} is ${host}’s own address: without it nobody would reach the API any more`;
   const action = `Keep ${host} in cluster.yaml until you have applied a DNS name or a load balancer as spec.controlPlane.endpoint.`;
+  return [{ ...refusal('endpoint.one-machine', message, host), action }];
+}
+
+/** Refuses to remove the control plane through which Cilium's agents reach the API. */
+function servesCilium(view: View, { host, address, replaced }: Leaving): Finding[] {
+  const { files, releases, config } = view.desired;
+  if (replaced || isSilent(view, host) || apiAddressIn([...files.manifests, ...chartManifests(releases)]) !== address)
+    return [];
+  const message = `Cilium’s k8sServiceHost is ${host}’s own address: without it no agent would reach the API any more`;
+  const action = `Set k8sServiceHost and k8sServicePort to the endpoint ${controlPlaneEndpoint(config)} in Cilium’s values.`;
   return [{ ...refusal('endpoint.one-machine', message, host), action }];
 }
 

@@ -341,7 +341,8 @@ export async function placeMember(world: World, view: View, on: HostId): Promise
   if (isService(view, on))
     throw new KeelsonError('adopt.hold', `${on} has etcd.service, and no static pod may run beside it`, {
       host: on,
-      action: 'Run keelson apply, which converts it. During a rotation, stop the service and remove its unit file.',
+      action:
+        'Run keelson apply, which converts it. During a rotation or a restore, run systemctl disable --now etcd.service there.',
     });
   const made = await makeManifest(world, view, on, 'running');
   await bringApiServerBack(world, view, on);

@@ -172,6 +172,15 @@ export const nodeHandlers = {
     );
     return ok();
   },
+  'set-server': (m, c, world) => {
+    const [url = '', ...files] = args(c);
+    for (const path of files) {
+      const file = m.files.get(path);
+      if (file === undefined) return fail(2, `sed: can't read ${path}: No such file or directory`);
+      m.putFile(path, file.content.replaceAll(/^( *server: *).*/gm, `$1${url}`), file.mode, seconds(world));
+    }
+    return ok();
+  },
   'kubeadm-certificates': (m, c, world) => {
     const authorities = ['ca', 'front-proxy-ca'].map((name) => `${PKI}/${name}.key`);
     if (!authorities.every((path) => m.files.has(path))) return fail(1, 'cp: cannot stat');

@@ -11,7 +11,7 @@ import { shapeOf } from '../sim/world.ts';
 import { adopted, adoptIn, applyIn, newFile, planIn, subjectIn } from './adopting.ts';
 import { machineIn, putByHand, restarted } from './by-hand.ts';
 import { ETCD_SSL, madeBy, UNIT } from './installers.ts';
-import { editSpec, refusalsOf, restart, rotateCa, statusOf } from './owner.ts';
+import { byHand, editSpec, refusalsOf, restart, rotateCa, statusOf } from './owner.ts';
 
 const membersOf = (sim: SimCluster) => [...sim.machines.values()].filter(({ id }) => sim.etcd.data(id) !== undefined);
 const idsOf = (sim: SimCluster) => membersOf(sim).map(({ id }) => sim.etcd.data(id)?.memberId);
@@ -161,13 +161,11 @@ it.each([
   },
 );
 
-it('the way out of the hold works when a member is lost for good before the conversion has ended', async () => {
+it('the way out of the hold works when a member is permanently lost before the conversion has ended', async () => {
   const sim = await madeBy('KubeKey');
   const file = await adopted(sim);
-  for (const machine of membersOf(sim)) {
+  for (const machine of membersOf(sim))
     for (const verb of ['disable', 'stop']) control(machine, verb, 'etcd.service', sim.clock.wallMs());
-    machine.remove(UNIT);
-  }
   machineIn(sim, 'cp-2').up = false;
   editSpec(file, (spec) => Object.assign(spec.etcd, { allowEvenMembers: 'a test' }) && spec.hosts.splice(2, 1));
   // The first run starts the pods. No API server may restart until the next run has removed the lost member.
@@ -176,6 +174,19 @@ it('the way out of the hold works when a member is lost for good before the conv
   for (const _ of [1, 2]) await restarted(sim);
   expect(await applyIn(sim, file)).toBe('done');
   expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
+});
+
+it('an unused etcd.service of a plain cluster stays unused when the member’s manifest is missing', async () => {
+  const sim = await byHand('stacked-3+1');
+  putByHand(sim, 'cp-0', UNIT, '[Service]\nExecStart=/usr/bin/etcd\n', '644');
+  control(machineIn(sim, 'cp-0'), 'daemon-reload', '', sim.clock.wallMs());
+  const file = await adopted(sim);
+  expect(await applyIn(sim, file)).toBe('done');
+  machineIn(sim, 'cp-0').remove(paths.manifest);
+  await restarted(sim);
+  expect(await holdsIn(sim, file)).toEqual([]);
+  expect(await applyIn(sim, file)).toBe('done');
+  await expectConverted(sim, file);
 });
 
 describe('adopt refuses', () => {

@@ -9,7 +9,7 @@ import { applyFile, clusterFile, fileOn, NEW, OLD, storeOf } from '../sim/tuned.
 import { newCluster, shapeOf } from '../sim/world.ts';
 import { adopted, applyIn, planIn, subjectIn } from './adopting.ts';
 import { editAsUsual, machineIn } from './by-hand.ts';
-import { byHand, type Edited, editSpec, refusalsOf, rotateCa, statusOf } from './owner.ts';
+import { byHand, type Edited, editObject, editSpec, refusalsOf, rotateCa, statusOf } from './owner.ts';
 
 const NAME = 'k8s.example.com';
 const VIRTUAL = {
@@ -22,9 +22,10 @@ const setEndpoint = (fields: object) => (spec: Edited) =>
 const byName = setEndpoint({ endpoint: NAME });
 const addTwo = (spec: Edited) =>
   spec.hosts.push(...[1, 2].map((n) => ({ name: `cp-${n}`, address: `10.77.0.2${n}`, roles: ['control-plane'] })));
+const withoutFirst = (spec: Edited) => [spec.hosts.shift(), Object.assign(spec.etcd, { allowEvenMembers: 'a test' })];
 
 /** Returns the servers that the cluster's clients use, and the one with which further control planes join. */
-function serversIn(sim: SimCluster): ReadonlySet<string | undefined> {
+function serversIn(sim: SimCluster, server = 'cp-0'): ReadonlySet<string | undefined> {
   const maps = storeOf(sim).all('ConfigMap');
   const data = (name: string, key: string) => (maps.find((map) => map.metadata.name === name) as Edited).data[key];
   const texts = [
@@ -32,7 +33,7 @@ function serversIn(sim: SimCluster): ReadonlySet<string | undefined> {
     data('kube-proxy', 'kubeconfig.conf'),
     data('kubeadm-config', 'ClusterConfiguration'),
     fileOn(sim, 'worker-0', paths.kubeletKubeconfig),
-    fileOn(sim, 'cp-0', '/etc/kubernetes/admin.conf'),
+    fileOn(sim, server, '/etc/kubernetes/admin.conf'),
   ];
   return new Set(texts.map((text) => /(?:server: https:\/\/|controlPlaneEndpoint: )(\S+)/.exec(text)?.[1]));
 }
@@ -58,7 +59,7 @@ describe('an adopted cluster without an endpoint', () => {
     await sim.clock.advance(20_000);
     expect(await applyIn(sim, file)).toBe('nothing-to-do');
     expect(await statusOf(sim, file)).toMatchObject({ healthy: true, etcd: { quorum: { voters: 3 } } });
-    editSpec(file, (spec) => [spec.hosts.shift(), Object.assign(spec.etcd, { allowEvenMembers: 'for a moment' })]);
+    editSpec(file, withoutFirst);
     expect(await refusalsOf(sim, file)).toEqual([]);
     expect(sim.violations).toEqual([]);
   });
@@ -84,12 +85,46 @@ describe('an adopted cluster without an endpoint', () => {
     expect(await refusalsOf(sim, file, rotateCa)).toContain(
       'change.endpoint: not all nodes have moved to the new endpoint yet',
     );
-    const undo = editSpec(file, (spec) => [spec.hosts.shift(), Object.assign(spec.etcd, { allowEvenMembers: 'now' })]);
+    const undo = editSpec(file, withoutFirst);
     expect(await refusalsOf(sim, file)).toContainEqual(expect.stringMatching(/^change.endpoint: .* address of cp-0/));
     undo();
     expect(await applyIn(sim, file)).toBe('done');
     expect(serversIn(sim)).toEqual(new Set([`${NAME}:6443`]));
     expect(await refusalsOf(sim, file, rotateCa)).toEqual([]);
+  });
+
+  it('gets it again when a restore brings the old ConfigMaps back, after its first machine has left', async () => {
+    const [sim, file] = await adoptedAlone();
+    const names = ['cluster-info', 'kube-proxy', 'kubeadm-config'];
+    const old = storeOf(sim)
+      .all('ConfigMap')
+      .filter(({ metadata }) => names.includes(metadata.name));
+    editSpec(file, (spec) => [byName(spec), addTwo(spec)]);
+    expect(await applyIn(sim, file)).toBe('done');
+    editSpec(file, withoutFirst);
+    expect(await applyIn(sim, file)).toBe('done');
+    for (const { metadata, data } of old)
+      editObject(sim, 'ConfigMap', metadata.name, (map) => Object.assign(map, { data }));
+    editObject(sim, 'ConfigMap', 'kubeadm-config', ({ data }) => {
+      data.ClusterConfiguration += 'controlPlaneEndpoint: 10.77.0.20:6443\n';
+    });
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(serversIn(sim, 'cp-1')).toEqual(new Set([`${NAME}:6443`]));
+  });
+
+  it('replaces the address of a dead control plane, also on a worker that returns later', async () => {
+    const [sim, file] = await adoptedAlone();
+    editSpec(file, (spec) => [setEndpoint({ endpoint: '10.77.0.20:6443' })(spec), addTwo(spec)]);
+    expect(await applyIn(sim, file)).toBe('done');
+    sim.destroy(hostId('cp-0'));
+    sim.powerOff(hostId('worker-0'));
+    await sim.clock.advance(120_000);
+    editSpec(file, (spec) => [byName(spec), withoutFirst(spec)]);
+    expect(await applyIn(sim, file)).toBe('host.unreachable: worker-0 does not answer');
+    sim.powerOn(hostId('worker-0'));
+    await sim.clock.advance(60_000);
+    expect(await applyIn(sim, file)).toBe('done');
+    expect(serversIn(sim, 'cp-1')).toEqual(new Set([`${NAME}:6443`]));
   });
 
   it('gets none during an upgrade, and no second one', async () => {

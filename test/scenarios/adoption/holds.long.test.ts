@@ -75,14 +75,11 @@ describe('holds', () => {
     expect(report.findings.map(({ code }) => code)).not.toContain('check.unknown');
   });
 
-  it('Kubernetes 1.31: no further control plane, and no upgrade to another 1.31', async () => {
+  it('Kubernetes 1.31: no upgrade to another 1.31', async () => {
     const sim = await byHand('stacked-3+1', 'v1.31.4');
     const file = await adoptedWith(sim, { 'old-kubernetes': [] });
     const version = (kubernetesVersion: string) => (spec: Edited) => Object.assign(spec, { kubernetesVersion });
-    expect(await refusedWith(sim, file, addServer, allowEven)).toEqual([
-      blocks('old-kubernetes', 'joining a control plane (cp-3)'),
-    ]);
-    expect(await refusedWith(sim, file, addWorker)).toEqual([]);
+    expect(await refusedWith(sim, file, addServer, allowEven, addWorker)).toEqual([]);
     expect(await refusedWith(sim, file, version('v1.31.14'))).toContain(
       blocks('old-kubernetes', 'upgrade (cp-0, cp-1, cp-2 and worker-0)'),
     );

@@ -32,7 +32,7 @@ export const endpointChanges: PlanRefusal = (view) => {
         'Keep the control planes in cluster.yaml until keelson apply has moved all nodes, and remove them afterwards.',
       ),
     ];
-  if (change === 'published') return [];
+  if (change === 'published') return proxied(view);
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
   if (other === undefined) return [...takenAddress(view), ...proxied(view)];
   const action = 'Finish it with the old spec.controlPlane, and add the endpoint afterwards.';

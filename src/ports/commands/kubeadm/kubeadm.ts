@@ -52,12 +52,16 @@ export function kubeadmBeginJoin(config: Secret | string): WriteCommand {
 /**
  * Runs the second part of the join. The kubelet requests its certificate from the machine's API server. While that server starts, the kubelet waits 2, 4, 8 and
  * 16 s between its attempts. So the command restarts the kubelet when the server is ready. This resets all back-offs, and the kubelet requests the certificate
- * at once. Containers keep running in the meantime.
+ * at once. Containers keep running in the meantime. `skipped` has further phases to skip.
  */
-export function kubeadmEndJoin(config: Secret | string, apiServer: { address: string; port: number }): WriteCommand {
+export function kubeadmEndJoin(
+  config: Secret | string,
+  apiServer: { address: string; port: number },
+  skipped: readonly string[] = [],
+): WriteCommand {
   const text = shellFile(import.meta.url, './kubeadm-end-join.sh');
   const at = `${apiServer.address.includes(':') ? `[${apiServer.address}]` : apiServer.address}:${apiServer.port}`;
-  return joinCommand(config, text, ['join', '--skip-phases', [...EARLY, 'etcd-join'].join(','), at]);
+  return joinCommand(config, text, ['join', '--skip-phases', [...EARLY, 'etcd-join', ...skipped].join(','), at]);
 }
 
 function joinCommand(config: Secret | string, text: string, args: readonly string[]): WriteCommand {
@@ -75,6 +79,11 @@ export function kubeadmKubeconfigs(names: readonly string[], config: string, tru
     mayBeLong: true,
     timeoutMs: 60_000,
   });
+}
+
+/** Replaces the server in kubeconfigs, and keeps all their other settings. */
+export function setServer(url: string, files: readonly string[]): WriteCommand {
+  return writeCommand('set-server', script(shellFile(import.meta.url, './set-server.sh'), [url, ...files]));
 }
 
 /**

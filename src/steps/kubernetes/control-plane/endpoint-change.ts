@@ -1,25 +1,26 @@
 import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import { KUBELET } from '../../../desired/units.ts';
-import { CLUSTER_INFO, ENDPOINT_CHANGES, KUBEADM_CONFIG, SERVER_LINE } from '../../../facts/kube-trust.ts';
+import { CLUSTER_INFO, FORMER_SERVER, KUBEADM_CONFIG, SERVER_LINE } from '../../../facts/kube-trust.ts';
 import type { View } from '../../../facts/types.ts';
 import type { HostId } from '../../../model/ids.ts';
+import { setServer } from '../../../ports/commands/kubeadm/kubeadm.ts';
 import { withFields } from '../../../render/fields.ts';
 import { clusterOf } from '../../../state/cluster-view.ts';
 import { endpointText } from '../../../state/endpoint.ts';
-import { endpointChange, endpointUrl, isToMove } from '../../../state/endpoint-change.ts';
+import { endpointChange, endpointUrl, formerServer, isToMove } from '../../../state/endpoint-change.ts';
 import { factOf, newerThan } from '../../../state/fact.ts';
 import { needed } from '../../lib/compare.ts';
 import { changeConfigMap } from '../../lib/config-map.ts';
+import { must } from '../../lib/must.ts';
 import { noParams } from '../../lib/params.ts';
 import { defineStep } from '../../lib/types.ts';
 import { mustPatch } from '../../rotation/restart-pods.ts';
-import { kubeconfigOf } from '../kubelet/node-kubeconfig.ts';
 import { runningConfig } from '../kubelet/node-kubelet.ts';
 import { restartKubelet } from '../kubelet/restart-kubelet.ts';
 import { noApiServer } from './api-server.ts';
 import { awaitEndpoint } from './control-plane-endpoint.ts';
-import { kubeconfigPath, kubeVipRestart, makeKubeconfigs } from './control-plane-kubeconfigs.ts';
+import { kubeconfigPath } from './control-plane-kubeconfigs.ts';
 
 // These steps give a running cluster an endpoint. kubeadm has no command for that.
 
@@ -49,7 +50,7 @@ export const endpointPublished = defineStep({
   title: () => 'give the cluster its new endpoint',
   reads: () => ['kube'],
   judge: (_params, view) => {
-    if (endpointChange(view) !== 'wanted' && clusterOf(view)?.endpointChanges === endpointUrl(view))
+    if (endpointChange(view) !== 'wanted' && clusterOf(view)?.joinServer === endpointUrl(view))
       return { is: 'satisfied' };
     return {
       is: 'needed',
@@ -58,19 +59,20 @@ export const endpointPublished = defineStep({
         { summary: 'set controlPlaneEndpoint in ConfigMap kube-system/kubeadm-config' },
       ],
       effect:
-        'The old address keeps working. keelson cannot move your own kubeconfigs, a pod network that it has not installed, or Nodes that cluster.yaml does not list.',
+        'The old address keeps working. keelson does not change your own kubeconfigs, a pod network’s settings such as Cilium’s k8sServiceHost, or Nodes that cluster.yaml does not list.',
     };
   },
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
-      text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
-      annotations: { [ENDPOINT_CHANGES]: endpointUrl(view) },
-    }));
+    const metadata = { annotations: { [FORMER_SERVER]: formerServer(view) ?? '' } };
+    await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, { metadata });
     const wanted = controlPlaneEndpoint(view.desired.config);
     await changeConfigMap(world, cluster.through, { ...KUBEADM_CONFIG, key: 'ClusterConfiguration' }, (text) => ({
       text: withFields(text, [{ path: ['controlPlaneEndpoint'], wanted }]),
+    }));
+    await changeConfigMap(world, cluster.through, { ...CLUSTER_INFO, key: 'kubeconfig' }, (text) => ({
+      text: text.replace(SERVER_LINE, `$1${endpointUrl(view)}`),
     }));
   },
 });
@@ -84,40 +86,35 @@ export const endpointUsed = defineStep({
   settleMs: 10_000,
   parse: noParams,
   title: (_params, on) => `let ${on} use the new endpoint`,
-  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube', 'vault'],
+  reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'kube'],
   judge: (_params, view, on) => {
-    const { kubelet, admin, restart } = toMove(view, on);
+    const { files, restart } = toMove(view, on);
     return needed([
-      ...[...(kubelet ? ['kubelet'] : []), ...admin].map((name) => ({
-        summary: `make ${kubeconfigPath(name)} again, for ${endpointUrl(view)}`,
-      })),
-      ...kubeVipRestart(view, on, admin),
+      ...files.map((path) => ({ summary: `set the server in ${path} to ${endpointUrl(view)}` })),
       ...(restart ? [{ summary: `restart ${KUBELET} (containers keep running)` }] : []),
     ]);
   },
   apply: async (_params, world, view, on) => {
-    const { kubelet, admin, restart } = toMove(view, on);
+    const { files, restart } = toMove(view, on);
     // A worker that was down has not been checked yet.
     await awaitEndpoint(world, view, on, 'answers');
-    if (admin.length > 0 || kubeVipRestart(view, on, admin).length > 0)
-      await makeKubeconfigs(world, view, on, { missing: [], replaced: admin });
-    if (kubelet)
-      await world.host.putFiles([kubeconfigOf(view, on, controlPlaneEndpoint(view.desired.config))], world.signal);
+    if (files.length > 0) await must(world, setServer(endpointUrl(view), files));
     if (restart) await restartKubelet(world, view, on, runningConfig(view, on));
   },
 });
 
 /** super-admin.conf keeps its server, because it is for emergencies in which the load balancer may be down. */
-function toMove(view: View, on: HostId): { kubelet: boolean; admin: readonly string[]; restart: boolean } {
+function toMove(view: View, on: HostId): { files: readonly string[]; restart: boolean } {
   const servers = factOf(view, on, 'node')?.kubeconfigServers;
   const kubelet = isToMove(view, servers?.get('kubelet'), on);
+  const admin = view.desired.controlPlanes.has(on) && isToMove(view, servers?.get('admin'));
   const startedAt = factOf(view, on, 'units').get(KUBELET)?.startedAt ?? 0;
   // The kubelet reads its kubeconfig only at its start.
   const isUnread =
     servers?.get('kubelet') === endpointUrl(view) &&
     newerThan(factOf(view, on, 'files'), paths.kubeletKubeconfig, startedAt);
-  const hasAdmin = view.desired.controlPlanes.has(on) && isToMove(view, servers?.get('admin'));
-  return { kubelet, admin: hasAdmin ? ['admin'] : [], restart: kubelet || isUnread };
+  const files = [...(kubelet ? [paths.kubeletKubeconfig] : []), ...(admin ? [kubeconfigPath('admin')] : [])];
+  return { files, restart: kubelet || isUnread };
 }
 
 export const endpointChangeEnded = defineStep({
@@ -133,12 +130,12 @@ export const endpointChangeEnded = defineStep({
     needed(
       endpointChange(view) === null
         ? []
-        : [{ summary: `remove the annotation ${ENDPOINT_CHANGES} from ConfigMap kube-public/cluster-info` }],
+        : [{ summary: `remove the annotation ${FORMER_SERVER} from ConfigMap kube-public/cluster-info` }],
     ),
   apply: async (_params, world, view) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
-    const patch = { metadata: { annotations: { [ENDPOINT_CHANGES]: null } } };
+    const patch = { metadata: { annotations: { [FORMER_SERVER]: null } } };
     await mustPatch(world, { on: cluster.through, signal: world.signal }, CLUSTER_INFO, patch);
   },
 });

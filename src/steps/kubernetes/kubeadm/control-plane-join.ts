@@ -112,7 +112,8 @@ export const controlPlaneJoin = defineStep<{ within: string }, { within: string 
       });
       // The manifest directory must exist first. If the kubelet does not find the directory at its start, it checks again only after 20 s.
       await must(world, makeDirectory(paths.manifestDirectory, '700'));
-      const apiServer = { address: node.address, port: controlPlane?.apiServerPort ?? API_SERVER_PORT };
+      const port = controlPlane?.apiServerPort ?? API_SERVER_PORT;
+      const apiServer = { address: node.address, port, version: config.spec.kubernetesVersion };
       const secrets = [token.token, token.secret, ...(certificateKey === undefined ? [] : [certificateKey])];
       await runJoinControlPlane(world, text, apiServer, secrets, async () => {
         if (stacked) await joinMember(world, view, on);

@@ -1,8 +1,10 @@
+import { FIRST_WITH_LOCAL_SERVER } from '../../../desired/kubernetes-versions.ts';
 import { kubeadmFailure, mayBeExplained } from '../../../diagnosis/kubeadm-failure.ts';
 import { type NodeWords, nodeWordsIn } from '../../../diagnosis/node-words.ts';
 import { asKeelsonError } from '../../../model/errors.ts';
 import { Secret } from '../../../model/secret.ts';
 import { plainText, withoutPasswords } from '../../../model/text.ts';
+import { minorOf } from '../../../model/version.ts';
 import { ask } from '../../../ports/answer.ts';
 import type { WriteCommand } from '../../../ports/command.ts';
 import {
@@ -38,14 +40,16 @@ export async function runKubeadm(
 export async function runJoinControlPlane(
   world: World,
   config: string,
-  apiServer: { address: string; port: number },
+  apiServer: { address: string; port: number; version: string },
   secrets: readonly string[],
   joinEtcd: () => Promise<void>,
 ): Promise<void> {
   await mustJoinOrMake(world, 'join', kubeadmBeginJoin(new Secret(config)), secrets);
   await joinEtcd();
   world.note('kubeadm join: starting the API server and the components that use it');
-  await mustJoinOrMake(world, 'join', kubeadmEndJoin(new Secret(config), apiServer), secrets);
+  // An older kubeadm adds the etcd member in another phase, which would overwrite keelson's manifest.
+  const skipped = minorOf(apiServer.version) < FIRST_WITH_LOCAL_SERVER ? ['control-plane-join/etcd'] : [];
+  await mustJoinOrMake(world, 'join', kubeadmEndJoin(new Secret(config), apiServer, skipped), secrets);
 }
 
 /** Runs a single phase of kubeadm. Nothing is redacted, because the configuration of such a phase contains no secret. */

@@ -44,17 +44,15 @@ export function kubeconfigLost(view: View, on: HostId): boolean {
   return state.kubeletCertificate && (nodeFactOf(view, nodeOf(view, on).name) !== undefined || isNodeGone(view, on));
 }
 
-/** Returns a node's kubelet.conf. By default, a kubelet of an adopted cluster keeps its server, which may be a load balancer on the node. */
-export function kubeconfigOf(view: View, on: HostId, server = kubeletServerOn(view, on)): FileSpec {
+/** Returns a node's kubelet.conf. */
+export function kubeconfigOf(view: View, on: HostId): FileSpec {
   const { config, clusterKeys } = view.desired;
   const { name, address, role } = nodeOf(view, on);
   const port = config.spec.controlPlane?.apiServerPort ?? API_SERVER_PORT;
   // The kubelet of a control plane uses the API server of its own machine, as in kubeadm's own kubelet.conf.
   const usual = role === 'control-plane' ? `${urlHost(address)}:${port}` : controlPlaneEndpoint(config);
-  const content = kubeletKubeconfig({
-    nodeName: name,
-    server: server ?? usual,
-    ca: clusterKeys.get('kubernetes-ca') ?? '',
-  });
+  // A kubelet of an adopted cluster keeps its server, which may be a load balancer on the node.
+  const server = kubeletServerOn(view, on) ?? usual;
+  const content = kubeletKubeconfig({ nodeName: name, server, ca: clusterKeys.get('kubernetes-ca') ?? '' });
   return { path: PATH, content, mode: '600' };
 }
