@@ -8,7 +8,7 @@ import { apply } from '../sim/apply.ts';
 import { applyFile, clusterFile, fileOn, NEW, OLD, storeOf } from '../sim/tuned.ts';
 import { newCluster, shapeOf } from '../sim/world.ts';
 import { adopted, applyIn, planIn, subjectIn } from './adopting.ts';
-import { editAsUsual, machineIn } from './by-hand.ts';
+import { editAsUsual, machineIn, restarted } from './by-hand.ts';
 import { byHand, type Edited, editObject, editSpec, refusalsOf, rotateCa, statusOf } from './owner.ts';
 
 const NAME = 'k8s.example.com';
@@ -118,7 +118,7 @@ describe('an adopted cluster without an endpoint', () => {
     expect(await applyIn(sim, file)).toBe('done');
     sim.destroy(hostId('cp-0'));
     sim.powerOff(hostId('worker-0'));
-    await sim.clock.advance(120_000);
+    for (const _ of [1, 2, 3]) await restarted(sim);
     editSpec(file, (spec) => [byName(spec), withoutFirst(spec)]);
     expect(await applyIn(sim, file)).toBe('host.unreachable: worker-0 does not answer');
     sim.powerOn(hostId('worker-0'));
