@@ -53,7 +53,15 @@ it.each(VERSIONS)(
     await expect
       .poll(() => ask('create', 'service', 'clusterip', 'later', '--tcp=80'), patient)
       .toMatch(/created|exists/);
-    await expect.poll(() => sh(worker, 'nft list ruleset 2>/dev/null'), patient).toContain('default/later');
+    const address = await kubectl(
+      cluster.machine('new-1'),
+      'get',
+      'service',
+      'later',
+      '-o',
+      'jsonpath={.spec.clusterIP}',
+    );
+    await expect.poll(() => sh(worker, 'nft list ruleset 2>/dev/null'), patient).toContain(`daddr ${address} `);
     await ask('-n', 'in-use', 'delete', 'pod', 'debug', '--wait=false');
     // Only the worker's kubelet can end the deletion.
     await expect.poll(() => ask('-n', 'in-use', 'get', 'pod', 'debug'), patient).toContain('NotFound');

@@ -66,6 +66,14 @@ export const IMPLIED: readonly (Expected & { readonly by: readonly string[] })[]
   // The name of an EncryptionConfiguration follows from a key that the run makes.
   { by: ['encryption-file-placed'], name: /\/pki\/encryption-\d+-\w+\.yaml$/, field: /^created$/ },
   { by: ['encryption-file-placed'], name: /\/kube-apiserver\.yaml$/, field: / > --encryption-provider-config$/ },
+  // The plan says that it restarts kube-proxy, and does so by an annotation.
+  {
+    by: ['kube-proxy-config'],
+    name: /^(DaemonSet|ConfigMap) kube-proxy$/,
+    field: / > keelson\.dev\/kube-proxy-config$/,
+  },
+  // The plan says that it enables these units.
+  { by: ['load-balancer'], name: /\.wants\/(haproxy|keepalived)\.service$/, field: /^created$/ },
   // A rotation says that it restarts these pods, and does so by an annotation.
   {
     by: ['trust-published', 'tokens-renewed', 'former-keys-cleared'],

@@ -46,7 +46,8 @@ export const kubeProxyConfig = defineStep({
       wanted === proxy.config
         ? []
         : [{ summary: 'change ConfigMap kube-system/kube-proxy', diff: diffLines(proxy.config, wanted) }];
-    if (isToMove(view, proxy.server)) changes.push({ summary: `let kube-proxy use ${endpointUrl(view)}` });
+    if (isToMove(view, proxy.server))
+      changes.push({ summary: `set the server in ConfigMap kube-system/kube-proxy to ${endpointUrl(view)}` });
     if (changes.length === 0 && proxy.changed === proxy.rolled) {
       if (proxy.runs === proxy.rolled) return { is: 'satisfied' };
       return {
@@ -55,6 +56,8 @@ export const kubeProxyConfig = defineStep({
         risk: 'safe',
       };
     }
+    if (proxy.rolled === '')
+      changes.push({ summary: `set minReadySeconds of DaemonSet kube-system/kube-proxy to ${STAYS_S}` });
     changes.push({ summary: 'restart kube-proxy on every node, one after the other' });
     return {
       is: 'needed',
