@@ -93,7 +93,7 @@ describe('keelson inspect', () => {
     const { code, out } = await keelson(sim);
     expect(code).toBe(0);
     expect(out).toMatch(/✖ PodDisruptionBudget default\/web allows no eviction.*\n +next: Add a replica, or change/);
-    expect(out).toMatch(/hold renewal-timer: .*\n +keelson may refuse: spec.pki.autoRenew/);
+    expect(out).toMatch(/hold renewal-timer on cp-0: .*\n +keelson may refuse: spec.pki.autoRenew/);
   });
 
   it('checks drains and production for a version and for names that keelson does not support', async () => {

@@ -22,13 +22,14 @@ function verdict(kubeProxy: KubeProxyFact | null, wanted: object = {}): unknown 
   return check.is === 'needed' ? check.changes.map(({ summary }) => summary) : check.is;
 }
 
+const WAITS = 'set minReadySeconds of DaemonSet kube-system/kube-proxy to 5';
 const RESTART = 'restart kube-proxy on every node, one after the other';
 
 describe('kube-proxy', () => {
   it.each<[string, KubeProxyFact | null, object, unknown]>([
     ['is as wanted', good, {}, 'satisfied'],
-    ['gets another setting', good, { mode: 'nftables' }, ['change ConfigMap kube-system/kube-proxy', RESTART]],
-    ['was told, and not started again', { ...good, changed: 'sha256:a' }, {}, [RESTART]],
+    ['gets another setting', good, { mode: 'nftables' }, ['change ConfigMap kube-system/kube-proxy', WAITS, RESTART]],
+    ['was told, and not started again', { ...good, changed: 'sha256:a' }, {}, [WAITS, RESTART]],
     [
       'was told and started again, and has not been seen to run',
       { ...good, changed: 'sha256:a', rolled: 'sha256:a' },
