@@ -10,17 +10,33 @@ new=$4
 target=$5
 . ../lib/to-its-end.sh
 . ../lib/place-manifest.sh
+
+has_exited() {
+  [ "$(systemctl show --property MainPID --value -- "$unit")" = 0 ]
+}
+
+# etcd is killed after 3 s. With the installers' election timeout it would wait 15 s for its clients, which is longer than a recovery script may take. A kill is
+# safe, because etcd's log survives it just as it survives a power failure.
+stop_unit() {
+  systemctl --no-block stop -- "$unit" || return 1
+  for _ in 1 2 3 4 5 6; do
+    has_exited || sleep 0.5
+  done
+  has_exited || systemctl kill --signal=KILL -- "$unit"
+  systemctl stop -- "$unit"
+}
+
 [ -f "$new" ] || give_up "$new does not exist"
 begin "$6"
 if [ ! "$units/$unit" -ef /dev/null ]; then
   file=$(systemctl show --property FragmentPath --value -- "$unit") && cp -L -- "$file" "$copy" && sync -- "$copy" ||
     give_up "the file of $unit cannot be copied"
-  systemctl stop -- "$unit" || exit 1
+  stop_unit || exit 1
   # `systemctl mask` would refuse, because installers put the unit's file exactly where the mask belongs.
   systemctl --no-reload disable -- "$unit" && ln -sfT /dev/null "$units/$unit" && sync -- "$units" || exit 1
 fi
 systemctl daemon-reload || exit 1
 # Somebody may have started the service again before it was masked.
-[ "$(systemctl show --property MainPID --value -- "$unit")" = 0 ] || systemctl stop -- "$unit" || exit 1
+has_exited || stop_unit || exit 1
 systemctl reset-failed -- "$unit" 2>/dev/null
 place "$new" "$target" && end_unfinished
