@@ -347,6 +347,8 @@ async function initAndJoin(lab: Lab): Promise<void> {
   const local = `sed -i 's#server: .*#server: https://127.0.0.1:6443#' /etc/kubernetes/{admin,kubelet,scheduler,controller-manager}.conf`;
   await Promise.all(lab.machines().map((machine) => sh(machine, `${local}; systemctl restart kubelet`)));
   await kubectl(first, 'create', 'secret', 'generic', 'kept', '--from-literal=is=there');
+  // flannel looks ready at once, but exits after 30 s if it has started before kube-proxy.
+  await Promise.all(lab.machines().map((one) => sh(one, 'until [ -f /run/flannel/subnet.env ]; do sleep 0.5; done')));
   await kubectl(first, 'wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=300s');
   await kubectl(first, 'wait', 'pods', '--all', '--all-namespaces', '--for=condition=Ready', '--timeout=300s');
 }
