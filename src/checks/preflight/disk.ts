@@ -84,7 +84,7 @@ function sum(numbers: readonly number[]): number {
 /** The kubelet's thresholds for the free share of a file system. Below them the kubelet first removes images, and then evicts pods. */
 const THRESHOLDS = [
   { path: KUBELET_DIRECTORY, free: 0.1, effect: 'the kubelet reports disk pressure' },
-  { path: RUNTIME_DIRECTORY, free: 0.15, effect: 'the kubelet removes images that no pod uses at the moment' },
+  { path: RUNTIME_DIRECTORY, free: 0.15, effect: 'a kubelet with default settings removes images that no pod uses' },
 ] as const;
 const INODES_FREE = 0.05;
 

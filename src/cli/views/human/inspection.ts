@@ -10,7 +10,7 @@ export const titles = {
   availability: ['Availability', 'What is down, and which loss stops the cluster'],
   backups: ['Backups', 'Backups'],
   dropped: ['kubeadm upgrade', 'What the next kubeadm upgrade would drop'],
-  upgrade: ['Next version', 'What blocks an upgrade'],
+  upgrade: ['Next version', 'Before the next upgrade'],
   production: ['Production', 'What the Kubernetes page “Production environment” asks for'],
   adoption: ['keelson adopt', 'What keelson adopt would do'],
 } as const satisfies Record<Topic['id'], readonly [string, string]>;

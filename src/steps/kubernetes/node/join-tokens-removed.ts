@@ -18,7 +18,7 @@ export const joinTokensRemoved = defineStep({
   attempts: 2,
   settleMs: 10_000,
   parse: noParams,
-  title: () => 'remove leftover bootstrap tokens',
+  title: () => 'remove keelson’s leftover bootstrap tokens',
   reads: () => ['kube', 'vault'],
   judge: (_params, view): Check => {
     const left = clusterOf(view)?.joinTokens ?? [];
