@@ -77,6 +77,50 @@ describe.each(usualShapes)('keelson adopt, %s', (shape) => {
 });
 
 describe('keelson adopt', () => {
+  it('keeps the settings that KubeOne gives every cluster', async () => {
+    const sim = await byHand();
+    const flags = {
+      'kube-apiserver': [
+        'endpoint-reconciler-type=lease',
+        `kubelet-certificate-authority=${paths.kubernetesCa}`,
+        'profiling=false',
+        'request-timeout=1m',
+        'service-node-port-range=30000-32767',
+        'tls-cipher-suites=TLS_AES_128_GCM_SHA256',
+      ],
+      'kube-controller-manager': [
+        'flex-volume-plugin-dir=/var/lib/kubelet/volumeplugins',
+        'profiling=false',
+        'terminated-pod-gc-threshold=1000',
+      ],
+      'kube-scheduler': ['profiling=false'],
+      etcd: [
+        'experimental-compact-hash-check-enabled=true',
+        'experimental-corrupt-check-time=240m',
+        'cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+      ],
+    } as const;
+    const pods = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'etcd'] as const;
+    for (const pod of pods)
+      await editManifest(sim, 'cp-0', pod, (container) => {
+        container.command.push(...flags[pod].map((flag) => `--${flag}`));
+        if (pod === 'etcd') container.env = [{ name: 'ETCDCTL_ENDPOINTS', value: 'https://127.0.0.1:2379' }];
+      });
+    const kubelet = {
+      serverTLSBootstrap: true,
+      clusterDNS: ['169.254.20.10'],
+      volumePluginDir: '/var/lib/kubelet/volumeplugins',
+    };
+    for (const host of ['cp-0', 'worker-0']) await editKubelet(sim, host, kubelet);
+    const file = await adopted(sim);
+    expect(await applyIn(sim, file)).toBe('done');
+    for (const pod of pods)
+      expect(flags[pod].filter((flag) => !manifestOn(sim, 'cp-0', pod).includes(flag))).toEqual([]);
+    expect(manifestOn(sim, 'cp-0', 'etcd')).toContain('ETCDCTL_ENDPOINTS');
+    expect(parse(textOn(sim, 'worker-0', paths.nodeKubeletConfig))).toMatchObject(kubelet);
+    expect(await planIn(sim, file)).toMatchObject({ plan: { steps: [] } });
+  });
+
   it('gives a host the flags and patches that only its manifests have', async () => {
     const sim = await byHand('stacked-3+1');
     await editManifest(sim, 'cp-1', 'kube-controller-manager', (container) => {
