@@ -1,5 +1,6 @@
 import { components } from '../../desired/components.ts';
 import type { View } from '../../facts/types.ts';
+import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { compareVersions, minorOf, parseVersion } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
@@ -13,6 +14,8 @@ import { runKubeadm } from './run-kubeadm.ts';
 
 // The `kubeadm upgrade` commands run after the last control plane is upgraded, when a rollback is no longer possible. So keelson runs their preflight checks
 // earlier. These checks never block a rollback or the repair of a control plane.
+
+const JOB_IS_LATE = /\[ERROR CreateJob\].* did not complete in /;
 
 /** Runs the preflight checks of `kubeadm upgrade node`. On a control plane they also pull the images of CoreDNS and pause. */
 export async function tryKubeadmOnNode(world: World, view: View, on: HostId, hop: VersionChange): Promise<void> {
@@ -36,7 +39,13 @@ export async function tryKubeadmOnCluster(world: World, view: View, on: HostId, 
   // kubeadm's check `ControlPlaneNodesReady` is ignored, because keelson's own safety rules decide whether the control planes are healthy enough.
   const ignored = ['ControlPlaneNodesReady', ...(ownDns ? ['CoreDNSUnsupportedPlugins', 'CoreDNSMigration'] : [])];
   world.note('running kubeadm’s preflight checks');
-  await runKubeadm(world, view, on, { part: 'apply-preflight', version: hop.to, ignored });
+  const check = () => runKubeadm(world, view, on, { part: 'apply-preflight', version: hop.to, ignored });
+  await check().catch((error: unknown) => {
+    // etcd may have restarted just before. Controllers and kubelets can then need more than the test Job's minute to work again.
+    if (!(error instanceof KeelsonError && JOB_IS_LATE.test(error.details.output ?? ''))) throw error;
+    world.note('kubeadm’s test Job has not finished in time; trying once more');
+    return check();
+  });
 }
 
 function triesCluster(view: View, hop: VersionChange): boolean {

@@ -1,8 +1,6 @@
-import { FIRST_WITH_LOCAL_SERVER } from '../../desired/kubernetes-versions.ts';
 import { paths } from '../../desired/paths.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { minorOf } from '../../model/version.ts';
 import type { World } from '../../ports/world.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
 import { factOf } from '../../state/fact.ts';
@@ -39,7 +37,7 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
   judge: (hop, view, on) =>
     isSettled(view, on, hop) && isRecordedVersion(view, hop)
       ? { is: 'satisfied' }
-      : { is: 'needed', changes: [...clusterChanges(view, on, hop.to), ...serverChanges(hop)] },
+      : { is: 'needed', changes: clusterChanges(view, on, hop.to) },
   apply: async ({ to }, world, view, on) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
@@ -72,13 +70,6 @@ function clusterChanges(view: View, on: HostId, to: string): readonly Change[] {
   ];
 }
 
-function serverChanges({ from, to }: { from: string; to: string }): readonly Change[] {
-  if (minorOf(from) >= FIRST_WITH_LOCAL_SERVER || minorOf(to) < FIRST_WITH_LOCAL_SERVER) return [];
-  return [
-    { summary: 'if kubelet.conf names the endpoint: let it name this machine’s API server, and restart the kubelet' },
-  ];
-}
-
 /** Updates a control plane's kubelet settings with the new kubeadm. */
 export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'node-settings-upgraded',
@@ -97,7 +88,6 @@ export const nodeSettingsUpgraded = defineStep<{ from: string; to: string }, Sto
           changes: [
             { summary: 'kubeadm upgrade node, without the static pods' },
             ...kubeletFileChanges(view, on, hop.to),
-            ...serverChanges(hop),
           ],
         },
   apply: async ({ to }, world, view, on) => settleNode(world, view, on, to),

@@ -68,6 +68,8 @@ const commandOf = remembered((manifest) => flagsOf(manifestCommand(manifest)));
 export class SimKube {
   /** The time that an API server needs to start. A test sets more for busy machines. */
   serverStartMs = START_MS;
+  /** The number of kubeadm's next test Jobs that do not finish in time. */
+  lateJobs = 0;
   /**
    * Whether kubeadm writes all flags and volumes, and applies whole patches, as an adoption needs it. By default it writes the short manifests that the recorded
    * clusters in test/released have.

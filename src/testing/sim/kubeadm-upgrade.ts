@@ -78,7 +78,12 @@ const phases: ReadonlyMap<string, (upgrade: Upgrade) => CommandResult | null> = 
 
 function preflight({ store, world, kubeadm, version, flag }: Upgrade): CommandResult | null {
   if (version === null) return null;
-  const failed = withoutIgnored(clusterChecks(store), {
+  const checks = clusterChecks(store);
+  if (world.kube.lateJobs > 0) {
+    world.kube.lateJobs -= 1;
+    checks.push(['CreateJob', 'Job "upgrade-health-check" in the namespace "kube-system" did not complete in 1m0s']);
+  }
+  const failed = withoutIgnored(checks, {
     ignorePreflightErrors: flag('ignore-preflight-errors')?.split(',') ?? [],
   });
   if (failed.length > 0) return said(1, preflightText(failed));

@@ -148,6 +148,15 @@ describe('kubeadm’s preflight', () => {
     expect(otherVersions(sim)).toEqual([]);
   });
 
+  it.each([
+    [1, /^done$/],
+    [2, /^upgrade\.kubeadm: .* CreateJob: .* did not complete/],
+  ])('is repeated once if its test Job is late: %i times', async (late, end) => {
+    const sim = await running();
+    sim.kube.lateJobs = late;
+    expect(await applyFile(sim, clusterFile(NEW))).toMatch(end);
+  });
+
   it('is followed by no change of CoreDNS if its user manages it', async () => {
     const sim = await running();
     ownDns(sim);
