@@ -14,7 +14,7 @@ const ofRelease = 'test/control-plane/**/*.release.test.ts';
 
 /** Start many real processes, or wait for real time limits. `make check` leaves them out; `make test` runs them at full priority, unlike the long ones. */
 const slow = [
-  'src/host/{backup-job,remote-shell,write-host}.test.ts',
+  'src/host/{backup-job,remote-shell,transfer,write-host}.test.ts',
   'src/kube/faults.test.ts',
   'src/render/backup-run.test.ts',
   'src/vault/{rotation,vault}.test.ts',

@@ -19,7 +19,7 @@ import { configText, type SshSettings } from './ssh-config.ts';
 import { checkTarget, type SshTarget } from './ssh-target.ts';
 import { sudoPasswords } from './sudo-passwords.ts';
 import { createWatcher } from './watcher.ts';
-import { createWriteHost, one, withPatience } from './write-host.ts';
+import { createTransfers, createWriteHost, one, type Transfers, withPatience } from './write-host.ts';
 
 export interface MachinesOptions {
   hosts: readonly SshTarget[];
@@ -114,7 +114,8 @@ export async function openMachines(options: MachinesOptions): Promise<Machines> 
     return connection;
   }
 
-  const get = (id: HostId): ConnectedMachine => machineOver(id, connectionOf(id), options.clock, options.patience ?? 1);
+  const transfers = createTransfers(options.clock);
+  const get = (id: HostId): ConnectedMachine => machineOver(id, connectionOf(id), options, transfers);
   return {
     get,
     connect: async (id, signal) => {
@@ -174,7 +175,12 @@ function counted(
   };
 }
 
-function machineOver(id: HostId, plain: Connection, clock: Clock, patience: number): ConnectedMachine {
+function machineOver(
+  id: HostId,
+  plain: Connection,
+  { clock, patience = 1 }: MachinesOptions,
+  transfers: Transfers,
+): ConnectedMachine {
   const connection: Connection = {
     ...plain,
     run: (use, requests, signal) =>
@@ -209,7 +215,7 @@ function machineOver(id: HostId, plain: Connection, clock: Clock, patience: numb
       },
       clock,
     ),
-    bind: (binding) => createWriteHost(read, connection, binding, STATE_DIRECTORY, clock, patience),
+    bind: (binding) => createWriteHost(read, connection, binding, STATE_DIRECTORY, clock, patience, transfers),
     dial: connection.dial,
   };
 }

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { KeelsonError } from '../model/errors.ts';
@@ -7,11 +6,13 @@ import { cannotRead } from '../model/file-error.ts';
 import type { HostId } from '../model/ids.ts';
 import { shellFile } from '../model/shell-file.ts';
 import { plainText } from '../model/text.ts';
-import type { Artefact } from '../ports/host.ts';
+import { type Artefact, type CommandResult, PEER_PORT } from '../ports/host.ts';
 import type { WriteBinding } from '../ports/machine.ts';
 import { checkMode, checkPath, parentsOf } from './path.ts';
+import { type Delivery, peerSeconds } from './peers.ts';
 import { checkPlaced } from './placed.ts';
 import type { ShellRequest } from './remote-shell.ts';
+import { PIECE_BYTES, type Piece, type Uplink } from './uplink.ts';
 
 const scripts = {
   look: shellFile(import.meta.url, './artefact-look.sh'),
@@ -27,12 +28,12 @@ const SHORT = { timeoutMs: MINUTE, outputLimit: 64 * 1024 };
 
 export interface ArtefactCalls {
   /** Runs a request on the machine without checking that this run still holds the lock (its fencing number). */
-  readonly look: (
-    use: 'main' | 'bulk',
-    request: ShellRequest,
-  ) => Promise<{ exitCode: number; stdout: string; stderr: string }>;
+  readonly look: (use: 'main' | 'bulk', request: ShellRequest) => Promise<CommandResult>;
   /** Runs a request in the fencing wrapper, which refuses it if this run has lost the lock. */
-  readonly act: (request: ShellRequest) => Promise<{ exitCode: number; stdout: string; stderr: string }>;
+  readonly act: (request: ShellRequest) => Promise<CommandResult>;
+  readonly uplink: Uplink;
+  /** Delivers a file that machines pass on to each other. */
+  readonly share: (delivery: Omit<Delivery, 'ask'>) => Promise<void>;
 }
 
 /** Transfers a file of any size. Holds the machine's lock during the preparation and the final rename, but not during the transfer. */
@@ -43,7 +44,7 @@ export async function putArtefact(
   stamps: string,
   calls: ArtefactCalls,
 ): Promise<'unchanged' | 'written'> {
-  const { path, mode, sha256, sizeBytes, source, content } = artefact;
+  const { path, mode, sha256, sizeBytes } = artefact;
   checkPath(path);
   checkMode(mode);
   const size = String(sizeBytes);
@@ -63,48 +64,97 @@ export async function putArtefact(
     }
   }
 
-  if (content === undefined) await checkSource(artefact);
-  const temporary = temporaryFor(path, binding.run);
-  checkPlaced(
-    host,
-    await calls.act(request(scripts.begin, [path, temporary, mode, size, binding.run, parentsOf(path).join('\n')])),
-  );
-  const received = await calls.look('bulk', {
-    ...request(scripts.receive, [path, temporary, size]),
-    stdin: {
-      bytes: sizeBytes,
-      open: () =>
-        content === undefined ? createReadStream(source, { highWaterMark: 1024 * 1024 }) : Readable.from(content()),
-    },
-    // The timeout allows for a slow connection that transfers 100 kB per second.
-    timeoutMs: 5 * MINUTE + sizeBytes / 100,
-  });
-  checkPlaced(host, received);
-  const hash = received.stdout.trim();
-  if (hash !== sha256) {
-    await calls.act(request('rm -f -- "$1"', [temporary]));
-    if (!/^[0-9a-f]{64}$/.test(hash))
-      throw new KeelsonError('host.command-failed', `${host} cannot tell whether ${path} has arrived intact`, {
-        host,
-        output: plainText(received.stderr),
-      });
-    throw new KeelsonError(
-      'software.bundle',
-      `${source} is not the file that the bundle names: its SHA-256 is ${hash}`,
-      {
-        host,
-        where: source,
-      },
-    );
-  }
-  checkPlaced(host, await calls.act(request(scripts.finish, [stamps, path, temporary, sha256, mode])));
+  if (artefact.content === undefined) await checkSource(artefact);
+  const transfer = transferOf(host, artefact, binding, stamps, calls);
+  if (artefact.peerAddress === undefined) await transfer.upload();
+  else await calls.share({ host, address: artefact.peerAddress, artefact, ...transfer });
   return 'written';
 }
 
-/** Returns the temporary path of a file transfer. It is the same for each attempt of a run, so that the next attempt replaces the file. */
-function temporaryFor(path: string, run: string): string {
+/** Returns the two ways in which a file gets to its place: from this computer, and from another machine. */
+function transferOf(
+  host: HostId,
+  artefact: Artefact,
+  { run }: WriteBinding,
+  stamps: string,
+  calls: ArtefactCalls,
+): Pick<Delivery, 'upload' | 'receive'> {
+  const { path, mode, sha256, sizeBytes, content, peerAddress = '' } = artefact;
+  const temporary = temporaryFor(artefact, run);
+  const size = String(sizeBytes);
+
+  /** Returns the offset at which the transfer begins. */
+  async function begin(): Promise<number> {
+    const begun = await calls.act(
+      request(scripts.begin, [path, temporary, mode, size, run, parentsOf(path).join('\n')]),
+    );
+    checkPlaced(host, begun);
+    const present = Math.min(Number(begun.stdout) || 0, sizeBytes - 1);
+    return content === undefined && present > 0 ? present - (present % PIECE_BYTES) : 0;
+  }
+
+  async function send({ offset, bytes, coding, input }: Piece): Promise<CommandResult> {
+    const args = [path, temporary, size, String(offset), String(bytes), coding];
+    // The timeout allows for a slow connection that transfers 100 kB per second, and for the checksum of the whole file.
+    const timeoutMs = 5 * MINUTE + bytes / 100 + sizeBytes / 10_000;
+    const received = await calls.look('bulk', { ...request(scripts.receive, args, { timeoutMs }), stdin: input });
+    checkPlaced(host, received);
+    return received;
+  }
+
+  /** Moves the file to its place if its checksum is right, and otherwise removes it. */
+  async function finish({ stdout }: CommandResult): Promise<boolean> {
+    const isIntact = stdout.trim() === sha256;
+    if (isIntact) checkPlaced(host, await calls.act(request(scripts.finish, [stamps, path, temporary, sha256, mode])));
+    else await calls.act(request('rm -f -- "$1"', [temporary]));
+    return isIntact;
+  }
+
+  async function upload(): Promise<void> {
+    const offset = await begin();
+    const input = content && { bytes: sizeBytes, open: () => Readable.from(content()) };
+    const received = await (input === undefined
+      ? calls.uplink(artefact, offset, send)
+      : send({ offset, bytes: sizeBytes, coding: 'plain', input }));
+    if (await finish(received)) return;
+    // A power cut may have damaged what an earlier transfer has left. That is removed now, so the next transfer begins at the start.
+    if (offset > 0) return upload();
+    throw notIntact(host, artefact, received);
+  }
+
+  async function receive(): Promise<boolean> {
+    await begin();
+    const at = `${peerAddress.includes(':') ? `[${peerAddress}]` : peerAddress}:${PEER_PORT}`;
+    const timeoutMs = 5 * MINUTE + peerSeconds(artefact) * 1000;
+    const args = [path, temporary, size, '0', size, 'peer', at];
+    const received = await calls.look('bulk', request(scripts.receive, args, { timeoutMs }));
+    return received.exitCode === 0 && finish(received);
+  }
+
+  return { upload, receive };
+}
+
+function notIntact(host: HostId, { path, source }: Artefact, { stdout, stderr }: CommandResult): KeelsonError {
+  const hash = stdout.trim();
+  if (!/^[0-9a-f]{64}$/.test(hash))
+    return new KeelsonError('host.command-failed', `${host} cannot tell whether ${path} has arrived intact`, {
+      host,
+      output: plainText(stderr),
+    });
+  return new KeelsonError(
+    'software.bundle',
+    `${source} is not the file that the bundle names: its SHA-256 is ${hash}`,
+    {
+      host,
+      where: source,
+    },
+  );
+}
+
+/** Returns the temporary path of a file transfer. Its end is the same in each run that sends this content to this path, so that a run can resume. */
+function temporaryFor({ path, sha256 }: Artefact, run: string): string {
   const slash = path.lastIndexOf('/');
-  const name = createHash('sha256').update(path).digest('hex').slice(0, 16);
+  const name = createHash('sha256').update(`${path} ${sha256}`).digest('hex').slice(0, 16);
   return `${path.slice(0, slash)}/.keelson-part-${run}-${name}`;
 }
 
@@ -118,6 +168,6 @@ async function checkSource({ source, sizeBytes }: Artefact): Promise<void> {
   });
 }
 
-function request(text: string, args: readonly string[], limits: Partial<typeof SHORT> = {}): ShellRequest {
+export function request(text: string, args: readonly string[], limits: Partial<typeof SHORT> = {}): ShellRequest {
   return { argv: ['sh', '-c', text, 'sh', ...args], ...SHORT, ...limits };
 }

@@ -10,9 +10,11 @@ import type { Connection, ShellUse } from './connection.ts';
 import { metFullDisk } from './disk-full.ts';
 import { fenced } from './fence.ts';
 import { collectUnit, parsePoll, pollUnit, startUnit, unitGone, unitName, unitOverdue } from './long-command.ts';
-import { putArtefact } from './put-artefact.ts';
+import { createPeers, type Delivery, type Peers } from './peers.ts';
+import { putArtefact, request as scriptRequest } from './put-artefact.ts';
 import { putFilesRequest } from './put-files.ts';
 import type { ShellRequest } from './remote-shell.ts';
+import { createUplink, type Uplink } from './uplink.ts';
 
 /** The pauses between two polls of a long command. They are short at first, because most commands finish within a second. */
 const POLL_MS = { first: 25, growth: 1.3, longest: 500, longestIfSlow: 10_000 };
@@ -30,6 +32,16 @@ const OVERDUE_MS = 20_000;
 /** The upper limit of a command's extended timeout: a week. Node's timers cannot be much longer. */
 const LONGEST_MS = 7 * 86_400_000;
 
+/** The state of file transfers, which all machines share. */
+export interface Transfers {
+  uplink: Uplink;
+  peers: Peers;
+}
+
+export function createTransfers(clock: Clock): Transfers {
+  return { uplink: createUplink(clock), peers: createPeers() };
+}
+
 export function createWriteHost(
   read: ReadHost,
   connection: Connection,
@@ -37,6 +49,7 @@ export function createWriteHost(
   stateDirectory: string,
   clock: Clock,
   patience = 1,
+  { uplink, peers } = createTransfers(clock),
 ): WriteHost {
   const { id } = read;
   let longCommands = 0;
@@ -49,6 +62,8 @@ export function createWriteHost(
     const fence = fenced(id, binding, stateDirectory, request.argv);
     return fence.resultOf(await raw('main', { ...request, argv: fence.argv }, signal));
   }
+
+  const ask: Delivery['ask'] = (text, args, signal) => raw('main', scriptRequest(text, args), signal);
 
   async function runLong(command: WriteCommand, signal: AbortSignal): Promise<CommandResult> {
     longCommands += 1;
@@ -126,6 +141,8 @@ export function createWriteHost(
       putArtefact(id, artefact, binding, `${stateDirectory}/artefacts`, {
         look: (use, request) => raw(use, request, signal),
         act: (request) => act(request, signal),
+        uplink,
+        share: (delivery) => peers({ ...delivery, ask }, signal),
       }),
   };
 }

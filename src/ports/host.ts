@@ -35,7 +35,14 @@ export interface Artefact {
   mode: string;
   sha256: string;
   sizeBytes: number;
+  /** The machine's own address, if it may get the file from other machines and pass it on. That path is not encrypted, so the file must not be secret. */
+  peerAddress?: string | undefined;
+  /** Is told the progress of a long transfer. */
+  note?: (text: string) => void;
 }
+
+/** The TCP port on which a machine listens for a moment, to get a file from another machine. */
+export const PEER_PORT = 10270;
 
 /** Write access to a machine, bound to a run, a step and a fencing number. The machine refuses every write once its own fencing number is higher. */
 export interface WriteHost extends ReadHost {

@@ -1,0 +1,167 @@
+import { spawnSync } from 'node:child_process';
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { memoryFolder } from '../../test/memory-folder.ts';
+import { hostId, type RunId, type StepId } from '../model/ids.ts';
+import type { Clock } from '../ports/clock.ts';
+import { type Artefact, PEER_PORT } from '../ports/host.ts';
+import type { Connection } from './connection.ts';
+import type { ShellRequest } from './remote-shell.ts';
+import { localConnection, lostHere } from './testing/local-connection.ts';
+import { PIECE_BYTES } from './uplink.ts';
+import { createTransfers, createWriteHost, type Transfers } from './write-host.ts';
+
+const never = new AbortController().signal;
+// gzip halves hexadecimal digits.
+const content = Buffer.from(randomBytes(4 * PIECE_BYTES + 1234).toString('hex'));
+const sha256 = createHash('sha256').update(content).digest('hex');
+const canListen = spawnSync('systemd-socket-activate', ['--version']).status === 0;
+
+// These tests are about files of root, so that they need root. Each machine is a pair of shells with a loopback address of its own.
+describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
+  let folder: string;
+  let transfers: Transfers;
+  let open: Connection[];
+  let notes: string[];
+  /** The bytes of files that this computer has sent. They are all that moves the clock. */
+  let sent: number;
+  let bytesPerMs: number;
+  let lostAfter: number;
+  const clock: Clock = { now: () => new Date(), monotonicMs: () => sent / bytesPerMs, sleep: async () => {} };
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(memoryFolder, 'keelson-transfer-'));
+    writeFileSync(join(folder, 'source'), content);
+    [transfers, open, notes, sent, bytesPerMs, lostAfter] = [createTransfers(clock), [], [], 0, 100_000, Infinity];
+  });
+  afterEach(async () => {
+    await Promise.all(open.map((connection) => connection.close()));
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  const sizeOf = ({ stdin }: ShellRequest): number =>
+    Buffer.isBuffer(stdin) ? stdin.length : typeof stdin === 'object' && 'bytes' in stdin ? stdin.bytes : 0;
+
+  async function machine(n: number, run = '20261121t101500z-3f9a1c') {
+    const local = await localConnection();
+    open.push(local);
+    const connection: Connection = {
+      ...local,
+      run: async (use, requests, signal) => {
+        if (sent >= lostAfter) throw lostHere();
+        for (const request of requests) sent += sizeOf(request);
+        return local.run(use, requests, signal);
+      },
+    };
+    const state = join(folder, `m${n}`);
+    mkdirSync(state, { recursive: true });
+    writeFileSync(join(state, 'fence'), '7\n');
+    const read = { id: hostId(`m${n}`), runAll: () => Promise.resolve([]) };
+    const binding = { run: run as RunId, step: '0123456789abcdef' as StepId, fence: 7 };
+    const host = createWriteHost(read, connection, binding, state, clock, 1, transfers);
+    const path = join(state, 'bin/tool');
+    const address = `127.${process.pid % 250}.70.${n}`;
+    const artefact: Artefact = { source: join(folder, 'source'), path, mode: '755', sha256, sizeBytes: content.length };
+    const put = (more: Partial<Artefact> = {}) =>
+      host.putArtefact({ ...artefact, note: (text) => notes.push(text), ...more }, never);
+    const files = () => readdirSync(dirname(path));
+    const isWhole = () => readFileSync(path).equals(content) && files().length === 1;
+    return { path, address, put, share: () => put({ peerAddress: address }), files, isWhole, close: local.close };
+  }
+
+  test('is not compressed on a fast network', async () => {
+    const one = await machine(1);
+    await one.put();
+    expect([one.isWhole(), sent, notes]).toEqual([true, content.length, []]);
+  });
+
+  test('is compressed on a slow network, and shows the time left', async () => {
+    bytesPerMs = 1_000;
+    const [one, two] = [await machine(1), await machine(2)];
+    await one.put();
+    expect(notes[0]).toMatch(/^\d+ of 34 MB, about \d+ s left$/);
+    const first = sent;
+    await two.put();
+    expect([one.isWhole(), two.isWhole()]).toEqual([true, true]);
+    expect((sent - first) / content.length).toBeLessThan(0.6);
+  });
+
+  describe('that was interrupted', () => {
+    async function interrupted() {
+      lostAfter = 5 * PIECE_BYTES;
+      await expect((await machine(1)).put()).rejects.toMatchObject({ code: 'host.unreachable' });
+      [sent, lostAfter] = [0, Infinity];
+      return machine(1, '20261122t101500z-aaaaaa');
+    }
+
+    test('resumes in the next run', async () => {
+      const next = await interrupted();
+      await next.put();
+      expect([next.isWhole(), sent]).toEqual([true, content.length - 5 * PIECE_BYTES]);
+      expect(notes).toEqual(['resumes at 20 of 34 MB']);
+    });
+
+    test('begins again if a power cut has emptied what had arrived', async () => {
+      const next = await interrupted();
+      writeFileSync(join(dirname(next.path), next.files()[0] ?? ''), Buffer.alloc(5 * PIECE_BYTES));
+      await next.put();
+      expect(next.isWhole()).toBe(true);
+    });
+  });
+
+  describe.runIf(canListen)('to many machines', { timeout: 60_000 }, () => {
+    const refusal = (address: string) =>
+      once(connect(PEER_PORT, address), 'connect').catch((error: NodeJS.ErrnoException) => error.code);
+
+    test('leaves this computer once, and no listener stays', async () => {
+      const all = await Promise.all([1, 2, 3, 4, 5, 6, 7].map((n) => machine(n)));
+      await Promise.all(all.map(({ share }) => share()));
+      expect([sent, notes]).toEqual([content.length, []]);
+      for (const one of all) expect([one.isWhole(), await refusal(one.address)]).toEqual([true, 'ECONNREFUSED']);
+    });
+
+    test('comes from a machine that has removed it since, but not from one whose connection has ended', async () => {
+      const [one, two, three] = [await machine(1), await machine(2), await machine(3)];
+      await one.share();
+      rmSync(one.path);
+      await two.share();
+      expect([two.isWhole(), sent]).toEqual([true, content.length]);
+      await Promise.all([one.close(), two.close()]);
+      const holders = () => spawnSync('find', ['/proc', '-maxdepth', '3', '-lname', `${folder}/*`]).stdout.toString();
+      await expect.poll(holders, { timeout: 20_000 }).toBe('');
+      await three.share();
+      expect([three.isWhole(), sent]).toEqual([true, 2 * content.length]);
+    });
+
+    test('comes from this computer if another machine sends other bytes', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      await one.share();
+      writeFileSync(one.path, Buffer.alloc(content.length));
+      await two.share();
+      expect([two.isWhole(), sent]).toEqual([true, 2 * content.length]);
+    });
+
+    test('comes from this computer if the port is closed to the machine, and says so', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      await using taken = createServer((socket) => socket.destroy()).listen(PEER_PORT, two.address);
+      await once(taken, 'listening');
+      await one.share();
+      await two.share();
+      expect(two.isWhole()).toBe(true);
+      expect(notes).toEqual(['did not arrive from m1 on TCP port 10270, so this computer sends the files']);
+    });
+
+    test('goes on when the machine that was to get it first fails', async () => {
+      const [one, two] = [await machine(1), await machine(2)];
+      writeFileSync(join(folder, 'other'), Buffer.alloc(content.length));
+      const first = one.put({ peerAddress: one.address, source: join(folder, 'other') });
+      await expect.poll(() => sent, { interval: 1, timeout: 20_000 }).toBeGreaterThan(0);
+      await Promise.all([expect(first).rejects.toMatchObject({ code: 'software.bundle' }), two.share()]);
+      expect(two.isWhole()).toBe(true);
+    });
+  });
+});

@@ -1,0 +1,91 @@
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { createGzip } from 'node:zlib';
+import type { Clock } from '../ports/clock.ts';
+import type { Artefact } from '../ports/host.ts';
+import type { StreamedInput } from './remote-shell.ts';
+
+/** A file is sent in pieces of this size. An interrupted transfer resumes after the last whole piece. */
+export const PIECE_BYTES = 4 * 1024 * 1024;
+
+/** Compression saves time below this speed. Above it, gzip is slower than the network. */
+const SLOW_BYTES_PER_MS = 25_000;
+/** The number of uncompressed pieces that measure the speed. The fastest of them counts, because a busy machine delays some. */
+const PROBES = 3;
+/** The number of pieces that are compressed at the same time. Node has four threads for such work. */
+const AHEAD = 4;
+const NOTE_EVERY_MS = 5_000;
+
+export interface Piece {
+  offset: number;
+  bytes: number;
+  coding: 'plain' | 'gzip';
+  input: StreamedInput | Buffer;
+}
+
+/**
+ * Sends a file from this computer, beginning at `offset`. Calls `send` for each piece in order, without waiting for the piece before it, so that the network
+ * stays busy. Resolves with the result of the last piece.
+ */
+export type Uplink = <T>(artefact: Artefact, offset: number, send: (piece: Piece) => Promise<T>) => Promise<T>;
+
+/** Returns an uplink that compresses files once it has found the network to be slow. */
+export function createUplink(clock: Clock): Uplink {
+  let probes = 0;
+  let isFast = false;
+  const isSlow = (): boolean => !isFast && probes >= PROBES;
+
+  return async <T>(artefact: Artefact, begin: number, send: (piece: Piece) => Promise<T>): Promise<T> => {
+    const progress = progressOf(artefact, begin, clock);
+    const compressed = new Map<number, Promise<Piece>>();
+    let before: Promise<unknown> = Promise.resolve();
+    for (let offset = begin; ; offset += PIECE_BYTES) {
+      const last = Math.min(offset + AHEAD * PIECE_BYTES, artefact.sizeBytes);
+      for (let at = offset; isSlow() && at < last; at += PIECE_BYTES)
+        if (!compressed.has(at)) compressed.set(at, compress(plainPiece(artefact, at)));
+      const piece = (await compressed.get(offset)) ?? plainPiece(artefact, offset);
+      compressed.delete(offset);
+      const sentAt = clock.monotonicMs();
+      const sent = send(piece);
+      // The failure of this piece is reported when its turn comes, unless the piece before it has failed too.
+      sent.catch(() => undefined);
+      await before;
+      progress(offset);
+      before = sent;
+      if (!isFast && !isSlow() && piece.bytes === PIECE_BYTES) {
+        await sent;
+        probes += 1;
+        isFast ||= piece.bytes / (clock.monotonicMs() - sentAt) > SLOW_BYTES_PER_MS;
+      }
+      if (offset + piece.bytes >= artefact.sizeBytes) return sent;
+    }
+  };
+}
+
+function plainPiece({ source, sizeBytes }: Artefact, offset: number): Piece & { input: StreamedInput } {
+  const bytes = Math.min(PIECE_BYTES, sizeBytes - offset);
+  const open = () => createReadStream(source, { start: offset, end: offset + bytes - 1, highWaterMark: 1024 * 1024 });
+  return { offset, bytes, coding: 'plain', input: { bytes, open } };
+}
+
+/** Returns the compressed piece. Returns the plain one if that is no larger, or if the file cannot be read: the attempt to send it then reports why. */
+async function compress(plain: Piece & { input: StreamedInput }): Promise<Piece> {
+  const gzip = createGzip({ chunkSize: 256 * 1024 });
+  const input = await buffer(plain.input.open().compose(gzip)).catch(() => null);
+  return input !== null && input.length < plain.bytes ? { ...plain, coding: 'gzip', input } : plain;
+}
+
+/** Returns a function that is told how many bytes have arrived, and notes the progress and the time left every few seconds. */
+function progressOf({ sizeBytes, note }: Artefact, begin: number, clock: Clock): (arrived: number) => void {
+  const begun = clock.monotonicMs();
+  let noted = begun;
+  const part = (bytes: number): string => `${Math.floor(bytes / 1e6)} of ${Math.ceil(sizeBytes / 1e6)} MB`;
+  if (begin > 0) note?.(`resumes at ${part(begin)}`);
+  return (arrived) => {
+    const now = clock.monotonicMs();
+    if (now - noted < NOTE_EVERY_MS || arrived <= begin) return;
+    noted = now;
+    const seconds = Math.ceil((((now - begun) / (arrived - begin)) * (sizeBytes - arrived)) / 1000);
+    note?.(`${part(arrived)}, about ${seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`} left`);
+  };
+}
