@@ -137,6 +137,14 @@ const Software = z
         'Directory of a bundle of any version. Its containerd and runc run instead of those of the distribution. With `source: packages` alone.',
       examples: ['./bundle'],
     }),
+    peerTransfer: z
+      .boolean()
+      .optional()
+      .meta({
+        description:
+          'Whether machines pass the files of a bundle on to each other, unencrypted, on TCP port 10270. They do unless this is `false`; then each machine gets its own copy through SSH.',
+        examples: [false],
+      }),
   })
   .meta({ description: 'Where Kubernetes’ binaries come from.' });
 

@@ -140,9 +140,13 @@ function omitted(spec: JsonSchema, answers: ClusterAnswers): JsonSchema {
   const rest = Object.fromEntries(
     Object.entries(others).filter(([name]) => nodes || !OF_CONTROL_PLANES.includes(name)),
   );
-  const { bundle, repository, containerdFrom, ...common } = software.properties ?? {};
+  const { bundle, repository, containerdFrom, peerTransfer, ...common } = software.properties ?? {};
   const own =
-    answers.source === 'packages' ? { repository, containerdFrom } : answers.source === 'bundle' ? { bundle } : {};
+    answers.source === 'packages'
+      ? { repository, containerdFrom }
+      : answers.source === 'bundle'
+        ? { bundle, peerTransfer }
+        : {};
   const order = { kubernetesVersion: {}, ssh: {}, software: {} };
   const properties = { ...order, ...rest, software: { ...software, properties: defined({ ...common, ...own }) } };
   return { properties: properties as Record<string, JsonSchema> };

@@ -64,6 +64,7 @@ export type BuilderName =
   | 'pod-to-service'
   | 'systemctl'
   | 'import-image'
+  | 'unpin-images'
   | 'apt'
   | 'dnf'
   | 'fetch-packages'

@@ -121,7 +121,8 @@ function configFor(lab: Lab, software: object): ClusterYaml {
       kubernetesVersion: defaultKubernetesVersion,
       ssh: { user: 'root', identityFile: lab.identityFile },
       software,
-      kubelet: { failCgroupV1: false, failSwapOn: false },
+      // Lab machines share this computer's disk. Below 15 % of free space, their kubelets would remove the preinstalled images.
+      kubelet: { failCgroupV1: false, failSwapOn: false, imageGCHighThresholdPercent: 100 },
       hosts: lab.machines().map((m) => ({ name: m.name, address: m.address, roles: ['etcd'] })),
     },
   };

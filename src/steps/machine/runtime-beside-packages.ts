@@ -25,7 +25,7 @@ import { placeFiles } from '../lib/place-files.ts';
 import { containerdService, restartService } from '../lib/service.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
-import { artefactOf } from './software.ts';
+import { artefactOf, sendBundleFile } from './software.ts';
 
 const STARTS_MS = 60_000;
 
@@ -67,7 +67,7 @@ export const runtimeBesidePackages = defineStep({
     await must(world, makeDirectory(paths.runtimeTrial, '700'));
     const next = files.find(({ name }) => name === 'containerd');
     if (next !== undefined && isKnownMachine(view, on)) await tryContainerd(world, view, on, next);
-    for (const file of files) await world.host.putArtefact(artefactOf(bundleOf(view), file), world.signal);
+    for (const file of files) await sendBundleFile(world, view, artefactOf(bundleOf(view), file), file.name);
     await placeFiles(world, view, on, [dropIn(view)]);
     await must(world, systemctl('daemon-reload'));
     // A rollback to the packaged containerd also removes the bundle's binaries. Otherwise that containerd would find the newer shim first.
@@ -120,10 +120,8 @@ function foreignFile(view: View, on: HostId): Finding | null {
 
 /** Tests the new containerd with the current configuration, and pulls its sandbox image. Nothing that is running is changed yet. */
 async function tryContainerd(world: World, view: View, on: HostId, file: BundleFile): Promise<void> {
-  await world.host.putArtefact(
-    { ...artefactOf(bundleOf(view), file), path: `${paths.runtimeTrial}/containerd` },
-    world.signal,
-  );
+  const trial = { ...artefactOf(bundleOf(view), file), path: `${paths.runtimeTrial}/containerd` };
+  await sendBundleFile(world, view, trial, file.name);
   const { stdout, stderr } = await ask(world.host, withProgramsOf(paths.runtimeTrial, runtime()), world.signal).catch(
     (error: unknown) => {
       if (!(error instanceof KeelsonError) || error.code !== 'host.command-failed') throw error;

@@ -11,7 +11,7 @@ import { ask } from '../../ports/answer.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { images } from '../../ports/commands/machine.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import { importImage } from '../../ports/commands/software/software.ts';
+import { importImage, unpinImages } from '../../ports/commands/software/software.ts';
 import type { Artefact } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
 import { containerdConfig } from '../../render/containerd-config.ts';
@@ -45,6 +45,15 @@ export const runtimePrograms = placesPrograms('runtime-programs', 'container run
 export function artefactOf({ directory }: Bundle, file: Bundle['manifest']['files'][number]): Artefact {
   const { path, install, mode, sha256, sizeBytes } = file;
   return { source: `${directory}/${path}`, path: install, mode: mode.replace(/^0/, ''), sha256, sizeBytes };
+}
+
+/** Sends a file of a bundle, and notes the progress under `label`. Bundles hold nothing secret, so machines may pass their files on to each other. */
+export async function sendBundleFile(world: World, { desired }: View, file: Artefact, label: string): Promise<void> {
+  const { machines, config } = desired;
+  const isShared = machines.length > 1 && config.spec.software.peerTransfer !== false;
+  const peerAddress = isShared ? machines.find(({ id }) => id === world.host.id)?.address : undefined;
+  world.note(label);
+  await world.host.putArtefact({ ...file, peerAddress, note: (text) => world.note(`${label}: ${text}`) }, world.signal);
 }
 
 /**
@@ -89,8 +98,8 @@ function placesPrograms(kind: string, what: string, takes: (program: string) => 
       const placed = factOf(view, on, 'artefacts');
       const missing = manifest.files.filter((f) => takes(f.name) && placed.get(f.install) !== f.sha256);
       for (const [n, file] of missing.entries()) {
-        world.note(`${file.name} ${file.version} (${n + 1} of ${missing.length})`);
-        await world.host.putArtefact(artefactOf(bundleOf(view), file), world.signal);
+        const label = `${file.name} ${file.version} (${n + 1} of ${missing.length})`;
+        await sendBundleFile(world, view, artefactOf(bundleOf(view), file), label);
       }
     },
   });
@@ -243,23 +252,30 @@ export function missingImages(view: View, on: HostId, bundle: Bundle): Bundle['m
 }
 
 export async function importImages(world: World, view: View, on: HostId, bundle: Bundle): Promise<void> {
+  const socket = socketPath(view.desired.criSocket);
   await must(world, makeDirectory(paths.imageDirectory, '700'));
   // Each archive is transferred while containerd imports the one before it.
   let imports = async (): Promise<unknown> => undefined;
   for (const { name, path: file, sha256, sizeBytes } of missingImages(view, on, bundle)) {
     const path = `${paths.imageDirectory}/${sha256}.tar`;
-    world.note(`importing ${name}`);
     const artefact = { source: `${bundle.directory}/${file}`, path, mode: '600', sha256, sizeBytes };
-    const both = await Promise.allSettled([imports(), world.host.putArtefact(artefact, world.signal)]);
+    const both = await Promise.allSettled([imports(), sendBundleFile(world, view, artefact, `importing ${name}`)]);
     for (const ended of both) if (ended.status === 'rejected') throw ended.reason;
-    imports = () => must(world, importImage(socketPath(view.desired.criSocket), path));
+    imports = () => must(world, importImage(socket, name, path));
   }
   await imports();
+  await must(world, unpinImages(socket, bundledImages(view)));
   await must(world, removePaths([...new Set([paths.imageDirectory, ...leftovers(view, on)])]));
   await mustHaveStayed(world, view, on, bundle);
 }
 
-/** Rejects when the kubelet has already removed some of the imported images. On a nearly full disk, the kubelet removes unused images every five minutes. */
+/** Returns the names of all images in the bundle, including those of intermediate versions. */
+function bundledImages({ desired: { software } }: View): readonly string[] {
+  const bundles = software.source === 'bundle' ? [software.bundle, ...(software.way ?? [])] : [];
+  return [...new Set(bundles.flatMap(({ manifest }) => manifest.images.map(({ name }) => name)))];
+}
+
+/** Rejects when the kubelet has already removed some of the bundle's images. On a nearly full disk, it removes those that are neither used nor pinned. */
 async function mustHaveStayed(world: World, view: View, on: HostId, bundle: Bundle): Promise<void> {
   const listed = await ask(world.host, images(socketPath(view.desired.criSocket)), world.signal);
   const there = listed.stdout.split('\n');

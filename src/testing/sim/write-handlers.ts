@@ -67,6 +67,11 @@ export const writeHandlers = {
     m.images.add(archive.image);
     return ok();
   },
+  // The simulated kubelet removes no image, so pins make no difference.
+  'unpin-images': (m) =>
+    unitOf(m, 'containerd.service').state === 'active'
+      ? ok()
+      : fail(1, 'ctr: failed to dial "/run/containerd/containerd.sock"'),
 } satisfies Partial<Record<BuilderName, Handler>>;
 
 /** Replaces a static pod: removes the old manifest, and installs the new one after the kubelet has removed the old pod. */

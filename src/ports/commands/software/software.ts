@@ -2,30 +2,21 @@ import { shellFile } from '../../../model/shell-file.ts';
 import { type ReadCommand, readCommand, script, type WriteCommand, writeCommand } from '../../command.ts';
 
 /**
- * Imports a docker archive into the kubelet's namespace of containerd. `--local` (since containerd 1.7) avoids the newer transfer service, which needs 2.5
- * times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an image of empty files, which containerd reports as complete.
+ * Imports a docker archive into the kubelet's namespace of containerd, and pins its image. On a nearly full disk, the kubelet would otherwise remove the image
+ * while its pod restarts, and no registry might bring it back.
+ *
+ * `--local` avoids the newer transfer service, which needs 2.5 times as much CPU time, and takes twice as long. Without `--sync-fs`, a power cut leaves an
+ * image of empty files, which containerd reports as complete.
  */
-export function importImage(socket: string, archive: string): WriteCommand {
-  return writeCommand(
-    'import-image',
-    [
-      'ctr',
-      '--address',
-      socket,
-      '-n',
-      'k8s.io',
-      'images',
-      'import',
-      '--local',
-      '--sync-fs',
-      '--digests=false',
-      archive,
-    ],
-    {
-      mayBeLong: true,
-      timeoutMs: 300_000,
-    },
-  );
+export function importImage(socket: string, name: string, archive: string): WriteCommand {
+  const text = shellFile(import.meta.url, './import-image.sh');
+  return writeCommand('import-image', script(text, [socket, name, archive]), { mayBeLong: true, timeoutMs: 300_000 });
+}
+
+/** Lets the kubelet remove the images that {@link importImage} has pinned, except those in `kept` and those that a container uses. */
+export function unpinImages(socket: string, kept: readonly string[]): WriteCommand {
+  const text = shellFile(import.meta.url, './unpin-images.sh');
+  return writeCommand('unpin-images', script(text, [socket, ...kept]), { mayBeLong: true, timeoutMs: 120_000 });
 }
 
 /**

@@ -1,0 +1,60 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Machine } from '../../lab/index.ts';
+import { createTestCluster, type TestCluster } from './harness.ts';
+import { sh } from './plain-kubeadm.ts';
+
+const CTR = 'ctr -n k8s.io';
+/** The machine whose firewall drops the transfers of others. It is the last to begin, so others have each file before it. */
+const WALLED = 'etcd-4';
+
+describe('five bare machines that get a bundle', () => {
+  let cluster: TestCluster;
+  beforeAll(async () => {
+    const machines = [0, 1, 2, 3, 4].map((n) => ({ name: `etcd-${n}` }));
+    cluster = await createTestCluster({ name: 'e2e-transfer', source: 'bundle', machines });
+    for (const machine of cluster.machines()) {
+      const verdict = machine.name === WALLED ? 'drop' : 'accept';
+      const rules = `tcp dport 22 counter; tcp dport 10270 ${verdict};`;
+      const table = `table inet test {\n chain in { type filter hook input priority 0; ${rules} }\n}\n`;
+      await machine.exec(['nft', '-f', '-'], { stdin: table });
+    }
+  }, 600_000);
+  afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+  const sshBytes = async (machine: Machine): Promise<number> =>
+    Number(/bytes (\d+)/.exec(await sh(machine, 'nft list table inet test'))?.[1]);
+
+  it('pass its files on, except to one behind a firewall, and keep no process for it', {
+    timeout: 600_000,
+  }, async () => {
+    const { stderr } = await cluster.install();
+    expect(stderr.match(/did not arrive from etcd-\d on TCP port 10270/g)).toHaveLength(1);
+    const others = cluster.machines().filter(({ name }) => name !== WALLED);
+    const oneCopy = await sshBytes(cluster.machine(WALLED));
+    const toOthers = (await Promise.all(others.map(sshBytes))).reduce((a, b) => a + b);
+    expect(toOthers / oneCopy).toBeLessThan(1.5);
+    const left = 'pgrep -a -f "[t]ail --pid|[s]ocket-activate|/dev/[t]cp"; ss -Hltn sport = :10270';
+    for (const machine of cluster.machines()) await expect.poll(() => sh(machine, left), { timeout: 60_000 }).toBe('');
+    await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
+  });
+
+  it('keep etcd’s image while its pod is gone and the disk is full', { timeout: 600_000 }, async () => {
+    const machine = cluster.machine('etcd-1');
+    const images = () => sh(machine, `${CTR} images ls -q`);
+    const [etcd = ''] = /^\S+\/etcd:\S+$/m.exec(await images()) ?? [];
+    await sh(machine, 'mv /etc/kubernetes/manifests/etcd.yaml /root/');
+    await expect.poll(() => sh(machine, `${CTR} containers ls -q`), { timeout: 240_000, interval: 500 }).toBe('');
+    // Every disk is full for this kubelet, and it collects garbage at its start.
+    const config = (await sh(machine, 'pgrep -a -x kubelet')).match(/--config=(\S+)/)?.[1];
+    const thresholds = 'imageGCHighThresholdPercent: 2\\nimageGCLowThresholdPercent: 1';
+    await sh(machine, `sed -i 's/^imageGCHighThresholdPercent.*/${thresholds}/' ${config}`);
+    const failures = () => sh(machine, 'journalctl -q -u kubelet | grep -c "Image garbage collection failed"; true');
+    await sh(machine, 'systemctl restart kubelet');
+    await expect.poll(failures, { timeout: 120_000, interval: 500 }).not.toBe('0');
+    expect(await images()).toContain(etcd);
+
+    // The same kubelet removes the image as soon as it has no pin.
+    await sh(machine, `${CTR} images label ${etcd} io.cri-containerd.pinned=; systemctl restart kubelet`);
+    await expect.poll(images, { timeout: 120_000, interval: 500 }).not.toContain(etcd);
+  });
+});
