@@ -24,6 +24,7 @@ import { contendersOf, installSuite } from './suites/install.ts';
 import { memorySuite } from './suites/memory.ts';
 import { noOpSuite } from './suites/no-op.ts';
 import { startSuite } from './suites/start.ts';
+import { transferContenders, transferSuite } from './suites/transfer.ts';
 import type { Bench, Suite } from './suites/types.ts';
 import { upgradeSuite } from './suites/upgrade.ts';
 
@@ -38,6 +39,7 @@ const suites: readonly Suite[] = [
   memorySuite,
   backupSuite,
   ...clusterSuites,
+  transferSuite,
   upgradeSuite,
   etcdSetSuite,
 ];
@@ -95,6 +97,7 @@ async function main(): Promise<number> {
       [
         ...contendersOf(prepared),
         ...clusterContenders(keelsonVersion, kubernetesVersion),
+        ...transferContenders,
         ...upgradeContenders(keelsonVersion),
         ...setContenders(keelsonVersion),
         ...backupContenders(keelsonVersion),

@@ -90,6 +90,17 @@ export function clusterSection(where: string): (records: readonly RunRecord[]) =
   };
 }
 
+export function transferSection(records: readonly RunRecord[]): string {
+  const columns = [
+    wall,
+    { head: 'sent', metric: 'sentKiB', unit: units.kibibytes },
+    { head: 'sent, divided by the compressed files', metric: 'sentPerCompressed', unit: units.times },
+    ...cost.filter(({ metric }) => metric !== 'peakMiB'),
+    { head: 'highest resident memory', metric: 'residentMiB', unit: units.mebibytes },
+  ];
+  return ['### Twelve workers get a bundle over 100 Mbit/s and 50 ms\n', caseTable(records, columns)].join('\n');
+}
+
 export function upgradeSection(records: readonly RunRecord[]): string {
   const gaps = [
     { head: 'longest time without an answer to a read', metric: 'readGapMs', unit: units.milliseconds },
@@ -182,6 +193,24 @@ export function targetsSection(all: Counting): string {
           times,
         ] as const,
     ),
+    [
+      '12 workers over a slow link: bytes sent, at most 1.2 times the compressed files',
+      value('transfer', 'keelson-transfer', 'sentPerCompressed'),
+      1.2,
+      times,
+    ],
+    [
+      '12 workers over a slow link: the transfer, at most 0.2 times parallel `scp`',
+      compared('ms', 'scp-parallel', 'transfer', 'keelson-transfer'),
+      0.2,
+      times,
+    ],
+    [
+      '12 workers over a slow link: memory, at most 500 MiB',
+      value('transfer', 'keelson-transfer', 'residentMiB'),
+      500,
+      mebibytes,
+    ],
     ['upgrade, at most 0.25 times the documented commands', compared('ms', ...upgrades), 0.25, times],
     ['upgrade: longest gap of reads, at most 0.2 times theirs', compared('readGapMs', ...upgrades), 0.2, times],
     ['upgrade: longest gap of writes, at most 0.2 times theirs', compared('writeGapMs', ...upgrades), 0.2, times],

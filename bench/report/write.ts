@@ -13,6 +13,7 @@ import {
   setSection,
   startSection,
   targetsSection,
+  transferSection,
   upgradeSection,
 } from './sections.ts';
 
@@ -27,6 +28,7 @@ const sections = {
   'fan-out': fanOutSection,
   stacked: clusterSection('Three control planes with a stacked etcd and a worker'),
   external: clusterSection('Three etcd machines, two control planes and a worker'),
+  transfer: transferSection,
   upgrade: upgradeSection,
   statefulset: setSection,
   backup: backupSection,
