@@ -126,6 +126,7 @@ export {
   readConfig,
 } from './operations/open/context.ts';
 export { type PodTestReport, type TestedNode, testPods } from './operations/pod-test/operation.ts';
+export { type PrepareRequest, prepare, previewPrepare } from './operations/prepare.ts';
 export {
   previewReboot,
   type RebootRequest,

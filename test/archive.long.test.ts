@@ -97,6 +97,7 @@ const reading: Readonly<Record<string, readonly string[] | null>> = {
   unlock: null,
   reset: null,
   release: null,
+  prepare: null,
   reboot: null,
   explain: ['vault.busy'],
   completion: ['bash'],

@@ -37,6 +37,7 @@ it('an etcd on Kubernetes is planned, changed, looked at and removed by the comm
   expect((await keelson('backup', 'create', '--to-targets')).err).toContain('only on its schedule');
 
   expect((await keelson('reboot', '--yes')).err).toContain('has no machines of its own to reboot');
+  expect((await keelson('prepare', '--yes')).err).toContain('has no machines of its own to prepare');
   expect((await keelson('release', '--yes')).err).toContain('has no machines to hand back');
   expect((await keelson('reset', 'etcd-0')).err).toContain('is removed as a whole');
   expect((await keelson('reset', '--confirm', 'lab')).err).toContain('the cluster is called etcd');

@@ -84,7 +84,7 @@ export function machinesTarget(context: Context, means: Means = standardMeans): 
   };
 }
 
-type PlannedIntent = IntentOf<'adopt' | 'apply' | 'back-up' | 'reboot' | 'revoke' | 'rotate'>;
+type PlannedIntent = IntentOf<'adopt' | 'apply' | 'back-up' | 'prepare' | 'reboot' | 'revoke' | 'rotate'>;
 
 /** Converts a request into the planner's intent. `--only` and `--except` become a list of the machines that they exclude. */
 async function intentOf(

@@ -71,6 +71,7 @@ export type Wanted =
   | { kind: 'apply'; restartFounding?: true; choice?: MachineChoice; held?: readonly HostId[] }
   /** Makes a machine create a backup now, in the same way as a scheduled one. */
   | { kind: 'back-up' }
+  | IntentOf<'prepare'>
   /** Reboots machines. `hosts` is used only if `which` is `named`. */
   | { kind: 'reboot'; which: 'asked' | 'all' | 'named'; hosts: readonly string[]; choice?: MachineChoice }
   /** Finishes an adoption. */

@@ -8,7 +8,7 @@ import { isInReboot } from '../state/reboot.ts';
 import { postponedFinding, postponedWorkers } from './held.ts';
 import type { Intent } from './types.ts';
 
-const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'adopt', 'revoke', 'reboot', 'rotate']);
+const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'prepare', 'adopt', 'revoke', 'reboot', 'rotate']);
 
 /**
  * Returns the workers that are unreachable or refuse the login. `apply`, `reboot` and `rotate` skip these workers and continue with all other machines, because

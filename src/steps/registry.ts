@@ -117,7 +117,7 @@ import { joinsWithVersion } from './upgrade/joins-with-version.ts';
 import { packagesUpgraded } from './upgrade/next-packages.ts';
 import { presentImages } from './upgrade/present-images.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from './upgrade/settings-upgraded.ts';
-import { upgradePrepared } from './upgrade/upgrade-prepared.ts';
+import { upgradePrepared, upgradeStaged } from './upgrade/upgrade-prepared.ts';
 import { upgradeRemoved } from './upgrade/upgrade-removed.ts';
 import { versionRecorded } from './upgrade/version-recorded.ts';
 import { workerUpgraded } from './upgrade/worker-upgraded.ts';
@@ -235,6 +235,7 @@ export const stepKinds: readonly Step[] = [
   backupMade,
   upkeepSchedule,
   upgradePrepared,
+  upgradeStaged,
   runtimePrograms,
   presentImages,
   joinsWithVersion,

@@ -4,6 +4,7 @@ import { stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
 import { tell } from './ha-cluster.ts';
 import type { TestCluster } from './harness.ts';
 import { configureForUse, putToUse, survives } from './in-use/index.ts';
+import { ofAll, processesOf } from './machine-state.ts';
 import { createNodes } from './nodes.ts';
 import { expectNewest, NEWEST, wantNewest } from './upgrade-cases.ts';
 
@@ -29,8 +30,20 @@ describe('a control plane and two workers of an older version, in use', () => {
     expect(stdout).not.toContain('Unable to read config path');
   });
 
-  it('get the new one by a single apply, and pods go on', { timeout: 1_500_000 }, async () => {
+  it('are prepared for the new one, and nothing restarts', { timeout: 900_000 }, async () => {
     await wantNewest(cluster);
+    const processes = () => ofAll(cluster.machines(), processesOf);
+    const before = await processes();
+    await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 800_000 });
+    expect(await processes()).toEqual(before);
+    const pinned = ['ctr', '-n', 'k8s.io', 'images', 'ls', '-q', 'labels."io.cri-containerd.pinned"==pinned'] as const;
+    const { stdout } = await cluster.machine('worker-1').exec(pinned);
+    // The old kube-proxy keeps its pin, because it still runs.
+    for (const version of [olderKubernetesVersion, NEWEST]) expect(stdout).toContain(`/kube-proxy:${version}`);
+    expect((await cluster.document(0, ['prepare', '--dry-run'])).steps).toEqual([]);
+  });
+
+  it('get the new one by a single apply, and pods go on', { timeout: 1_500_000 }, async () => {
     const { stdout, stderr } = await survives(cluster, () =>
       cluster.keelsonEnds(0, ['apply', '--yes'], { timeoutMs: 1_200_000 }),
     );

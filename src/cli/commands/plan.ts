@@ -1,11 +1,13 @@
 import { errorCodes } from '../../model/codes.ts';
 import type { Finding } from '../../model/finding.ts';
 import { planDocument } from '../../operations/reports/plan-document.ts';
+import type { PlanReport } from '../../operations/reports/plan-report.ts';
 import type { Handler } from '../define.ts';
 import { choiceIn } from '../machine-choice.ts';
 import { withTarget } from '../open.ts';
 import { pageWriter } from '../page-writer.ts';
 import { tellRunAtWork } from '../run-at-work.ts';
+import type { Session } from '../session.ts';
 import { planLines } from '../views/human/plan.ts';
 
 const CHANGES_PENDING = 2;
@@ -47,4 +49,14 @@ export const plan: Handler = async (session, _args, options) => {
 /** Returns the highest exit code of the findings. For example, a refusal by a safety rule takes precedence over an unreadable fact. */
 export function exitOf(findings: readonly Finding[]): number {
   return Math.max(1, ...findings.map(({ code }) => errorCodes[code].exit));
+}
+
+/** Prints the plan of a command with `--dry-run`, and returns the exit code. */
+export async function showDryRun(session: Session, report: PlanReport): Promise<number> {
+  const { out: style, columns } = session;
+  await session.print(planDocument(report), () =>
+    planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
+  );
+  const refusals = report.result.ok ? report.unfit : report.result.refusals;
+  return refusals.length === 0 ? 0 : exitOf(refusals);
 }

@@ -1,10 +1,8 @@
-import { planDocument } from '../../operations/reports/plan-document.ts';
 import type { Handler } from '../define.ts';
 import { choiceIn } from '../machine-choice.ts';
 import { withTarget } from '../open.ts';
 import { shownBy } from '../run-and-show.ts';
-import { planLines } from '../views/human/plan.ts';
-import { exitOf } from './plan.ts';
+import { showDryRun } from './plan.ts';
 
 export const reboot: Handler = async (session, [named], options) =>
   withTarget(
@@ -16,12 +14,7 @@ export const reboot: Handler = async (session, [named], options) =>
       if (options.dryRun === true) {
         const { cancel } = session.interruption;
         const report = await operations.previewReboot(target, { ...which, reading: tells.reading, signal: cancel });
-        const { out: style, columns } = session;
-        await session.print(planDocument(report), () =>
-          planLines(report, { style, columns, diff: false, verbose: session.options.verbose }),
-        );
-        const refusals = report.result.ok ? report.unfit : report.result.refusals;
-        return refusals.length === 0 ? 0 : exitOf(refusals);
+        return showDryRun(session, report);
       }
       const report = await operations.reboot(target, {
         ...tells,

@@ -55,6 +55,10 @@ async function plan(context: EtcdClusterContext, wanted: Wanted, { signal }: Pla
       action:
         'The etcd pods move when their nodes are drained. To reboot machines, give a file of kind Cluster with -f.',
     });
+  if (wanted.kind === 'prepare')
+    throw new KeelsonError('usage', 'an etcd on Kubernetes has no machines of its own to prepare', {
+      action: 'Its nodes pull the image. To prepare machines, give a file of kind Cluster with -f.',
+    });
   if (wanted.kind === 'adopt')
     throw new KeelsonError('usage', 'keelson adopts only clusters of machines', {
       action: 'Give the file that keelson adopt has written with -f.',

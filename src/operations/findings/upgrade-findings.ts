@@ -41,6 +41,11 @@ export async function checkUpgrade(
   policy: Policy = standardPolicy,
 ): Promise<CheckedPlan> {
   const { result, view } = made;
+  if (intent.kind === 'prepare') {
+    // Only a full disk is a reason to bring no files. Users can remove the other obstacles until the upgrade.
+    const later = await runChecks(made, { kind: 'apply' }, ports, signal);
+    return { result, found: later.map((one) => (one.code === 'check.disk-space' ? one : asWarning(one))) };
+  }
   const found = intent.kind === 'apply' ? await runChecks(made, intent, ports, signal) : [];
   const blocked = blockedBy(errorsIn(found), view);
   if (!result.ok || blocked === null) return { result, found };
@@ -52,8 +57,12 @@ export async function checkUpgrade(
   const later = { when: 'the rest is done, to check the upgrade again', hosts: blocked };
   return {
     result: { ...result, plan: { ...rest.plan, later } },
-    found: found.map((one) => (one.severity === 'error' ? { ...one, severity: 'warning' } : one)),
+    found: found.map(asWarning),
   };
+}
+
+function asWarning(found: Finding): Finding {
+  return found.severity === 'error' ? { ...found, severity: 'warning' } : found;
 }
 
 /** Returns the findings of {@link checkUpgrade} for an `apply` that excludes no node from the upgrade. */

@@ -30,6 +30,7 @@ import { applyCandidates } from './apply/index.ts';
 import { applyRefusals } from './apply/refusals.ts';
 import { revocationCandidates } from './apply/revocation.ts';
 import { backUpCandidates } from './back-up.ts';
+import { prepareCandidates, prepareWarnings } from './prepare.ts';
 import { rebootCandidates, rebootWarnings } from './reboot.ts';
 import { releaseCandidates } from './release.ts';
 import { resetCandidates, resetWarnings } from './reset.ts';
@@ -67,6 +68,11 @@ const workflows: { readonly [K in Intent['kind']]: Workflow<IntentOf<K>> } = {
       ...view.desired.machines.flatMap(({ id }) => unheardRegistries(view, id, 'warning') ?? []),
     ],
     awaited: (view, intent) => awaitedOnWorkers(view, heldIn(view, intent)),
+  },
+  prepare: {
+    refusals: applyRefusals.map((refuses) => (view: View) => refuses(view, { kind: 'apply' })),
+    stages: (view) => [{ view, candidates: prepareCandidates(view) }],
+    warnings: prepareWarnings,
   },
   reset: {
     refusals: [twins, reset],

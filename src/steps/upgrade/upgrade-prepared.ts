@@ -11,13 +11,19 @@ import type { World } from '../../ports/world.ts';
 import { manifestCommand, manifestImage, manifestMounts, manifestVersion } from '../../render/manifest.ts';
 import { etcdObstacle, etcdStop } from '../../state/etcd-change.ts';
 import { factOf, isThere } from '../../state/fact.ts';
-import { hasReached, intermediateMinors, isControlPlaneAt, kubeletVersion } from '../../state/upgrade.ts';
+import {
+  hasReached,
+  intermediateMinors,
+  isControlPlaneAt,
+  kubeletVersion,
+  type VersionChange,
+} from '../../state/upgrade.ts';
 import { mustReadLog } from '../etcd/try-member.ts';
 import { socketAnnotationChanges } from '../kubernetes/kubeadm/socket-annotation.ts';
-import { fileChanges } from '../lib/compare.ts';
-import { defineStep } from '../lib/types.ts';
+import { fileChanges, needed } from '../lib/compare.ts';
+import { type Change, defineStep } from '../lib/types.ts';
 import { sourceFiles } from '../machine/packages.ts';
-import { importImages, missingImages } from '../machine/software.ts';
+import { importImages, missingImages, sendBundleFile } from '../machine/software.ts';
 import { hopParams, type StoredHop } from './hop.ts';
 import { tryKubeadmOnNode } from './kubeadm-trial.ts';
 import { kubeletMustRead, mustRead } from './must-read.ts';
@@ -26,71 +32,103 @@ import { intermediateBundle, intermediateVersion, waitingPrograms } from './new-
 import { pullNewImages } from './next-images.ts';
 import { fetchNextPackages } from './next-packages.ts';
 
+const common = {
+  risk: 'safe',
+  attempts: 2,
+  settleMs: 0,
+  parse: hopParams,
+  reads: (_params: unknown, on: HostId) =>
+    [
+      { on, fact: 'files' },
+      { on, fact: 'machine' },
+      { on, fact: 'tools' },
+      { on, fact: 'node' },
+      { on, fact: 'images' },
+      'kube',
+      'vault',
+    ] as const,
+} as const;
+
 /**
  * Copies the new programs to a machine, beside the current ones, and tests whether they accept the machine's current settings. So an unknown flag or feature
  * gate is found before anything is stopped.
  */
 export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHop>({
   kind: 'upgrade-prepared',
-  risk: 'safe',
-  attempts: 2,
-  settleMs: 0,
-  parse: hopParams,
+  ...common,
   title: ({ to }, on) => `prepare Kubernetes ${to} on ${on}`,
-  reads: (_params, on) => [
-    { on, fact: 'files' },
-    { on, fact: 'machine' },
-    { on, fact: 'tools' },
-    { on, fact: 'node' },
-    { on, fact: 'images' },
-    'kube',
-    'vault',
-  ],
   judge: (hop, view, on) => {
-    const isServer = view.desired.controlPlanes.has(on);
-    const kubelet = kubeletVersion(view, on);
-    const isThere = isServer ? isControlPlaneAt(view, on, hop) : kubelet !== null && hasReached(kubelet, hop);
-    const images = intermediateImages(view, on, hop.to);
-    const isPrepared = preparedIn(view, on).includes(preparedText(view, on, hop.to)) && images.length === 0;
-    if (isThere || isPrepared) return { is: 'satisfied' };
-    const tried = isServer ? 'kubelet, API server, controller manager and scheduler' : 'kubelet';
-    return {
-      is: 'needed',
-      changes: [
-        ...images.map(({ name, sizeBytes }) => ({ summary: `import ${name} (${Math.ceil(sizeBytes / 1e6)} MB)` })),
-        ...(view.desired.software.source === 'packages' ? sourceFiles(view, on, hop.to) : []).flatMap((file) =>
-          fileChanges(factOf(view, on, 'files'), file),
-        ),
-        ...(view.desired.software.source === 'preinstalled'
-          ? []
-          : [{ summary: `place kubeadm and kubelet ${hop.to} next to the current binaries` }]),
-        { summary: `test the current settings with the new ${tried}` },
-        ...(view.desired.nodes.some(({ host }) => host === on) ? socketAnnotationChanges(view, on) : []),
-      ],
-    };
+    const changes = changesUntil(preparedText(view, on, hop.to), view, on, hop);
+    const isNode = view.desired.nodes.some(({ host }) => host === on);
+    return needed(changes.length > 0 && isNode ? [...changes, ...socketAnnotationChanges(view, on)] : changes);
   },
   apply: async (hop, world, view, on) => {
     const { to } = hop;
-    // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
-    if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared))
-      await world.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content: '' }], world.signal);
-    for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
-    if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
-    for (const program of waitingPrograms(view, to)) {
-      world.note(`copying ${program.path.split('/').at(-1)}`);
-      await world.host.putArtefact(program, world.signal);
-    }
-    await prepareManifests(world, view, on, to);
+    await bringAndTry(world, view, on, to);
     await tryKubeadmOnNode(world, view, on, hop);
     // The file has one line for each prepared version, because all intermediate versions are prepared before the first upgrade begins. A rollback discards the
     // lines of all earlier preparations.
     const isWayBack = compareVersions(to, hop.from) < 0;
     const lines = isWayBack ? [] : preparedIn(view, on).split(/(?<=\n)/);
     const others = lines.filter((line) => !line.startsWith(`${to} `)).join('');
-    const file = { path: paths.upgradePrepared, mode: '600', content: `${others}${preparedText(view, on, to)}` };
-    await world.host.putFiles([file], world.signal);
+    await record(world, `${others}${preparedText(view, on, to)}`);
   },
 });
+
+/**
+ * Does the work of {@link upgradePrepared} in advance, for `keelson prepare`. The upgrade does not count as begun afterwards: days may pass, so `apply` still
+ * runs all its checks, and tests the settings again.
+ */
+export const upgradeStaged = defineStep<{ from: string; to: string }, StoredHop>({
+  kind: 'upgrade-staged',
+  ...common,
+  title: ({ to }, on) => `bring Kubernetes ${to} to ${on}`,
+  judge: (hop, view, on) => needed(changesUntil(stagedText(hop.to), view, on, hop)),
+  apply: async ({ to }, world, view, on) => {
+    await bringAndTry(world, view, on, to);
+    await record(world, `${preparedIn(view, on).replace(stagedText(to), '')}${stagedText(to)}`);
+  },
+});
+
+function stagedText(version: string): string {
+  return `staged ${version} in advance\n`;
+}
+
+/** Returns the changes that prepare a machine. There are none if it has the version, or if it has the images and has recorded `line`. */
+function changesUntil(line: string, view: View, on: HostId, hop: VersionChange): readonly Change[] {
+  const isServer = view.desired.controlPlanes.has(on);
+  const kubelet = kubeletVersion(view, on);
+  const isThere = isServer ? isControlPlaneAt(view, on, hop) : kubelet !== null && hasReached(kubelet, hop);
+  const images = intermediateImages(view, on, hop.to);
+  if (isThere || (preparedIn(view, on).includes(line) && images.length === 0)) return [];
+  const { source } = view.desired.software;
+  const tried = isServer ? 'kubelet, API server, controller manager and scheduler' : 'kubelet';
+  const isStaged = preparedIn(view, on).includes(stagedText(hop.to));
+  return [
+    ...images.map(({ name, sizeBytes }) => ({ summary: `import ${name} (${Math.ceil(sizeBytes / 1e6)} MB)` })),
+    ...(source === 'packages' ? sourceFiles(view, on, hop.to) : []).flatMap((file) =>
+      fileChanges(factOf(view, on, 'files'), file),
+    ),
+    ...(source === 'preinstalled'
+      ? []
+      : [{ summary: `${isStaged ? 'check' : 'place'} kubeadm and kubelet ${hop.to} next to the current binaries` }]),
+    { summary: `test the current settings with the new ${tried}` },
+  ];
+}
+
+async function bringAndTry(world: World, view: View, on: HostId, to: string): Promise<void> {
+  // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
+  if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, '');
+  for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
+  if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
+  for (const program of waitingPrograms(view, to))
+    await sendBundleFile(world, view, program, `copying ${program.path.split('/').at(-1)}`);
+  await prepareManifests(world, view, on, to);
+}
+
+async function record(world: World, content: string): Promise<void> {
+  await world.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content }], world.signal);
+}
 
 function preparedIn(view: View, on: HostId): string {
   return factOf(view, on, 'files').text.get(paths.upgradePrepared) ?? '';

@@ -265,6 +265,7 @@ function isValid(shape: ReturnType<typeof edited>): boolean {
 function commandOf(intent: RunAct['intent']): string {
   if (intent.kind === 'put-back') return 'restore --undo';
   if (intent.kind === 'discard-old') return 'restore --discard-old';
+  if (intent.kind === 'prepare') return 'prepare';
   if (intent.kind === 'back-up') return 'backup create --to-targets';
   if (intent.kind === 'rotate') {
     const flags = (['undo', 'stolen'] as const).filter((flag) => intent[flag]).map((flag) => `--${flag}`);

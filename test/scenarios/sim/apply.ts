@@ -3,6 +3,7 @@ import type { ErrorCode } from '../../../src/model/codes.ts';
 import { asKeelsonError, type KeelsonError } from '../../../src/model/errors.ts';
 import type { StepId } from '../../../src/model/ids.ts';
 import { type ApplyRequest, apply as applyTo } from '../../../src/operations/apply.ts';
+import { prepare } from '../../../src/operations/prepare.ts';
 import { reboot } from '../../../src/operations/reboot.ts';
 import { noRun, type RunReport } from '../../../src/operations/reports/run-report.ts';
 import { restore } from '../../../src/operations/restore/restore.ts';
@@ -74,6 +75,8 @@ function operate(target: Target, intent: SimIntent, request: ApplyRequest): Prom
         restartFounding: intent.restartFounding === true,
         ...request,
       });
+    case 'prepare':
+      return prepare(target, request);
     case 'reboot':
       return reboot(target, {
         except: intent.held ?? [],

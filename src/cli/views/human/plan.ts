@@ -21,6 +21,7 @@ type Change = PlannedStep['changes'][number];
 
 const TITLES = {
   apply: 'Plan',
+  prepare: 'Preparation',
   adopt: 'Adoption',
   reset: 'Reset',
   release: 'Release',
@@ -90,7 +91,7 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ...(pace.length === 0 ? [] : [...pace.flatMap((line) => wrap(line, columns)), '']),
     ...warned,
     ...findingsBlock(
-      `keelson ${intent.kind === 'reboot' ? 'reboot' : 'apply'} refuses this plan until these are fixed`,
+      `keelson ${intent.kind === 'reboot' || intent.kind === 'prepare' ? intent.kind : 'apply'} refuses this plan until these are fixed`,
       report.unfit,
       style,
       columns,

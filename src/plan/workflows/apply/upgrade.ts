@@ -159,7 +159,7 @@ function bringSettings(
  * Imports the bundle's images, and returns a function that gives each machine's last step. Machines with an etcd member
  * take turns: an import keeps the disk busy, and writes to etcd wait when that happens on a majority of the members.
  */
-function importInTurn(
+export function importInTurn(
   view: View,
   hosts: readonly HostId[],
   after: readonly string[],

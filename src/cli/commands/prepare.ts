@@ -1,0 +1,15 @@
+import type { Handler } from '../define.ts';
+import { withTarget } from '../open.ts';
+import { shownBy } from '../run-and-show.ts';
+import { showDryRun } from './plan.ts';
+
+export const prepare: Handler = async (session, _arguments, options) =>
+  withTarget(session, async (target) => {
+    const operations = await import('../../operations/prepare.ts');
+    const tells = shownBy(session, target);
+    const signals = session.interruption;
+    if (options.dryRun === true)
+      return showDryRun(session, await operations.previewPrepare(target, { ...tells, signal: signals.cancel }));
+    const confirm = () => session.confirm(`Prepare the machines of ${target.name}?`);
+    return (await operations.prepare(target, { ...tells, confirm, signals })) === null ? 1 : 0;
+  });

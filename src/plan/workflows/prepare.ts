@@ -1,0 +1,47 @@
+import type { View } from '../../facts/types.ts';
+import { type Finding, finding } from '../../model/finding.ts';
+import type { HostId } from '../../model/ids.ts';
+import { isContainerdDown } from '../../state/bundle-runtime.ts';
+import { isKnown } from '../../state/last-applied.ts';
+import { hopParams } from '../../steps/upgrade/hop.ts';
+import { upgradePrepared, upgradeStaged } from '../../steps/upgrade/upgrade-prepared.ts';
+import { type Candidate, candidateList } from '../candidate.ts';
+import { giveFiles } from './apply/component-files.ts';
+import { applyCandidates } from './apply/index.ts';
+import { importInTurn } from './apply/upgrade.ts';
+
+/** Lists the steps that bring the images and binaries which `apply` would bring before it stops anything. No step restarts anything. */
+export function prepareCandidates(view: View): readonly Candidate[] {
+  const { found, add } = candidateList();
+  const hosts = withSoftware(view).filter((on) => !isContainerdDown(view, on));
+  const imported = importInTurn(view, hosts, [], add);
+  const hops = Map.groupBy(
+    applyCandidates(view, [], new Set()).filter(({ kind }) => kind === upgradePrepared.kind),
+    ({ on }) => on,
+  );
+  const why = 'the upgrade then has nothing to wait for';
+  for (const on of hosts)
+    hops
+      .get(on)
+      ?.reduce(
+        (after, { params }) => [add(upgradeStaged, on, after, why, { ...hopParams(params) })],
+        giveFiles(view, on, imported(on), add),
+      );
+  return found;
+}
+
+export function prepareWarnings(view: View): readonly Finding[] {
+  const action = 'Start containerd there, and run keelson prepare again. Or leave the machine to keelson apply.';
+  return withSoftware(view)
+    .filter((on) => isContainerdDown(view, on))
+    .map((host) =>
+      finding('check.runtime', 'warning', `${host} is left out: containerd does not run`, { host, action }),
+    );
+}
+
+/** Returns the machines of the cluster that get binaries and images from keelson. A new machine gets them when it joins. */
+function withSoftware(view: View): readonly HostId[] {
+  const { machines, software } = view.desired;
+  if (software.source === 'preinstalled') return [];
+  return machines.filter(({ id, role }) => role !== 'load-balancer' && isKnown(view, id)).map(({ id }) => id);
+}

@@ -1,0 +1,86 @@
+import { expect, it } from 'vitest';
+import { paths } from '../../../src/desired/paths.ts';
+import { hostId } from '../../../src/model/ids.ts';
+import type { PlanReport } from '../../../src/operations/reports/plan-report.ts';
+import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { apply, describeApplied } from '../sim/apply.ts';
+import { applyOnce } from '../sim/changing.ts';
+import { runningCluster } from '../sim/founded.ts';
+import { applyFile, clusterFile, planFile } from '../sim/tuned.ts';
+import { otherVersions } from '../sim/versions.ts';
+import { type Shape, shapeOf, subjectOf } from '../sim/world.ts';
+
+const FROM = 'v1.35.4';
+const TO = 'v1.36.3';
+
+/** Runs `keelson prepare`. Returns its end, and the plan that it has shown. */
+async function prepare(sim: SimCluster, shape: Shape) {
+  const { config, software } = subjectOf(shape);
+  sim.reconfigure(config, software);
+  let shown: PlanReport | undefined;
+  const request = {
+    plan: (report: PlanReport) => {
+      shown = report;
+    },
+  };
+  const end = await sim.clock.drive(apply(sim.process(), shape, { intent: { kind: 'prepare' }, request }), 3_600_000);
+  return { end: end.is === 'failed' ? describeApplied(end) : end.is, result: shown?.result };
+}
+
+/** Returns the start of each service, and the manifests of all static pods. */
+const running = (sim: SimCluster) =>
+  [...sim.machines.values()].map((machine) => ({
+    units: [...machine.units].map(([name, { state, startedAt }]) => [name, state, startedAt]),
+    manifests: [...machine.files].filter(([path]) => path.includes('/manifests/')).map(([, { content }]) => content),
+  }));
+
+it.each([
+  ['stacked-3+2', 'bundle', FROM, []],
+  ['stacked-1+1', 'packages', FROM, []],
+  ['external-3+1+1', 'bundle', FROM, []],
+  ['stacked-1+1', 'bundle', 'v1.34.2', [FROM]],
+] as const)(
+  'prepare on %s with %s at %s restarts nothing, and leaves no image to apply',
+  async (text, source, from, through) => {
+    const shape = shapeOf(text, source);
+    const next = { ...shape, version: TO, through };
+    const sim = await runningCluster({ ...shape, version: from }, 1);
+    const before = running(sim);
+    const { end, result } = await prepare(sim, next);
+    expect([end, running(sim)]).toEqual(['done', before]);
+    expect(new Set(result?.ok ? result.plan.steps.map(({ risk }) => risk) : [])).toEqual(new Set(['safe']));
+    expect((await prepare(sim, next)).end).toBe('nothing-to-do');
+
+    const { lines } = await planFile(sim, { shape: next, subject: subjectOf(next) });
+    expect(lines.filter((line) => /^import |^place kubeadm/.test(line))).toEqual([]);
+    expect(lines).toContain('test the current settings with the new kubelet');
+    expect([await applyOnce(sim, next), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
+  },
+);
+
+it('a prepared upgrade has not begun: a control plane that breaks afterwards still stops it', async () => {
+  const [old, next] = [clusterFile(FROM, { text: 'stacked-3+1' }), clusterFile(TO, { text: 'stacked-3+1' })];
+  const sim = await runningCluster(old.shape, 1);
+  expect((await prepare(sim, next.shape)).end).toBe('done');
+  sim.machines.get(hostId('cp-1'))?.files.delete('/etc/kubernetes/manifests/kube-scheduler.yaml');
+  await sim.clock.advance(120_000);
+  expect(await applyFile(sim, next)).toContain('upgrade.unhealthy');
+});
+
+it('prepare goes on without a worker that is down, and names it', async () => {
+  const [old, next] = [clusterFile(FROM, { text: 'stacked-1+2' }), clusterFile(TO, { text: 'stacked-1+2' })];
+  const sim = await runningCluster(old.shape, 1);
+  sim.powerOff(hostId('worker-1'));
+  await sim.clock.advance(120_000);
+  expect((await prepare(sim, next.shape)).end).toMatch(/host\.unreachable.*worker-1/);
+  expect(sim.machines.get(hostId('worker-0'))?.files.has(paths.upgradePrepared)).toBe(true);
+});
+
+it('apply removes the prepared binaries when cluster.yaml has the old version again', async () => {
+  const [old, next] = [clusterFile(FROM), clusterFile(TO)];
+  const sim = await runningCluster(old.shape, 1);
+  expect((await prepare(sim, next.shape)).end).toBe('done');
+  expect([await applyFile(sim, old), await applyFile(sim, old)]).toEqual(['done', 'nothing-to-do']);
+  const left = [...sim.machines.values()].flatMap(({ files }) => [...files.keys()]);
+  expect(left.filter((path) => path.startsWith(`${paths.upgradeFolder}/`))).toEqual([]);
+});
