@@ -13,6 +13,7 @@ import { type HostSources, type Memory, readHosts } from './hosts.ts';
 import { readKube } from './kube.ts';
 import { withDryRuns } from './kube-dry-runs.ts';
 import { withPreviews } from './release-preview.ts';
+import { sharingLists } from './shared-lists.ts';
 import type { ClusterFacts, Fact, FactRef, View } from './types.ts';
 
 export interface FactSources extends HostSources {
@@ -37,7 +38,8 @@ export type ReadView = (refs: readonly FactRef[] | 'all', known: View | null, si
  * Reads all facts of a machine in one round trip. When a machine cannot be reached, its facts are unknown, and the other machines are not affected. The desired
  * state is computed again each time the vault is read.
  */
-export function viewReader(sources: FactSources): ReadView {
+export function viewReader(given: FactSources): ReadView {
+  const sources = { ...given, kube: sharingLists(given.kube) };
   const memory: Memory = { kept: null };
   return async (refs, last, signal) => {
     const vault = last === null || wants(refs, 'vault') ? await readVault(sources) : last.facts.vault;

@@ -210,12 +210,11 @@ async function podsOfLeaving(
   call: KubeCall,
   nodes: readonly KubeObject[],
 ): Promise<ReadonlyMap<string, readonly KubePodFact[]> | null> {
-  const leaving = nodes.filter((node) => {
-    const { machineId } = nodeFact(node);
-    return desired.leaving.some(
-      (old) => old.host === node.metadata.name && (!old.replaced || old.machineId === machineId),
-    );
-  });
+  const leaving = nodes.filter((node) =>
+    desired.leaving.some(
+      (old) => old.host === node.metadata.name && (!old.replaced || old.machineId === nodeFact(node).machineId),
+    ),
+  );
   const pods = await pLimit(AT_A_TIME).map(
     leaving,
     async ({ metadata: { name } }) => [name, await podsOn(kube, call, name)] as const,

@@ -232,6 +232,12 @@ describe('a busy server', () => {
 describe('list', () => {
   const nodes = { apiVersion: 'v1', kind: 'Node' };
 
+  it('asks for a compressed answer, and reads it', async () => {
+    server.answer({ headers: { 'content-encoding': 'gzip' }, body: { metadata: {}, items: [nodeObject('a')] } });
+    expect(await api.list(call, nodes, { limit: 2 })).toMatchObject({ objects: [{ metadata: { name: 'a' } }] });
+    expect(server.seen[0]?.headers['accept-encoding']).toBe('gzip');
+  });
+
   it('asks for a page of a selection', async () => {
     server.answer({ body: { metadata: { resourceVersion: '7', continue: 'next' }, items: [nodeObject('a')] } });
     const labels = 'node-role.kubernetes.io/control-plane,app in (a, b)';

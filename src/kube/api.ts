@@ -159,7 +159,8 @@ export function createKubeApi(options: KubeApiOptions): OpenKubeApi {
       if (resolved.is !== 'ok') return resolved;
       const path = collectionPath(kind.apiVersion, resolved.resource, query.namespace);
       const { labels: labelSelector, fields: fieldSelector, limit, continue: next } = query;
-      const headers = query.metadataOnly === true ? { accept: METADATA_ONLY } : {};
+      // API servers compress answers above 128 KiB.
+      const headers = { 'accept-encoding': 'gzip', ...(query.metadataOnly === true ? { accept: METADATA_ONLY } : {}) };
       const answer = await read(call, path + queryOf({ labelSelector, fieldSelector, limit, continue: next }), headers);
       if (answer.status === 404) return notServed(kind);
       if (answer.status === 410) return { is: 'expired', message: saidBy(answer).message };

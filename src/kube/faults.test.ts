@@ -195,15 +195,18 @@ describe('a fault', () => {
     expect(server.seen).toHaveLength(1);
   });
 
-  it('is an answer that is larger than it may be', async () => {
-    server.answer({ body: { ...object, data: 'x'.repeat(200_000) } }, { body: object });
-    const api = open({ maxAnswerBytes: 100_000 });
-    await expect(api.get(call, node)).rejects.toMatchObject({
-      code: 'kube.answer',
-      message: 'the answer of the API server on cp-0 has more than 100000 bytes',
-    });
-    expect(await api.get(call, node)).toMatchObject({ is: 'ok' });
-  });
+  it.each([{}, { 'content-encoding': 'gzip' }])(
+    'is an answer that is larger than it may be, with %j',
+    async (headers) => {
+      server.answer({ headers, body: { ...object, data: 'x'.repeat(200_000) } }, { body: object });
+      const api = open({ maxAnswerBytes: 100_000 });
+      await expect(api.get(call, node)).rejects.toMatchObject({
+        code: 'kube.answer',
+        message: 'the answer of the API server on cp-0 has more than 100000 bytes',
+      });
+      expect(await api.get(call, node)).toMatchObject({ is: 'ok' });
+    },
+  );
 
   it.each(['{"half": "secret', '[]', '{"metadata":{}}'])('is an answer that is no object: %s', async (body) => {
     server.answer({ body });

@@ -1,5 +1,6 @@
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { gunzipSync } from 'node:zlib';
 import { userAgentOf } from '../model/user-agent.ts';
 
 export interface Ask {
@@ -120,6 +121,12 @@ function collect(response: IncomingMessage, maxBytes: number, done: (exchanged: 
   });
   response.on('end', () => {
     const { statusCode: status = 0, headers } = response;
-    done({ is: 'answer', answer: { status, headers, text: Buffer.concat(chunks).toString('utf8') } });
+    try {
+      const sent = Buffer.concat(chunks);
+      const body = headers['content-encoding'] === 'gzip' ? gunzipSync(sent, { maxOutputLength: maxBytes }) : sent;
+      done({ is: 'answer', answer: { status, headers, text: body.toString('utf8') } });
+    } catch (error) {
+      done(error instanceof RangeError ? { is: 'too-large' } : { is: 'lost', error });
+    }
   });
 }

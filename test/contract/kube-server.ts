@@ -4,6 +4,7 @@ import { createServer } from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
+import { gzipSync } from 'node:zlib';
 import { reveal } from '../../src/model/reveal.ts';
 import type { CertificatePair } from '../../src/ports/issuer.ts';
 
@@ -146,7 +147,8 @@ function subjectOf(socket: TLSSocket): string {
 function send(response: ServerResponse, { status = 200, headers = {}, body = {} }: Reply): void {
   const isText = typeof body === 'string';
   response.writeHead(status, { 'content-type': isText ? 'text/plain; charset=utf-8' : 'application/json', ...headers });
-  response.end(isText ? body : JSON.stringify(body));
+  const text = isText ? body : JSON.stringify(body);
+  response.end(headers['content-encoding'] === 'gzip' ? gzipSync(text) : text);
 }
 
 /** Returns the API's own object for a request that failed. */

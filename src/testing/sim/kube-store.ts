@@ -103,10 +103,16 @@ export class KubeStore {
 
   /** Returns the object with `metadata.managedFields`, as the API server answers a GET. */
   withManagedFields(object: KubeObject): KubeObject {
-    const fields = new Map<string, Json>();
+    interface FieldSet {
+      [field: string]: FieldSet;
+    }
+    const fields = new Map<string, FieldSet>();
     for (const [path, names] of this.#objects.get(keyOf(refOf(object)))?.owners ?? []) {
-      const parts = path.split(SEPARATOR).map((part) => `f:${part}`);
-      for (const name of names) fields.set(name, set(fields.get(name) ?? {}, parts, {}));
+      for (const name of names) {
+        let inner = fields.get(name) ?? {};
+        fields.set(name, inner);
+        for (const part of path.split(SEPARATOR)) inner = inner[`f:${part}`] ??= {};
+      }
     }
     const managedFields = [...fields].map(([name, fieldsV1]) => ({
       manager: name === APPLY || name === UPDATE ? FIELD_MANAGER : name,
