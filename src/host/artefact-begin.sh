@@ -12,29 +12,27 @@ umask 077
 set -C
 make_folders "$6"
 check_target "$path"
-# Takes over the partial file of the same content, and removes those of earlier runs. Other partial files of this run stay, because their transfer may be in
-# progress.
+# Finds the partial file of the same content, and removes those of earlier runs. Other partial files of this run stay, because their transfer may be in progress.
+old=$temporary.old
+rm -f -- "$old"
 for part in "${path%/*}"/.keelson-part-*; do
   [ -f "$part" ] || continue
-  if [ -L "$part" ] || [ ! -O "$part" ]; then
-    rm -f -- "$part"
-    continue
-  fi
   case $part in
-    "${path%/*}/.keelson-part-$run-"*) ;;
-    *"-${temporary##*-}") mv -fT -- "$part" "$temporary" ;;
-    *) rm -f -- "$part" ;;
+    *"-${temporary##*-}") if [ ! -L "$part" ] && [ -O "$part" ]; then mv -fT -- "$part" "$old"; fi ;;
+    "${path%/*}/.keelson-part-$run-"*) continue ;;
   esac
+  rm -f -- "$part"
 done
-present=$(stat -c %s -- "$temporary" 2>/dev/null) || present=0
 # shellcheck disable=SC2046
 set -- $(stat -f -c '%f %S' -- "${path%/*}/")
-if [ $(($1 * $2 + present)) -lt $((bytes + 65536)) ]; then
-  rm -f -- "$temporary"
+if [ $(($1 * $2)) -lt $((bytes + 65536)) ]; then
+  rm -f -- "$old"
   printf 'full|%s|%s\n' "$path" "$(stat -c %m -- "${path%/*}/")"
   exit 4
 fi
-[ -f "$temporary" ] || true >"$temporary" || failed "$path" 0
+# The partial file is copied, because a command of the interrupted transfer may still have it open, and write to it later.
+{ [ ! -f "$old" ] || cat -- "$old"; } >"$temporary" || failed "$path" 0
+rm -f -- "$old"
 chmod "$mode" -- "$temporary"
 [ -G "$temporary" ] || chgrp 0 -- "$temporary"
-echo "$present"
+stat -c %s -- "$temporary"

@@ -11,7 +11,6 @@ offset=$4
 bytes=$5
 origin=$6
 
-# The piece is written at its offset. So a command of an earlier run that still runs writes the same bytes to the same place, and does no harm.
 write() {
   dd of="$temporary" bs=1M count="$bytes" seek="$offset" iflag=fullblock,count_bytes oflag=seek_bytes conv=nocreat,notrunc status=none
 }

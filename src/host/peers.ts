@@ -12,8 +12,11 @@ const scripts = {
 const MOST_HOLDERS = 8;
 /** The number of machines to which one machine sends a file at the same time. */
 const MOST_SENDS = 4;
-/** No machine tries any more after so many have received nothing, and none has received anything. */
-const MOST_FAILURES = 4;
+/** A machine gets its files from this computer after so many of its transfers from other machines have failed. */
+const MOST_MISSES = 2;
+/** All machines get their files from this computer after so many transfers have failed, and none has worked. */
+const MOST_FAILURES = 2 * MOST_SENDS;
+const NOTE_AFTER_MS = 5_000;
 
 /** A machine that needs a file, and the two ways in which it can get the file. */
 export interface Delivery {
@@ -39,7 +42,8 @@ interface Holder extends Pick<Delivery, 'host' | 'ask'> {
 
 interface SharedFile {
   holders: Set<Holder>;
-  uploads: number;
+  /** The machines to which this computer is sending the file. */
+  uploads: Set<HostId>;
   /** Resolves when a transfer of the file ends. */
   ended: PromiseWithResolvers<void>;
 }
@@ -49,12 +53,23 @@ export function peerSeconds({ sizeBytes }: Artefact): number {
   return 40 + Math.ceil(sizeBytes / 1e6);
 }
 
+/** Remembers the transfers that have failed. A firewall at either end may be the cause, so a failure counts against both machines. */
+function createRecord() {
+  const proven = new Set<HostId>();
+  const failures: { from: HostId; to: HostId }[] = [];
+  return {
+    add: (from: HostId, to: HostId, hasArrived: boolean) =>
+      hasArrived ? proven.add(from) : failures.push({ from, to }),
+    canSend: (host: HostId): boolean => proven.has(host) || !failures.some(({ from }) => from === host),
+    canReceive: (host: HostId): boolean =>
+      (proven.size > 0 || failures.length < MOST_FAILURES) &&
+      failures.filter(({ to }) => to === host).length < MOST_MISSES,
+  };
+}
+
 export function createPeers(): Peers {
   const files = new Map<string, SharedFile>();
-  const unreached = new Set<HostId>();
-  let hasWorked = false;
-
-  const isReachable = (host: HostId): boolean => !unreached.has(host) && (hasWorked || unreached.size < MOST_FAILURES);
+  const record = createRecord();
 
   /** Returns whether the file has arrived from the holder. */
   async function pass(file: SharedFile, holder: Holder, to: Delivery, signal: AbortSignal): Promise<boolean> {
@@ -65,44 +80,45 @@ export function createPeers(): Peers {
       file.holders.delete(holder);
       return false;
     }
-    if (await to.receive()) {
-      hasWorked = true;
-      return true;
-    }
-    unreached.add(to.host);
-    to.artefact.note?.(`did not arrive from ${holder.host} on TCP port ${PEER_PORT}, so this computer sends the files`);
-    return false;
+    const hasArrived = await to.receive();
+    record.add(holder.host, to.host, hasArrived);
+    const next = record.canReceive(to.host) ? '' : ', so this computer sends the files';
+    if (!hasArrived) to.artefact.note?.(`did not arrive from ${holder.host} on TCP port ${PEER_PORT}${next}`);
+    return hasArrived;
   }
 
   return async (delivery, signal) => {
     const { host, artefact } = delivery;
-    const file = files.get(artefact.sha256) ?? { holders: new Set(), uploads: 0, ended: Promise.withResolvers() };
+    const file = files.get(artefact.sha256) ?? {
+      holders: new Set(),
+      uploads: new Set(),
+      ended: Promise.withResolvers(),
+    };
     files.set(artefact.sha256, file);
+    const isSource = (other: HostId): boolean => record.canReceive(host) && record.canSend(other);
     for (let isPlaced = false; !isPlaced; ) {
-      const others = isReachable(host) ? [...file.holders] : [];
-      const [holder] = others.filter(({ sends }) => sends < MOST_SENDS).toSorted((a, b) => a.sends - b.sends);
-      if (holder === undefined && isReachable(host) && others.length + file.uploads > 0) {
-        await orAborted(file.ended.promise, signal);
+      const holders = [...file.holders].filter((one) => isSource(one.host)).toSorted((a, b) => a.sends - b.sends);
+      const holder = holders.find(({ sends }) => sends < MOST_SENDS);
+      const awaited = holders[0]?.host ?? [...file.uploads].find(isSource);
+      if (holder === undefined && awaited !== undefined) {
+        const timer = setTimeout(() => artefact.note?.(`waiting for it from ${awaited}`), NOTE_AFTER_MS);
+        await orAborted(file.ended.promise, signal).finally(() => clearTimeout(timer));
         continue;
       }
-      count(file, holder, 1);
+      if (holder === undefined) file.uploads.add(host);
+      else holder.sends += 1;
       try {
         isPlaced =
           holder === undefined ? await delivery.upload().then(() => true) : await pass(file, holder, delivery, signal);
-        if (isPlaced) await hold(file, delivery, signal);
+        if (isPlaced && record.canSend(host)) await hold(file, delivery, signal);
       } finally {
-        count(file, holder, -1);
+        if (holder === undefined) file.uploads.delete(host);
+        else holder.sends -= 1;
         file.ended.resolve();
         file.ended = Promise.withResolvers();
       }
     }
   };
-}
-
-/** Counts a transfer from a holder, or from this computer if there is no holder. */
-function count(file: SharedFile, holder: Holder | undefined, change: 1 | -1): void {
-  if (holder === undefined) file.uploads += change;
-  else holder.sends += change;
 }
 
 /** Makes the machine a holder of the file that it has just received, if more holders are needed. */

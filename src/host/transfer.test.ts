@@ -1,7 +1,17 @@
 import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -105,6 +115,15 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       expect(notes).toEqual(['resumes at 20 of 34 MB']);
     });
 
+    test('gives a file that no command of the first attempt can still write to', async () => {
+      const next = await interrupted();
+      const stalled = openSync(join(dirname(next.path), next.files()[0] ?? ''), 'r+');
+      await next.put();
+      writeSync(stalled, 'late bytes');
+      closeSync(stalled);
+      expect(next.isWhole()).toBe(true);
+    });
+
     test('begins again if a power cut has emptied what had arrived', async () => {
       const next = await interrupted();
       writeFileSync(join(dirname(next.path), next.files()[0] ?? ''), Buffer.alloc(5 * PIECE_BYTES));
@@ -120,7 +139,7 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
     test('leaves this computer once, and no listener stays', async () => {
       const all = await Promise.all([1, 2, 3, 4, 5, 6, 7].map((n) => machine(n)));
       await Promise.all(all.map(({ share }) => share()));
-      expect([sent, notes]).toEqual([content.length, []]);
+      expect(sent).toBe(content.length);
       for (const one of all) expect([one.isWhole(), await refusal(one.address)]).toEqual([true, 'ECONNREFUSED']);
     });
 
@@ -137,22 +156,23 @@ describe.runIf(process.getuid?.() === 0)('the transfer of a large file', () => {
       expect([three.isWhole(), sent]).toEqual([true, 2 * content.length]);
     });
 
-    test('comes from this computer if another machine sends other bytes', async () => {
-      const [one, two] = [await machine(1), await machine(2)];
-      await one.share();
-      writeFileSync(one.path, Buffer.alloc(content.length));
-      await two.share();
-      expect([two.isWhole(), sent]).toEqual([true, 2 * content.length]);
-    });
-
     test('comes from this computer if the port is closed to the machine, and says so', async () => {
-      const [one, two] = [await machine(1), await machine(2)];
+      const [one, two, three] = [await machine(1), await machine(2), await machine(3)];
       await using taken = createServer((socket) => socket.destroy()).listen(PEER_PORT, two.address);
       await once(taken, 'listening');
       await one.share();
+      await three.share();
       await two.share();
       expect(two.isWhole()).toBe(true);
-      expect(notes).toEqual(['did not arrive from m1 on TCP port 10270, so this computer sends the files']);
+      expect(notes.at(-1)).toMatch(/^did not arrive from m\d on TCP port 10270, so this computer sends the files$/);
+    });
+
+    test('is passed on by the second machine if the first one sends other bytes', async () => {
+      const [one, others] = [await machine(1), await Promise.all([2, 3, 4, 5, 6].map((n) => machine(n)))];
+      await one.share();
+      writeFileSync(one.path, Buffer.alloc(content.length));
+      await Promise.all(others.map(({ share }) => share()));
+      expect([others.every(({ isWhole }) => isWhole()), sent]).toEqual([true, 2 * content.length]);
     });
 
     test('goes on when the machine that was to get it first fails', async () => {

@@ -32,6 +32,8 @@ export type Uplink = <T>(artefact: Artefact, offset: number, send: (piece: Piece
 /** Returns an uplink that compresses files once it has found the network to be slow. */
 export function createUplink(clock: Clock): Uplink {
   let probes = 0;
+  // The probes of all machines count together, because they share the link.
+  let probedBytes = 0;
   let isFast = false;
   const isSlow = (): boolean => !isFast && probes >= PROBES;
 
@@ -45,7 +47,7 @@ export function createUplink(clock: Clock): Uplink {
         if (!compressed.has(at)) compressed.set(at, compress(plainPiece(artefact, at)));
       const piece = (await compressed.get(offset)) ?? plainPiece(artefact, offset);
       compressed.delete(offset);
-      const sentAt = clock.monotonicMs();
+      const [sentAt, bytesBefore] = [clock.monotonicMs(), probedBytes];
       const sent = send(piece);
       // The failure of this piece is reported when its turn comes, unless the piece before it has failed too.
       sent.catch(() => undefined);
@@ -55,7 +57,8 @@ export function createUplink(clock: Clock): Uplink {
       if (!isFast && !isSlow() && piece.bytes === PIECE_BYTES) {
         await sent;
         probes += 1;
-        isFast ||= piece.bytes / (clock.monotonicMs() - sentAt) > SLOW_BYTES_PER_MS;
+        probedBytes += piece.bytes;
+        isFast ||= (probedBytes - bytesBefore) / (clock.monotonicMs() - sentAt) > SLOW_BYTES_PER_MS;
       }
       if (offset + piece.bytes >= artefact.sizeBytes) return sent;
     }

@@ -120,6 +120,10 @@ async function planIntent(
     throw new KeelsonError('usage', 'cluster.yaml has no spec.backup, and so no targets', {
       action: 'Without --to-targets the backup is saved on this computer.',
     });
+  if (intent.kind === 'prepare' && subject.config.spec.software.source === 'preinstalled')
+    throw new KeelsonError('usage', 'keelson brings no binaries or images when spec.software.source is preinstalled', {
+      action: 'Install them yourself. keelson plan then shows what would stop the upgrade.',
+    });
   const make = () => makePlan(subject, ports, intent, signal, policy);
   const made =
     onWait === undefined ? await make() : await planWithMembersBack(make, { clock: ports.clock, note: onWait, signal });

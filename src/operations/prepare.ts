@@ -22,8 +22,11 @@ export async function prepare(target: Target, request: PrepareRequest): Promise<
   const planned = await reading(target.plan({ kind: 'prepare' }, { signal: signals.cancel, onWait: note }));
   const plan = planOf(planned.report.result);
   let report: RunReport = { ...noRun, command: 'prepare', cluster: target.name, outcome: 'nothing-to-do' };
-  if (plan.steps.length === 0) await request.report?.(report);
-  else {
+  if (plan.steps.length === 0) {
+    // The warnings name what would still stop the upgrade.
+    if (planned.report.result.warnings.length > 0) request.plan?.(planned.report);
+    await request.report?.(report);
+  } else {
     const blocking = await reading(planned.unfit(signals.cancel));
     if (blocking.length > 0) throw refused(blocking);
     await refuseLocked(planned.locked, (await target.operator('prepare')).isDead, signals.cancel);

@@ -32,7 +32,7 @@ import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
 import { joinsWithVersion } from '../steps/upgrade/joins-with-version.ts';
 import { packagesUpgraded } from '../steps/upgrade/next-packages.ts';
 import { clusterSettingsUpgraded, nodeSettingsUpgraded } from '../steps/upgrade/settings-upgraded.ts';
-import { upgradePrepared, upgradeStaged } from '../steps/upgrade/upgrade-prepared.ts';
+import { upgradePrepared } from '../steps/upgrade/upgrade-prepared.ts';
 import { versionRecorded } from '../steps/upgrade/version-recorded.ts';
 import { workerUpgraded } from '../steps/upgrade/worker-upgraded.ts';
 import { inventory, unlistedIn } from '../steps/vault/inventory.ts';
@@ -69,9 +69,7 @@ const UPGRADING = [
 
 /** Whether the step belongs to a change of the Kubernetes version. */
 export function isOfUpgrade({ kind }: Kind): boolean {
-  return [...UPGRADING, upgradePrepared, upgradeStaged, etcdPatched, joinsWithVersion].some(
-    (step) => step.kind === kind,
-  );
+  return [...UPGRADING, upgradePrepared, etcdPatched, joinsWithVersion].some((step) => step.kind === kind);
 }
 
 const when = (condition: string, hosts: readonly HostId[] = []): Later => ({ when: condition, hosts });

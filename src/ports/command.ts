@@ -64,7 +64,7 @@ export type BuilderName =
   | 'pod-to-service'
   | 'systemctl'
   | 'import-image'
-  | 'unpin-images'
+  | 'pin-images'
   | 'apt'
   | 'dnf'
   | 'fetch-packages'

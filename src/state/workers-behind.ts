@@ -72,9 +72,11 @@ export function hasOldKubelet(view: View, on: HostId): boolean {
   return !isSameMinor(`v${installed}`, view.desired.config.spec.kubernetesVersion);
 }
 
+/** Whether an `apply` has begun to prepare the machine for an upgrade. The lines of `keelson prepare` do not count. */
 function isUpgradeStaged({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
-  return files?.is === 'known' && isThere(files.value, paths.upgradePrepared);
+  if (files?.is !== 'known' || !isThere(files.value, paths.upgradePrepared)) return false;
+  return !/^(?:staged .*\n)+$/.test(files.value.text.get(paths.upgradePrepared) ?? '');
 }
 
 /** Returns the workers that have joined the cluster. A worker whose Node was deleted joins again, with the new version. */

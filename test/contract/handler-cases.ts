@@ -63,7 +63,7 @@ import {
 import { otherContainers, removePod, removeState } from '../../src/ports/commands/reset/reset.ts';
 import { endPods, removeKubeletTraces } from '../../src/ports/commands/reset/reset-node.ts';
 import { systemctl } from '../../src/ports/commands/services.ts';
-import { apt, importImage, packageLock, unpinImages } from '../../src/ports/commands/software/software.ts';
+import { apt, importImage, packageLock, pinImages } from '../../src/ports/commands/software/software.ts';
 import { survey } from '../../src/ports/commands/survey.ts';
 import { traits } from '../../src/ports/commands/traits.ts';
 import { usersCommand } from '../../src/ports/commands/users-command.ts';
@@ -597,7 +597,7 @@ export const contractCases = {
   'import-image': {
     play: async (s) => (await s.run(importImage(SOCKET, 'example.com/none:1', `${D}/no-such.tar`))).exitCode === 0,
   },
-  'unpin-images': { play: async (s) => (await s.run(unpinImages(SOCKET, []))).exitCode === 0 },
+  'pin-images': { play: async (s) => (await s.run(pinImages(SOCKET, 'only', []))).exitCode === 0 },
   apt: {
     play: async (s) => {
       const source = '/etc/apt/sources.list.d/contract.sources';

@@ -28,7 +28,7 @@ describe('five bare machines that get a bundle', () => {
     timeout: 600_000,
   }, async () => {
     const { stderr } = await cluster.install();
-    expect(stderr.match(/did not arrive from etcd-\d on TCP port 10270/g)).toHaveLength(1);
+    expect(stderr.match(/did not arrive from etcd-\d on TCP port 10270, so this computer sends/g)).toHaveLength(1);
     const others = cluster.machines().filter(({ name }) => name !== WALLED);
     const oneCopy = await sshBytes(cluster.machine(WALLED));
     const toOthers = (await Promise.all(others.map(sshBytes))).reduce((a, b) => a + b);

@@ -24,6 +24,11 @@ describe('a control plane and two workers of an older version, in use', () => {
   }, 1_200_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
+  async function pinned(): Promise<string> {
+    const filter = 'labels."io.cri-containerd.pinned"==pinned';
+    return (await cluster.machine('cp-0').exec(['ctr', '-n', 'k8s.io', 'images', 'ls', '-q', filter])).stdout;
+  }
+
   it('have kubelets that find their directory for static pods', async () => {
     const { stdout } = await cluster.machine('worker-0').exec(['journalctl', '--unit', 'kubelet', '--no-pager']);
     expect(stdout).toContain('Adding static pod path');
@@ -36,10 +41,7 @@ describe('a control plane and two workers of an older version, in use', () => {
     const before = await processes();
     await cluster.keelsonEnds(0, ['prepare', '--yes'], { timeoutMs: 800_000 });
     expect(await processes()).toEqual(before);
-    const pinned = ['ctr', '-n', 'k8s.io', 'images', 'ls', '-q', 'labels."io.cri-containerd.pinned"==pinned'] as const;
-    const { stdout } = await cluster.machine('worker-1').exec(pinned);
-    // The old kube-proxy keeps its pin, because it still runs.
-    for (const version of [olderKubernetesVersion, NEWEST]) expect(stdout).toContain(`/kube-proxy:${version}`);
+    for (const version of [olderKubernetesVersion, NEWEST]) expect(await pinned()).toContain(`/kube-proxy:${version}`);
     expect((await cluster.document(0, ['prepare', '--dry-run'])).steps).toEqual([]);
   });
 
@@ -54,5 +56,6 @@ describe('a control plane and two workers of an older version, in use', () => {
     const [member] = await cluster.gateways(['cp-0']);
     expect((await member?.status())?.version).toBe(defaultEtcdVersion);
     await expectNewest(cluster);
+    expect(await pinned()).toContain(`/kube-apiserver:${NEWEST}`);
   });
 });

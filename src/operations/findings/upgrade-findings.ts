@@ -43,10 +43,10 @@ export async function checkUpgrade(
   const { result, view } = made;
   if (intent.kind === 'prepare') {
     // Only a full disk is a reason to bring no files. Users can remove the other obstacles until the upgrade.
-    const later = await runChecks(made, { kind: 'apply' }, ports, signal);
+    const later = result.ok ? await runChecks(made, { kind: 'apply' }, ports, signal) : [];
     return { result, found: later.map((one) => (one.code === 'check.disk-space' ? one : asWarning(one))) };
   }
-  const found = intent.kind === 'apply' ? await runChecks(made, intent, ports, signal) : [];
+  const found = intent.kind === 'apply' && isUpgradeMeant(result) ? await runChecks(made, intent, ports, signal) : [];
   const blocked = blockedBy(errorsIn(found), view);
   if (!result.ok || blocked === null) return { result, found };
   const { basis } = result.plan;
@@ -74,20 +74,20 @@ export async function findBeforeUpgrade(
   return (await checkUpgrade(made, { kind: 'apply' }, ports, signal)).found;
 }
 
-/**
- * Runs the upgrade checks. Queries no machine if the plan upgrades nothing, and no worker that the plan does not upgrade. The checks also run for a
- * refused plan, unless the new version itself was refused.
- */
+/** Whether the plan upgrades something. A refused plan counts too, unless the new version itself was refused. */
+function isUpgradeMeant(result: PlanResult): boolean {
+  return result.ok
+    ? result.plan.steps.some(isOfUpgrade)
+    : !result.refusals.some(({ code }) => code === 'change.kubernetes-version');
+}
+
+/** Runs the upgrade checks. Queries no worker that the plan does not upgrade. */
 async function runChecks(
   { result, view: all }: MadePlan,
   intent: Intent,
   ports: Asked,
   signal: AbortSignal,
 ): Promise<Finding[]> {
-  const isMeant = result.ok
-    ? result.plan.steps.some(isOfUpgrade)
-    : !result.refusals.some(({ code }) => code === 'change.kubernetes-version');
-  if (!isMeant) return [];
   const staying = stayingBehind(all, intent);
   const workers = staying.filter((on) => !all.desired.controlPlanes.has(on));
   const view = withoutUnreachable(plannedView(all, intent), workers);

@@ -41,7 +41,6 @@ export function prepareWarnings(view: View): readonly Finding[] {
 
 /** Returns the machines of the cluster that get binaries and images from keelson. A new machine gets them when it joins. */
 function withSoftware(view: View): readonly HostId[] {
-  const { machines, software } = view.desired;
-  if (software.source === 'preinstalled') return [];
+  const { machines } = view.desired;
   return machines.filter(({ id, role }) => role !== 'load-balancer' && isKnown(view, id)).map(({ id }) => id);
 }

@@ -11,7 +11,7 @@ import { ask } from '../../ports/answer.ts';
 import { makeDirectory, removePaths } from '../../ports/commands/files/files.ts';
 import { images } from '../../ports/commands/machine.ts';
 import { systemctl } from '../../ports/commands/services.ts';
-import { importImage, unpinImages } from '../../ports/commands/software/software.ts';
+import { importImage, pinImages } from '../../ports/commands/software/software.ts';
 import type { Artefact } from '../../ports/host.ts';
 import type { World } from '../../ports/world.ts';
 import { containerdConfig } from '../../render/containerd-config.ts';
@@ -19,6 +19,7 @@ import { containerdUnit, kubeletUnit } from '../../render/systemd.ts';
 import { bundledContainerd, runsOtherContainerd } from '../../state/bundle-runtime.ts';
 import { withAdditions } from '../../state/containerd-additions.ts';
 import { factOf, isThere, newerThan } from '../../state/fact.ts';
+import { changeOn } from '../../state/workers-behind.ts';
 import { fileChanges, needed, restartRisk } from '../lib/compare.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
@@ -264,13 +265,14 @@ export async function importImages(world: World, view: View, on: HostId, bundle:
     imports = () => must(world, importImage(socket, name, path));
   }
   await imports();
-  await must(world, unpinImages(socket, bundledImages(view)));
+  // The images of the old version keep their pins until the upgrade has ended.
+  await must(world, pinImages(socket, changeOn(view, on) === null ? 'only' : 'also', bundledImages(view)));
   await must(world, removePaths([...new Set([paths.imageDirectory, ...leftovers(view, on)])]));
   await mustHaveStayed(world, view, on, bundle);
 }
 
 /** Returns the names of all images in the bundle, including those of intermediate versions. */
-function bundledImages({ desired: { software } }: View): readonly string[] {
+export function bundledImages({ desired: { software } }: View): readonly string[] {
   const bundles = software.source === 'bundle' ? [software.bundle, ...(software.way ?? [])] : [];
   return [...new Set(bundles.flatMap(({ manifest }) => manifest.images.map(({ name }) => name)))];
 }

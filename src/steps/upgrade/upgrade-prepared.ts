@@ -64,14 +64,12 @@ export const upgradePrepared = defineStep<{ from: string; to: string }, StoredHo
   },
   apply: async (hop, world, view, on) => {
     const { to } = hop;
-    await bringAndTry(world, view, on, to);
+    await bringAndTry(world, view, on, to, '');
     await tryKubeadmOnNode(world, view, on, hop);
     // The file has one line for each prepared version, because all intermediate versions are prepared before the first upgrade begins. A rollback discards the
     // lines of all earlier preparations.
-    const isWayBack = compareVersions(to, hop.from) < 0;
-    const lines = isWayBack ? [] : preparedIn(view, on).split(/(?<=\n)/);
-    const others = lines.filter((line) => !line.startsWith(`${to} `)).join('');
-    await record(world, `${others}${preparedText(view, on, to)}`);
+    const lines = compareVersions(to, hop.from) < 0 ? [] : linesIn(view, on);
+    await record(world, [...lines.filter((line) => !line.startsWith(`${to} `)), preparedText(view, on, to)]);
   },
 });
 
@@ -83,16 +81,13 @@ export const upgradeStaged = defineStep<{ from: string; to: string }, StoredHop>
   kind: 'upgrade-staged',
   ...common,
   title: ({ to }, on) => `bring Kubernetes ${to} to ${on}`,
-  judge: (hop, view, on) => needed(changesUntil(stagedText(hop.to), view, on, hop)),
+  judge: (hop, view, on) => needed(changesUntil(`staged ${preparedText(view, on, hop.to)}`, view, on, hop)),
   apply: async ({ to }, world, view, on) => {
-    await bringAndTry(world, view, on, to);
-    await record(world, `${preparedIn(view, on).replace(stagedText(to), '')}${stagedText(to)}`);
+    await bringAndTry(world, view, on, to, 'staged in part\n');
+    const others = linesIn(view, on).filter((line) => !line.startsWith(`staged ${to} `));
+    await record(world, [...others, `staged ${preparedText(view, on, to)}`]);
   },
 });
-
-function stagedText(version: string): string {
-  return `staged ${version} in advance\n`;
-}
 
 /** Returns the changes that prepare a machine. There are none if it has the version, or if it has the images and has recorded `line`. */
 function changesUntil(line: string, view: View, on: HostId, hop: VersionChange): readonly Change[] {
@@ -100,10 +95,10 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
   const kubelet = kubeletVersion(view, on);
   const isThere = isServer ? isControlPlaneAt(view, on, hop) : kubelet !== null && hasReached(kubelet, hop);
   const images = intermediateImages(view, on, hop.to);
-  if (isThere || (preparedIn(view, on).includes(line) && images.length === 0)) return [];
+  if (isThere || (linesIn(view, on).includes(line) && images.length === 0)) return [];
   const { source } = view.desired.software;
   const tried = isServer ? 'kubelet, API server, controller manager and scheduler' : 'kubelet';
-  const isStaged = preparedIn(view, on).includes(stagedText(hop.to));
+  const isStaged = source === 'bundle' && linesIn(view, on).some((one) => one.startsWith(`staged ${hop.to} `));
   return [
     ...images.map(({ name, sizeBytes }) => ({ summary: `import ${name} (${Math.ceil(sizeBytes / 1e6)} MB)` })),
     ...(source === 'packages' ? sourceFiles(view, on, hop.to) : []).flatMap((file) =>
@@ -116,9 +111,9 @@ function changesUntil(line: string, view: View, on: HostId, hop: VersionChange):
   ];
 }
 
-async function bringAndTry(world: World, view: View, on: HostId, to: string): Promise<void> {
+async function bringAndTry(world: World, view: View, on: HostId, to: string, marker: string): Promise<void> {
   // The marker file is created first. If the upgrade is abandoned during this step, the marker tells the next apply that files have to be cleaned up.
-  if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, '');
+  if (!isThere(factOf(view, on, 'files'), paths.upgradePrepared)) await record(world, [marker]);
   for (const bundle of intermediateBundles(view, on, to)) await importImages(world, view, on, bundle);
   if (view.desired.software.source === 'packages') await fetchNextPackages(world, view, on, to);
   for (const program of waitingPrograms(view, to))
@@ -126,12 +121,13 @@ async function bringAndTry(world: World, view: View, on: HostId, to: string): Pr
   await prepareManifests(world, view, on, to);
 }
 
-async function record(world: World, content: string): Promise<void> {
-  await world.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content }], world.signal);
+async function record(world: World, lines: readonly string[]): Promise<void> {
+  await world.host.putFiles([{ path: paths.upgradePrepared, mode: '600', content: lines.join('') }], world.signal);
 }
 
-function preparedIn(view: View, on: HostId): string {
-  return factOf(view, on, 'files').text.get(paths.upgradePrepared) ?? '';
+/** Returns the lines of the marker file, each with its line end. */
+function linesIn(view: View, on: HostId): readonly string[] {
+  return (factOf(view, on, 'files').text.get(paths.upgradePrepared) ?? '').split(/(?<=\n)/);
 }
 
 /**

@@ -1,15 +1,17 @@
-import { paths } from '../../desired/paths.ts';
+import { paths, socketPath } from '../../desired/paths.ts';
 import { inventoryIn } from '../../facts/inventory.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
+import { pinImages } from '../../ports/commands/software/software.ts';
 import { removeUpgrade } from '../../ports/commands/upgrade/other-version.ts';
 import { isThere } from '../../state/fact.ts';
 import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { defineStep } from '../lib/types.ts';
+import { bundledImages } from '../machine/software.ts';
 
 /**
- * Removes the programs, packages and manifests that were staged on a machine for its upgrade. They take several hundred MB. The step runs after the vault has
+ * Removes the programs, packages and manifests that were staged on a machine for its upgrade, and unpins the old images. They take several hundred MB. The step runs after the vault has
  * recorded the new version, because an interrupted apply may need the files until then. A rollback never needs them, because it copies the older programs to
  * the machine again.
  */
@@ -28,7 +30,13 @@ export const upgradeRemoved = defineStep({
       ? { is: 'satisfied' }
       : { is: 'needed', changes: [{ summary: `remove the copies in ${paths.upgradeFolder}` }] };
   },
-  apply: async (_params, world) => must(world, removeUpgrade(paths.upgradeFolder)),
+  apply: async (_params, world, view) => {
+    const images = bundledImages(view);
+    // The result is ignored, because a containerd that is down must not block the cleanup. The next import corrects the pins.
+    if (images.length > 0)
+      await world.host.run(pinImages(socketPath(view.desired.criSocket), 'only', images), world.signal);
+    await must(world, removeUpgrade(paths.upgradeFolder));
+  },
 });
 
 /** Whether the machine still has staged files of an upgrade that has finished or was abandoned. */

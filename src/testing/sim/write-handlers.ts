@@ -68,7 +68,7 @@ export const writeHandlers = {
     return ok();
   },
   // The simulated kubelet removes no image, so pins make no difference.
-  'unpin-images': (m) =>
+  'pin-images': (m) =>
     unitOf(m, 'containerd.service').state === 'active'
       ? ok()
       : fail(1, 'ctr: failed to dial "/run/containerd/containerd.sock"'),

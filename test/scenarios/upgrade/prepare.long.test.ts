@@ -3,6 +3,7 @@ import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { PlanReport } from '../../../src/operations/reports/plan-report.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { control } from '../../../src/testing/sim/systemd.ts';
 import { apply, describeApplied } from '../sim/apply.ts';
 import { applyOnce } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -52,7 +53,9 @@ it.each([
     expect((await prepare(sim, next)).end).toBe('nothing-to-do');
 
     const { lines } = await planFile(sim, { shape: next, subject: subjectOf(next) });
-    expect(lines.filter((line) => /^import |^place kubeadm/.test(line))).toEqual([]);
+    expect(lines.filter((line) => line.startsWith('import '))).toEqual([]);
+    // Packages are downloaded again.
+    expect(lines.some((line) => line.startsWith('place kubeadm'))).toBe(source === 'packages');
     expect(lines).toContain('test the current settings with the new kubelet');
     expect([await applyOnce(sim, next), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
   },
@@ -83,4 +86,30 @@ it('apply removes the prepared binaries when cluster.yaml has the old version ag
   expect([await applyFile(sim, old), await applyFile(sim, old)]).toEqual(['done', 'nothing-to-do']);
   const left = [...sim.machines.values()].flatMap(({ files }) => [...files.keys()]);
   expect(left.filter((path) => path.startsWith(`${paths.upgradeFolder}/`))).toEqual([]);
+});
+
+it('a second prepare still warns about what would stop the upgrade', async () => {
+  const [old, next] = [clusterFile(FROM, { text: 'stacked-3+1' }), clusterFile(TO, { text: 'stacked-3+1' })];
+  const sim = await runningCluster(old.shape, 1);
+  expect((await prepare(sim, next.shape)).end).toBe('done');
+  sim.machines.get(hostId('cp-1'))?.files.delete('/etc/kubernetes/manifests/kube-scheduler.yaml');
+  await sim.clock.advance(120_000);
+  const { end, result } = await prepare(sim, next.shape);
+  expect([end, result?.warnings.map(({ code }) => code)]).toEqual([
+    'nothing-to-do',
+    expect.arrayContaining(['upgrade.unhealthy']),
+  ]);
+});
+
+it('a prepared worker that is not Ready does not count as half upgraded', async () => {
+  const [first, old, next] = [clusterFile('v1.34.2'), clusterFile(FROM), clusterFile(TO)];
+  const sim = await runningCluster(first.shape, 1);
+  expect(await applyFile(sim, old)).toBe('done');
+  expect((await prepare(sim, next.shape)).end).toBe('done');
+  const worker = sim.machines.get(hostId('worker-0'));
+  if (worker !== undefined) control(worker, 'stop', 'kubelet.service', sim.clock.wallMs());
+  await sim.clock.advance(120_000);
+  const { lines } = await planFile(sim, old);
+  expect(lines).toContain('start kubelet.service');
+  expect(lines.filter((line) => line.includes(`-> ${FROM}`))).toEqual([]);
 });

@@ -1,11 +1,19 @@
 #!/bin/sh
-# Unpins the images that keelson has pinned, except those that are named and those that a container uses. Arguments: containerd's socket, then image names.
+# Pins those of the named images that containerd has. With `only`, also unpins all others that keelson has pinned, unless a container uses them.
+# Arguments: containerd's socket, `only` or `also`, then image names.
 socket=$1
-shift
+mode=$2
+shift 2
 client() {
   ctr --address "$socket" -n k8s.io "$@"
 }
 pinned=$(client images ls -q 'labels."keelson.dev/pinned"==true') || exit
+for image in $(client images ls -q); do
+  case " $* " in *" $image "*) ;; *) continue ;; esac
+  printf '%s\n' "$pinned" | grep -qxF -e "$image" ||
+    client images label "$image" io.cri-containerd.pinned=pinned keelson.dev/pinned=true >/dev/null || exit
+done
+[ "$mode" = only ] || exit 0
 for image in $pinned; do
   case " $* " in *" $image "*) continue ;; esac
   users=$(client containers ls -q "image==\"$image\"") || exit

@@ -13,10 +13,10 @@ export function importImage(socket: string, name: string, archive: string): Writ
   return writeCommand('import-image', script(text, [socket, name, archive]), { mayBeLong: true, timeoutMs: 300_000 });
 }
 
-/** Lets the kubelet remove the images that {@link importImage} has pinned, except those in `kept` and those that a container uses. */
-export function unpinImages(socket: string, kept: readonly string[]): WriteCommand {
-  const text = shellFile(import.meta.url, './unpin-images.sh');
-  return writeCommand('unpin-images', script(text, [socket, ...kept]), { mayBeLong: true, timeoutMs: 120_000 });
+/** Pins those of `names` that containerd has. With `only`, unpins all others that keelson has pinned, unless a container uses them. */
+export function pinImages(socket: string, mode: 'only' | 'also', names: readonly string[]): WriteCommand {
+  const text = shellFile(import.meta.url, './pin-images.sh');
+  return writeCommand('pin-images', script(text, [socket, mode, ...names]), { mayBeLong: true, timeoutMs: 120_000 });
 }
 
 /**
