@@ -1,8 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import type { Machine } from '../../lab/index.ts';
+import { pinImages } from '../../src/ports/commands/software/software.ts';
 import { createTestCluster, type TestCluster } from './harness.ts';
 import { sh } from './plain-kubeadm.ts';
 
+const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
 const CTR = 'ctr -n k8s.io';
 /** The machine whose firewall drops the transfers of others. It is the last to begin, so others have each file before it. */
 const WALLED = 'etcd-4';
@@ -33,7 +36,7 @@ describe('five bare machines that get a bundle', () => {
     const oneCopy = await sshBytes(cluster.machine(WALLED));
     const toOthers = (await Promise.all(others.map(sshBytes))).reduce((a, b) => a + b);
     expect(toOthers / oneCopy).toBeLessThan(1.5);
-    const left = 'pgrep -a -f "[t]ail --pid|[s]ocket-activate|/dev/[t]cp"; ss -Hltn sport = :10270';
+    const left = 'pgrep -a -f "[t]ail --pid|[s]ocket-activate|/dev/[t]cp" || true; ss -Hltn sport = :10270';
     for (const machine of cluster.machines()) await expect.poll(() => sh(machine, left), { timeout: 60_000 }).toBe('');
     await cluster.keelsonEnds(0, ['plan', '--detailed-exitcode']);
   });
@@ -41,20 +44,22 @@ describe('five bare machines that get a bundle', () => {
   it('keep etcd’s image while its pod is gone and the disk is full', { timeout: 600_000 }, async () => {
     const machine = cluster.machine('etcd-1');
     const images = () => sh(machine, `${CTR} images ls -q`);
-    const [etcd = ''] = /^\S+\/etcd:\S+$/m.exec(await images()) ?? [];
-    await sh(machine, 'mv /etc/kubernetes/manifests/etcd.yaml /root/');
+    const etcd = /image: (\S+)/.exec(await machine.readFile(MANIFEST))?.[1] ?? '';
+    const other = (await images()).split('\n').find((name) => name.includes('/etcd:') && name !== etcd) ?? '';
+    // The bundle's other etcd loses its pin, and shows when the kubelet has removed what it can. The running one keeps its pin, because it is in use.
+    await machine.exec(pinImages('/run/containerd/containerd.sock', 'only', []).argv);
+    await sh(machine, `mv ${MANIFEST} /root/`);
     await expect.poll(() => sh(machine, `${CTR} containers ls -q`), { timeout: 240_000, interval: 500 }).toBe('');
-    // Every disk is full for this kubelet, and it collects garbage at its start.
-    const config = (await sh(machine, 'pgrep -a -x kubelet')).match(/--config=(\S+)/)?.[1];
-    const thresholds = 'imageGCHighThresholdPercent: 2\\nimageGCLowThresholdPercent: 1';
-    await sh(machine, `sed -i 's/^imageGCHighThresholdPercent.*/${thresholds}/' ${config}`);
-    const failures = () => sh(machine, 'journalctl -q -u kubelet | grep -c "Image garbage collection failed"; true');
-    await sh(machine, 'systemctl restart kubelet');
-    await expect.poll(failures, { timeout: 120_000, interval: 500 }).not.toBe('0');
-    expect(await images()).toContain(etcd);
+    expect(await images()).toContain(other);
 
-    // The same kubelet removes the image as soon as it has no pin.
-    await sh(machine, `${CTR} images label ${etcd} io.cri-containerd.pinned=; systemctl restart kubelet`);
-    await expect.poll(images, { timeout: 120_000, interval: 500 }).not.toContain(etcd);
+    const config = (await sh(machine, 'pgrep -a -x kubelet')).match(/--config=(\S+)/)?.[1] ?? '';
+    const full = { evictionHard: { 'nodefs.available': '99%', 'imagefs.available': '99%' }, imageMinimumGCAge: '1s' };
+    await machine.writeFile(config, stringify({ ...parse(await machine.readFile(config)), ...full }));
+    await sh(machine, 'systemctl restart kubelet');
+    const reclaims = () =>
+      sh(machine, 'journalctl -q -u kubelet | grep -c "attempting to reclaim" || true').then(Number);
+    await expect.poll(images, { timeout: 180_000, interval: 500 }).not.toContain(other);
+    await expect.poll(reclaims, { timeout: 120_000, interval: 500 }).toBeGreaterThan(await reclaims());
+    expect(await images()).toContain(etcd);
   });
 });

@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { API_SERVER_CERTIFICATE } from '../../../src/desired/node-certificates.ts';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { makePlan } from '../../../src/operations/run/run.ts';
+import { endpointChanges } from '../../../src/plan/refusals/changes/endpoint-change.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { unitOf } from '../../../src/testing/sim/systemd.ts';
 import { apply } from '../sim/apply.ts';
@@ -62,6 +64,28 @@ describe('an adopted cluster without an endpoint', () => {
     editSpec(file, withoutFirst);
     expect(await refusalsOf(sim, file)).toEqual([]);
     expect(sim.violations).toEqual([]);
+  });
+
+  it('is refused one that a kubelet would call through its proxy, or at which another machine answers', async () => {
+    const [sim, file] = await adoptedAlone();
+    editSpec(file, setEndpoint(VIRTUAL));
+    const { signal } = new AbortController();
+    const planning = makePlan(await subjectIn(sim, file), sim.process().ports, { kind: 'apply' }, signal);
+    const { view } = await sim.clock.drive(planning);
+    // The simulation has neither proxies nor strangers, so the facts are changed.
+    const refusalsWith = (fact: 'node' | 'endpoint', change: object) => {
+      const own: Edited = view.facts.hosts.get(hostId('cp-0'));
+      const changed = { ...own, [fact]: { ...own[fact], value: { ...own[fact].value, ...change } } };
+      const hosts = new Map([...view.facts.hosts, [hostId('cp-0'), changed]]);
+      return endpointChanges({ ...view, facts: { ...view.facts, hosts } }, { kind: 'apply' }).map((one) => one.message);
+    };
+    expect(refusalsWith('node', { noProxy: new Map([['kubelet', '10.77.0.0/24']]) })).toEqual([]);
+    expect(refusalsWith('node', { noProxy: new Map([['kubelet', '10.77.0.20']]) })).toEqual([
+      'requests to 10.77.0.100 would go to an HTTP proxy, because NO_PROXY lacks it: kubelet on cp-0',
+    ]);
+    expect(refusalsWith('endpoint', { is: 'silent' })).toEqual([
+      '10.77.0.100 is in use already: a machine outside this cluster answers there',
+    ]);
   });
 
   it('keeps its clients as they are while a node cannot reach the endpoint', async () => {
