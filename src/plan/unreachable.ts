@@ -11,7 +11,7 @@ import type { Intent } from './types.ts';
 const LEAVES_OUT: ReadonlySet<Intent['kind']> = new Set(['apply', 'prepare', 'adopt', 'revoke', 'reboot', 'rotate']);
 
 /**
- * Returns the workers that are unreachable or refuse the login. `apply`, `reboot` and `rotate` skip these workers and continue with all other machines, because
+ * Returns the workers that are unreachable or refuse the login. The intents in `LEAVES_OUT` skip these workers and continue with all other machines, because
  * nothing in the cluster depends on a worker. `reboot` does not skip a worker that has not come back from its reboot, because the next worker would probably
  * not come back either.
  */

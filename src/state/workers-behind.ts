@@ -55,7 +55,7 @@ export function changeOn(view: View, on: HostId): VersionChange | null {
 export function isUnfinished(view: View, on: HostId): boolean {
   const files = view.facts.hosts.get(on)?.files;
   const settled = files?.is === 'known' ? files.value.text.get(paths.upgradeSettled)?.trim() : undefined;
-  return settled === view.desired.config.spec.kubernetesVersion && isUpgradeStaged(view, on);
+  return settled === view.desired.config.spec.kubernetesVersion && isPreparedByApply(view, on);
 }
 
 /** Whether the worker's upgrade still waits for its Node to be Ready, or for its pods. */
@@ -73,7 +73,7 @@ export function hasOldKubelet(view: View, on: HostId): boolean {
 }
 
 /** Whether an `apply` has begun to prepare the machine for an upgrade. The lines of `keelson prepare` do not count. */
-function isUpgradeStaged({ facts }: View, on: HostId): boolean {
+function isPreparedByApply({ facts }: View, on: HostId): boolean {
   const files = facts.hosts.get(on)?.files;
   if (files?.is !== 'known' || !isThere(files.value, paths.upgradePrepared)) return false;
   return !/^(?:staged .*\n)+$/.test(files.value.text.get(paths.upgradePrepared) ?? '');
@@ -100,6 +100,6 @@ function otherVersions(view: View, on: HostId): readonly string[] {
     .flat()
     .filter((version) => parseVersion(version) !== null && compareVersions(version, to) !== 0);
   // The patch version of a preinstalled kubelet is the user's choice, unless an upgrade has begun on the machine.
-  const isChoice = isAwaited(view, on, 'kubelet') && !isUpgradeStaged(view, on);
+  const isChoice = isAwaited(view, on, 'kubelet') && !isPreparedByApply(view, on);
   return isChoice ? others.filter((version) => !isSameMinor(version, to)) : others;
 }
