@@ -78,6 +78,14 @@ export async function initAndJoin(lab: Lab, kubernetesVersion: string): Promise<
   for (const other of others)
     await sh(other, `${joins} ${asControlPlane} --apiserver-advertise-address ${other.address}`);
   await Promise.all(workers.map((worker) => sh(worker, joins)));
+  await routesExist([first, ...others, ...workers]);
+}
+
+/** Waits until each node has a route to the pods of each other one. After an outage of the API, flannel can need two minutes to notice a new node. */
+async function routesExist(nodes: readonly Machine[]): Promise<void> {
+  const routes = 'ip -o route show dev flannel.1 2>/dev/null | wc -l';
+  const script = `until [ "$(${routes})" -ge ${nodes.length - 1} ]; do sleep 0.5; done`;
+  await Promise.all(nodes.map((node) => sh(node, script)));
 }
 
 async function prepareNode(machine: Machine): Promise<void> {

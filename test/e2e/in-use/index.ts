@@ -6,7 +6,7 @@ import type { Machine } from '../../../lab/index.ts';
 import { tell } from '../ha-cluster.ts';
 import type { ClusterYaml, TestCluster } from '../harness.ts';
 import { kubectl } from '../nodes.ts';
-import { failuresIn, isServedSince } from './requests.ts';
+import { failuresIn, isServedSince, isServedSteadily } from './requests.ts';
 import { snapshot } from './snapshot.ts';
 import { type ShownStep, unshownChanges } from './unshown.ts';
 import { expectWorkloads, refillRacks, startWorkloads } from './workloads.ts';
@@ -23,13 +23,13 @@ export function configureForUse({ spec }: ClusterYaml): void {
   spec.upgrade = { ...spec.upgrade, accept: ['in-use/debug'] };
 }
 
-/** Starts the workloads on the last two nodes, and waits until each node's agent reaches the Deployment. */
+/** Starts the workloads on the last two nodes, and waits until each node's agent reaches all pods of the Deployment. */
 export async function putToUse(cluster: Pick<TestCluster, 'machine'>): Promise<void> {
   const first = cluster.machine('cp-0');
   await requestCpuForProxy(first);
   await startWorkloads(first, (await nodesOf(cluster)).slice(-2));
   await kubectl(first, '-n', 'kube-system', 'rollout', 'status', 'daemonset/kube-proxy', '--timeout=600s');
-  await servedLogs(cluster);
+  await servedLogs(cluster, isServedSteadily);
 }
 
 /**
@@ -93,14 +93,18 @@ async function nodesOf(cluster: Pick<TestCluster, 'machine'>): Promise<readonly 
 }
 
 /** Waits until the agent of each node gets an answer, and returns the agents' logs. */
-async function servedLogs(cluster: Pick<TestCluster, 'machine'>): Promise<readonly { node: string; log: string }[]> {
+async function servedLogs(
+  cluster: Pick<TestCluster, 'machine'>,
+  isEnough: (log: string) => boolean = () => true,
+): Promise<readonly { node: string; log: string }[]> {
   const since = uptime();
   const served = async (node: Machine) => {
-    const read = (): Promise<string> => node.readFile('/var/log/in-use/requests');
-    const isServed = async (): Promise<void> =>
-      expect(isServedSince(await read(), since), `the agent on ${node.name} reaches the Deployment`).toBe(true);
-    await vi.waitFor(isServed, { timeout: 120_000, interval: 1_000 });
-    return { node: node.name, log: await read() };
+    const read = async (): Promise<string> => {
+      const log = await node.readFile('/var/log/in-use/requests');
+      expect(isServedSince(log, since) && isEnough(log), `the agent on ${node.name} reaches the Deployment`).toBe(true);
+      return log;
+    };
+    return { node: node.name, log: await vi.waitFor(read, { timeout: 180_000, interval: 1_000 }) };
   };
   return Promise.all((await nodesOf(cluster)).map(served));
 }

@@ -28,6 +28,12 @@ export function isServedSince(log: string, since: number): boolean {
   return linesOf(log).some(({ word, began }) => word === 'ok' && began > since);
 }
 
+/** Whether the last 17 requests or more were answered. One answer proves little: the pod on the agent's own node answers without a pod network. */
+export function isServedSteadily(log: string): boolean {
+  const last = linesOf(log).slice(-3);
+  return last.length === 3 && last.every(({ word }) => word === 'ok');
+}
+
 function linesOf(log: string): readonly { word: string; began: number; ended: number }[] {
   return [...log.matchAll(/(start|ok|failed) ([\d.]+) ([\d.]*)\n/g)].map(([, word = '', at, took]) => ({
     word,
