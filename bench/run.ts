@@ -20,7 +20,9 @@ import { backupSuite } from './suites/backup.ts';
 import { clusterSuites } from './suites/cluster.ts';
 import { etcdSetSuite } from './suites/etcd-set.ts';
 import { fanOutSuite } from './suites/fan-out.ts';
+import { farSuite } from './suites/far.ts';
 import { contendersOf, installSuite } from './suites/install.ts';
+import { largeSuite } from './suites/large.ts';
 import { memorySuite } from './suites/memory.ts';
 import { noOpSuite } from './suites/no-op.ts';
 import { startSuite } from './suites/start.ts';
@@ -39,6 +41,8 @@ const suites: readonly Suite[] = [
   memorySuite,
   backupSuite,
   ...clusterSuites,
+  farSuite,
+  largeSuite,
   transferSuite,
   upgradeSuite,
   etcdSetSuite,

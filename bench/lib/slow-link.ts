@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { appendFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../../lab/command.ts';
@@ -6,6 +7,12 @@ import type { Site } from './site.ts';
 
 /** The port at which each machine's sshd answers through the slow link. */
 export const SLOW_PORT = 2222;
+/** The same for each API server. */
+export const SLOW_API_PORT = 6444;
+const PORTS = [
+  { slow: SLOW_PORT, port: 22 },
+  { slow: SLOW_API_PORT, port: 6443 },
+];
 
 const TABLE = 'ip keelson_bench_link';
 const BYTES_PER_MS = 100e6 / 8 / 1000;
@@ -13,21 +20,24 @@ const ONE_WAY_MS = 25;
 /** A sender waits when the link has so much to send. Timers are too coarse to keep a shorter queue filled. */
 const QUEUE_MS = 20;
 
-/** Puts a link of 100 Mbit/s with round trips of 50 ms between this computer and the machines' sshd. A proxy does it, because not every kernel has netem. */
-export async function slowLink({ lab, machines }: Site): Promise<AsyncDisposable> {
+/** Puts a link of 100 Mbit/s with round trips of 50 ms between this computer and the machines. A proxy does it, because not every kernel has netem. */
+export async function slowLink({ lab, machines, knownHosts }: Site): Promise<AsyncDisposable> {
+  const keys = machines.flatMap((one) => one.hostKeys().map((key) => `[${one.address}]:${SLOW_PORT} ${key}\n`));
+  appendFileSync(knownHosts, keys.join(''));
   const [up, down] = [direction(), direction()];
-  const proxies = machines.map(({ address }) => {
+  const targets = machines.flatMap(({ address }) => PORTS.map((ports) => ({ address, ...ports })));
+  const proxies = targets.map(({ address, slow, port }) => {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-      const sshd = connect({ host: address, port: 22, allowHalfOpen: true, noDelay: true });
-      up(client, sshd);
-      down(sshd, client);
+      const machine = connect({ host: address, port, allowHalfOpen: true, noDelay: true });
+      up(client, machine);
+      down(machine, client);
     });
-    return { address, server: server.listen(0, lab.gateway).unref() };
+    return { address, slow, server: server.listen(0, lab.gateway).unref() };
   });
   await Promise.all(proxies.map(({ server }) => once(server, 'listening')));
   const rules = proxies.map(
-    ({ address, server }) =>
-      `ip daddr ${address} tcp dport ${SLOW_PORT} dnat to ${lab.gateway}:${(server.address() as AddressInfo).port}`,
+    ({ address, slow, server }) =>
+      `ip daddr ${address} tcp dport ${slow} dnat to ${lab.gateway}:${(server.address() as AddressInfo).port}`,
   );
   const chain = `chain out {\ntype nat hook output priority -100;\n${rules.join('\n')}\n}`;
   await run(['nft', '-f', '-'], {

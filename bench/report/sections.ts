@@ -1,4 +1,4 @@
-import { fleets } from '../lib/fleets.ts';
+import { fleets, LARGE_READS } from '../lib/fleets.ts';
 import { failedRuns, pairsOf, type RunRecord, valuesOf } from '../lib/records.ts';
 import { type Estimate, estimate, ratio } from '../lib/statistics.ts';
 import { shown, table, type Unit, units } from './format.ts';
@@ -24,6 +24,7 @@ const cost: readonly Column[] = [
   { head: "machines' CPU", metric: 'machinesCpuSeconds', unit: units.seconds },
   { head: 'peak memory', metric: 'peakMiB', unit: units.mebibytes },
 ];
+const resident: Column = { head: 'highest resident memory', metric: 'residentMiB', unit: units.mebibytes };
 const wall: Column = { head: 'time', metric: 'ms', unit: units.milliseconds };
 
 export function installSection(records: readonly RunRecord[]): string {
@@ -90,13 +91,31 @@ export function clusterSection(where: string): (records: readonly RunRecord[]) =
   };
 }
 
+export function farSection(records: readonly RunRecord[]): string {
+  return [
+    '### Nothing to do in a cluster with all production fields, 50 ms away\n',
+    caseTable(records, [wall, ...traffic, ...cost]),
+    perHost(records, ['connectsPerHost', 'roundTripsPerHost', 'commandsPerHost'], 'keelson-library'),
+  ].join('\n');
+}
+
+export function largeSection(records: readonly RunRecord[]): string {
+  const columns = [
+    wall,
+    { head: 'own CPU', metric: 'cpuSeconds', unit: units.seconds },
+    { head: "API server's and etcd's CPU", metric: 'serversCpuSeconds', unit: units.seconds },
+    resident,
+  ];
+  return ['### Reading a cluster of 1,000 nodes and 100,000 pods\n', caseTable(records, columns)].join('\n');
+}
+
 export function transferSection(records: readonly RunRecord[]): string {
   const columns = [
     wall,
     { head: 'sent', metric: 'sentKiB', unit: units.kibibytes },
     { head: 'sent, divided by the compressed files', metric: 'sentPerCompressed', unit: units.times },
     ...cost.filter(({ metric }) => metric !== 'peakMiB'),
-    { head: 'highest resident memory', metric: 'residentMiB', unit: units.mebibytes },
+    resident,
   ];
   return ['### Twelve workers get a bundle over 100 Mbit/s and 50 ms\n', caseTable(records, columns)].join('\n');
 }
@@ -125,7 +144,6 @@ export function setSection(records: readonly RunRecord[]): string {
 const sizes = { '100mb': '100 MB', '1gb': '1 GB', '2gb': '2 GB' } as const;
 
 export function backupSection(records: readonly RunRecord[]): string {
-  const resident = { head: 'highest resident memory', metric: 'residentMiB', unit: units.mebibytes };
   const rows = Object.entries(sizes).flatMap(([size, name]) => {
     const pairs = pairsOf(records, 'ms', `keelson-backup-${size}`, `etcdctl-age-${size}`);
     return pairs.length === 0 ? [] : [[name, shown(ratio(pairs), units.times)]];
@@ -177,13 +195,51 @@ export function targetsSection(all: Counting): string {
     ...fleets.map(
       (size) =>
         [
-          `${size} addresses: facts and plan, at most 1.3 times \`xargs\` and ssh with the same questions`,
+          `${size} addresses: facts and plan, at most 1.1 times \`xargs\` and ssh with the same questions`,
           compared('ms', `xargs-${size}`, 'fan-out', `keelson-${size}`),
-          1.3,
+          1.1,
           times,
         ] as const,
     ),
     ['1000 addresses: memory, at most 500 MiB', value('fan-out', 'keelson-1000', 'peakMiB'), 500, mebibytes],
+    [
+      '1000 simulated machines: `apply`, at most 10 times that of 100',
+      compared('ms', 'keelson-100-simulated', 'memory', 'keelson-1000-simulated'),
+      10,
+      times,
+    ],
+    [
+      '1000 simulated machines: memory, at most 500 MiB',
+      value('memory', 'keelson-1000-simulated', 'peakMiB'),
+      500,
+      mebibytes,
+    ],
+    [
+      '50 ms away: no-op `plan`, at most 2 times `kubectl get nodes,pods -A` and one ssh login',
+      compared('ms', 'kubectl-and-ssh', 'far', 'keelson-plan'),
+      2,
+      times,
+    ],
+    [
+      '50 ms away: round trips of facts per host, at most 3',
+      value('far', 'keelson-library', 'roundTripsPerHost'),
+      3,
+      mean,
+    ],
+    ...LARGE_READS.flatMap((what) => [
+      [
+        `100,000 pods: \`${what}\`, at most 1.5 times \`kubectl get nodes,pods -A -o json\``,
+        compared('ms', 'kubectl-get', 'large', `keelson-${what}`),
+        1.5,
+        times,
+      ] as const,
+      [
+        `100,000 pods: memory of \`${what}\`, at most 500 MiB`,
+        value('large', `keelson-${what}`, 'residentMiB'),
+        500,
+        mebibytes,
+      ] as const,
+    ]),
     ...['stacked', 'external'].map(
       (topology) =>
         [
@@ -212,8 +268,18 @@ export function targetsSection(all: Counting): string {
       mebibytes,
     ],
     ['upgrade, at most 0.25 times the documented commands', compared('ms', ...upgrades), 0.25, times],
-    ['upgrade: longest gap of reads, at most 0.2 times theirs', compared('readGapMs', ...upgrades), 0.2, times],
-    ['upgrade: longest gap of writes, at most 0.2 times theirs', compared('writeGapMs', ...upgrades), 0.2, times],
+    [
+      'upgrade: longest gap of reads, at most 1 s',
+      value('upgrade', 'keelson-upgrade', 'readGapMs'),
+      1000,
+      milliseconds,
+    ],
+    [
+      'upgrade: longest gap of writes, at most 1 s',
+      value('upgrade', 'keelson-upgrade', 'writeGapMs'),
+      1000,
+      milliseconds,
+    ],
     [
       'etcd of pods: all ready, at most 1.2 times `kubectl apply` and `kubectl wait`',
       compared('ms', 'kubectl-set', 'statefulset', 'keelson-set'),

@@ -7,7 +7,9 @@ import {
   clusterSection,
   failuresSection,
   fanOutSection,
+  farSection,
   installSection,
+  largeSection,
   memorySection,
   noOpSection,
   setSection,
@@ -28,6 +30,8 @@ const sections = {
   'fan-out': fanOutSection,
   stacked: clusterSection('Three control planes with a stacked etcd and a worker'),
   external: clusterSection('Three etcd machines, two control planes and a worker'),
+  far: farSection,
+  large: largeSection,
   transfer: transferSection,
   upgrade: upgradeSection,
   statefulset: setSection,
@@ -69,23 +73,27 @@ function reportOf(results: string): string {
   );
   const measured = names.filter((name) => (counting[name] ?? []).length > 0);
   return [
+    warning(description),
+    targetsSection(counting),
     head(description),
     rounds(all, counting, description),
-    targetsSection(counting),
     ...measured.map((name) => sections[name](counting[name] ?? [])),
     failuresSection(Object.values(all).flat()),
   ].join('\n');
+}
+
+function warning({ anyLoad }: RunDescription): string {
+  return anyLoad
+    ? '**Made with `--any-load`, on a computer that others used: it shows that the benchmark works, and nothing else.**\n'
+    : '';
 }
 
 function head(description: RunDescription): string {
   const facts = { ...description.computer, ...description.versions };
   const lines = Object.entries(facts).map(([what, value]) => `- ${what}: ${value}`);
   const contenders = Object.entries(description.contenders).map(([name, what]) => `- **${name}**: ${what}`);
-  const warning = description.anyLoad
-    ? '**Made with `--any-load`, on a computer that others used: it shows that the benchmark works, and nothing else.**\n\n'
-    : '';
   const missing = description.missing.map((line) => `\n${line}\n`).join('');
-  return `${warning}Last measured ${description.at.slice(0, 10)} at commit ${description.commit}; 1-minute load at the start ${description.loadAtStart}.\n\n${lines.join('\n')}\n\nContenders:\n\n${contenders.join('\n')}\n${missing}`;
+  return `### The last run\n\nLast measured ${description.at.slice(0, 10)} at commit ${description.commit}; 1-minute load at the start ${description.loadAtStart}.\n\n${lines.join('\n')}\n\nContenders:\n\n${contenders.join('\n')}\n${missing}`;
 }
 
 function rounds(

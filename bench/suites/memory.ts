@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { measure, mustSucceed } from '../lib/measured.ts';
-import { watchQuiet } from '../lib/quiet.ts';
+import { measuredAlone } from './alone.ts';
 import { asLaunched } from './library-plan.ts';
 import { runRounds } from './rounds.ts';
 import type { Suite } from './types.ts';
@@ -22,29 +21,11 @@ export const memorySuite: Suite = {
       { name: 'keelson-1000-simulated', shape: 'stacked-3+997' },
     ].map(({ name, shape }) => ({
       name,
-      run: async () => {
-        let ownCpu = (): number => 0;
-        const quiet = watchQuiet(() => ownCpu());
-        const ran = await measure(
-          {
-            argv: [process.execPath, ...asLaunched, script, shape],
-            cwd: folder,
-            env: { HOME: folder },
-          },
-          {
-            name,
-            signal: bench.signal,
-            onMeter: (cpuSeconds) => {
-              ownCpu = cpuSeconds;
-            },
-          },
-        );
-        ownCpu = () => ran.cpuSeconds;
-        const seen = quiet.end();
-        mustSucceed(ran, name);
-        const metrics = { ms: ran.ms, cpuSeconds: ran.cpuSeconds, peakMiB: ran.peakMiB };
-        return { metrics, quiet: seen, summary: `${ran.peakMiB.toFixed(0)} MiB, ${(ran.ms / 1000).toFixed(1)} s` };
-      },
+      run: () =>
+        measuredAlone(
+          { argv: [process.execPath, ...asLaunched, script, shape], cwd: folder, env: { HOME: folder } },
+          bench,
+        ),
     }));
     try {
       await runRounds('memory', cases, bench, Math.ceil(bench.rounds / 2));

@@ -56,10 +56,6 @@ export const transferSuite: Suite = {
         await using _link = await slowLink(site);
         const begin = `mkdir -p ${FOLDER} /var/lib/keelson; echo 1 >/var/lib/keelson/fence`;
         for (const machine of site.machines) await machine.exec(['sh', '-ec', begin]);
-        const keys = site.machines.flatMap((one) =>
-          one.hostKeys().map((key) => `[${one.address}]:${SLOW_PORT} ${key}\n`),
-        );
-        writeFileSync(site.knownHosts, keys.join(''));
         const command = { argv: argv(site, files), cwd: site.folder, env: cleanEnvironment(site) };
         const limits = { signal: bench.signal, timeoutMs: 1_800_000, resident: true };
         const result = await measured(command, site, limits, ({ residentMiB }) => ({ residentMiB }));

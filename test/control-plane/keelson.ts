@@ -2,6 +2,7 @@ import pLimit from 'p-limit';
 import { drainFindings } from '../../src/checks/drain/index.ts';
 import { turns } from '../../src/engine/turns.ts';
 import { readKube } from '../../src/facts/kube.ts';
+import type { View } from '../../src/facts/types.ts';
 import { readWorkloads } from '../../src/facts/upgrade/workloads.ts';
 import { hostId, type StepId } from '../../src/model/ids.ts';
 import { systemClock } from '../../src/operations/open/local.ts';
@@ -16,6 +17,8 @@ const DAY_MS = 86_400_000;
 
 /** keelson's checks and its drain for a cluster.yaml with these workers. No machine exists. */
 export interface Keelson {
+  /** Has the facts from the API, but none from machines. */
+  readonly view: View;
   /** The lines of the progress display, as `NODE: text`. */
   readonly notes: readonly string[];
   /** Lets keelson's timeouts pass as soon as it writes such a note, so that no test depends on the computer's speed. */
@@ -30,7 +33,11 @@ export interface Keelson {
 }
 
 /** `spec` has further fields of cluster.yaml, such as `upgrade` and `timeouts`. */
-export async function keelsonFor({ api, call }: Servers, workers: readonly string[], spec = {}): Promise<Keelson> {
+export async function keelsonFor(
+  { api, call }: Pick<Servers, 'api' | 'call'>,
+  workers: readonly string[],
+  spec = {},
+): Promise<Keelson> {
   const { view: blind } = scene({
     hosts: [call.on, ...workers].map((name, n) => ({
       name,
@@ -47,6 +54,7 @@ export async function keelsonFor({ api, call }: Servers, workers: readonly strin
   let skippedMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + skippedMs };
   return {
+    view,
     notes,
     timeOutAt: (pattern) => {
       lastNote = pattern;

@@ -12,6 +12,8 @@ export interface Processes {
   readonly start: (program: string, args: readonly string[]) => void;
   /** Throws, with the end of its log, if a program has exited. */
   readonly requireRunning: () => void;
+  /** Returns the CPU time of all programs so far. */
+  readonly cpuSeconds: () => number;
   readonly stop: () => Promise<void>;
 }
 
@@ -41,6 +43,7 @@ export function createProcesses(): Processes {
           throw new Error(`${name} has exited:\n${readFileSync(logOf(name), 'utf8').slice(-3000)}`);
       }
     },
+    cpuSeconds: () => [...servers.values()].reduce((sum, { pid }) => sum + cpuSecondsOf(pid), 0),
     stop: async () => {
       const running = [...servers.values()].filter((server) => !hasExited(server));
       for (const server of running) server.kill('SIGKILL');
@@ -49,6 +52,12 @@ export function createProcesses(): Processes {
       if (!hasExited(cleaner)) await once(cleaner, 'exit');
     },
   };
+}
+
+/** The fields 14 and 15 of proc(5) have the user and system time, in hundredths of a second. */
+function cpuSecondsOf(pid: number | undefined): number {
+  const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ').slice(13);
+  return (Number(user) + Number(system)) / 100;
 }
 
 /** Returns different ports on loopback that are free now. */

@@ -24,6 +24,8 @@ export interface Servers {
   readonly admin: CertificatePair;
   /** The path of a kubeconfig for other programs. */
   readonly kubeconfig: string;
+  /** The URL of etcd, which needs no credentials. */
+  readonly etcd: string;
 }
 
 const issuer = createIssuer({ clock });
@@ -42,12 +44,31 @@ export interface Options {
 
 /** Starts etcd, the API server, the controller manager, the scheduler and KWOK on loopback. */
 export async function startServers(processes: Processes, { flags = {}, seed }: Options): Promise<Servers> {
+  const servers = await startApiServer(processes, flags);
+  await seed?.(servers);
+
+  const start = await starter(processes, flags);
+  const client = ['--kubeconfig=admin.conf', '--secure-port=0', '--leader-elect=false'];
+  const unthrottled = ['--kube-api-qps=2000', '--kube-api-burst=2000'];
+  // Nodes send no heartbeats. A test makes a node NotReady by its status.
+  start('kube-controller-manager', ...client, ...unthrottled, '--node-monitor-grace-period=24h');
+  start('kube-scheduler', ...client, ...unthrottled);
+  const stages = `--config=${join(import.meta.dirname, 'kwok.yaml')}`;
+  start('kwok', '--kubeconfig=admin.conf', '--manage-all-nodes', '--node-lease-duration-seconds=0', stages);
+  return servers;
+}
+
+async function starter(processes: Processes, flags: Flags) {
   const programs = await ensureControlPlanePrograms();
+  return (name: string, ...args: readonly string[]): void =>
+    processes.start(join(programs, name), [...args, ...(flags[name as keyof Flags] ?? [])]);
+}
+
+/** Starts only etcd and the API server, so that no controller changes an object. */
+export async function startApiServer(processes: Processes, flags: Flags = {}): Promise<Servers> {
+  const start = await starter(processes, flags);
   const [port = 0, etcdPort, peerPort] = await freePorts(3);
   const { ca, admin } = await writeCredentials(processes.dir, port);
-  const start = (name: string, ...args: readonly string[]): void =>
-    processes.start(join(programs, name), [...args, ...(flags[name as keyof Flags] ?? [])]);
-
   const etcd = `http://127.0.0.1:${etcdPort}`;
   start(
     'etcd',
@@ -88,18 +109,7 @@ export async function startServers(processes: Processes, { flags = {}, seed }: O
     processes.requireRunning();
     if (clock.monotonicMs() > end) throw new Error(`the API server is not ready: ${JSON.stringify(answer)}`);
   }
-
-  const servers = { api, call, port, ca, admin, kubeconfig: join(processes.dir, 'admin.conf') };
-  await seed?.(servers);
-
-  const client = ['--kubeconfig=admin.conf', '--secure-port=0', '--leader-elect=false'];
-  const unthrottled = ['--kube-api-qps=2000', '--kube-api-burst=2000'];
-  // Nodes send no heartbeats. A test makes a node NotReady by its status.
-  start('kube-controller-manager', ...client, ...unthrottled, '--node-monitor-grace-period=24h');
-  start('kube-scheduler', ...client, ...unthrottled);
-  const stages = `--config=${join(import.meta.dirname, 'kwok.yaml')}`;
-  start('kwok', '--kubeconfig=admin.conf', '--manage-all-nodes', '--node-lease-duration-seconds=0', stages);
-  return servers;
+  return { api, call, port, ca, admin, etcd, kubeconfig: join(processes.dir, 'admin.conf') };
 }
 
 export function clientOf({ port, ca, admin }: Pick<Servers, 'port' | 'ca' | 'admin'>, operator?: string): OpenKubeApi {
