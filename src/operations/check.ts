@@ -40,7 +40,10 @@ export async function unfitFindings(
   const { result, view } = made;
   if (!result.ok || result.plan.steps.length === 0) return [];
   const founding = view.desired.cluster.phase === 'new';
-  const joining = view.desired.nodes.map(({ host }) => host).filter((host) => isUntouched(view, host));
+  const { intent, steps } = result.plan;
+  // A further plan of the same apply may join a machine that has no step yet. Other commands leave such a machine alone.
+  const isMeant = (host: HostId): boolean => intent.kind === 'apply' || steps.some(({ on }) => on === host);
+  const joining = view.desired.nodes.map(({ host }) => host).filter((host) => isUntouched(view, host) && isMeant(host));
   if (!founding && joining.length === 0) return [];
   const report = await checkCluster(subject, ports, signal, { made, quick: true, dial: dialOf({ machines }) });
   const found = blockingFindings(report);

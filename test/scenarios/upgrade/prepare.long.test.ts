@@ -113,3 +113,25 @@ it('a prepared worker that is not Ready does not count as half upgraded', async 
   expect(lines).toContain('start kubelet.service');
   expect(lines.filter((line) => line.includes(`-> ${FROM}`))).toEqual([]);
 });
+
+it('prepare in the middle of an upgrade restarts nothing, and the upgrade then comes to its end', async () => {
+  const [old, next] = [clusterFile(FROM, { text: 'stacked-3+2' }), clusterFile(TO, { text: 'stacked-3+2' })];
+  const sim = await runningCluster(old.shape, 1);
+  sim.reconfigure(next.subject.config, next.subject.software);
+  const request = { except: ['worker-1'] };
+  expect((await sim.clock.drive(apply(sim.process(), next.shape, { request }), 3_600_000)).is).toBe('done');
+  const before = running(sim);
+  const { end, result } = await prepare(sim, next.shape);
+  expect([end, running(sim)]).toEqual(['done', before]);
+  expect(new Set(result?.ok ? result.plan.steps.map(({ on }) => on) : [])).toEqual(new Set(['worker-1']));
+  expect([await applyFile(sim, next), otherVersions(sim), sim.check()]).toEqual(['done', [], []]);
+});
+
+it('a new machine that fails the preflight checks does not stop prepare, which leaves it alone', async () => {
+  const sim = await runningCluster(clusterFile(FROM, { text: 'stacked-1+1' }).shape, 1);
+  const next = clusterFile(TO, { text: 'stacked-1+2' });
+  sim.reconfigure(next.subject.config, next.subject.software);
+  Object.assign(sim.machines.get(hostId('worker-1')) ?? {}, { clockSkewMs: 400_000 });
+  expect((await prepare(sim, next.shape)).end).toBe('done');
+  expect(await applyFile(sim, next)).toContain('check.clock');
+});
