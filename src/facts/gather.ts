@@ -13,7 +13,7 @@ import { type HostSources, type Memory, readHosts } from './hosts.ts';
 import { readKube } from './kube.ts';
 import { withDryRuns } from './kube-dry-runs.ts';
 import { withPreviews } from './release-preview.ts';
-import { sharingLists } from './shared-lists.ts';
+import { sharingReads } from './shared-reads.ts';
 import type { ClusterFacts, Fact, FactRef, View } from './types.ts';
 
 export interface FactSources extends HostSources {
@@ -39,7 +39,7 @@ export type ReadView = (refs: readonly FactRef[] | 'all', known: View | null, si
  * state is computed again each time the vault is read.
  */
 export function viewReader(given: FactSources): ReadView {
-  const sources = { ...given, kube: sharingLists(given.kube) };
+  const sources = { ...given, kube: sharingReads(given.kube) };
   const memory: Memory = { kept: null };
   return async (refs, last, signal) => {
     const vault = last === null || wants(refs, 'vault') ? await readVault(sources) : last.facts.vault;

@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { hostId } from '../model/ids.ts';
 import type { KubeApi, KubePage } from '../ports/kube-api.ts';
-import { sharingLists } from './shared-lists.ts';
+import { sharingReads } from './shared-reads.ts';
 
 const call = { on: hostId('cp-0'), signal: new AbortController().signal };
 const NODE = { apiVersion: 'v1', kind: 'Node' };
@@ -16,7 +16,7 @@ async function server(nodes: number, fails = 0) {
     const objects = Array.from({ length: nodes }, (_, n) => ({ ...NODE, metadata: { name: `node-${n}` } }));
     return { is: 'ok', objects, resourceVersion: String(request), continue: null };
   };
-  const kube = sharingLists({ list } as unknown as KubeApi);
+  const kube = sharingReads({ list } as unknown as KubeApi);
   const ask = (asked = call) =>
     kube.list(asked, NODE, { limit: 500 }).then((page) => (page.is === 'ok' ? page.resourceVersion : ''), String);
   await ask();
@@ -42,4 +42,18 @@ it('nobody waits for a short list, for another server, or for a reading that ano
     { ...call, signal: new AbortController().signal },
   ];
   expect(await Promise.all([call, ...others].map(long))).toEqual(['2', '3', '4']);
+});
+
+it.each([
+  [5, 100],
+  [200, 2],
+])('with %i nodes, 100 steps that ask for one object send %i requests', async (nodes, wanted) => {
+  const objects = Array.from({ length: nodes }, (_, n) => ({ ...NODE, metadata: { name: `node-${n}` } }));
+  const get = vi.fn(async (_call, { name }) => ({ is: 'ok', object: { metadata: { name } } }));
+  const kube = sharingReads({ get, list: async () => ({ is: 'ok', objects }) } as unknown as KubeApi);
+  await kube.list(call, NODE, { limit: 500 });
+  const names = [...Array.from({ length: 100 }, () => 'node-1'), 'node-2'];
+  const answers = await Promise.all(names.map((name) => kube.get(call, { ...NODE, name })));
+  expect(answers).toEqual(names.map((name) => ({ is: 'ok', object: { metadata: { name } } })));
+  expect(get).toHaveBeenCalledTimes(wanted + 1);
 });

@@ -1,38 +1,49 @@
-import type { KubeApi, KubePage } from '../ports/kube-api.ts';
+import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 
-/** A list of fewer objects is read faster than it is waited for. */
+/** A cluster is large if one of its lists has so many objects. In a smaller one, a caller reads faster than it waits for another caller. */
 const LONG = 50;
 
 interface Reading {
   signal: AbortSignal;
-  page: Promise<KubePage>;
+  answer: Promise<unknown>;
   /** The reading that begins when this one has ended. */
-  next?: Promise<KubePage>;
+  next?: Promise<unknown>;
 }
 
 /**
- * Returns an API whose callers share their readings of long lists. Each step reads all Nodes, and a large cluster runs many steps at once. Those who ask during a
- * reading share the next one, so nobody gets an answer that is older than the question.
+ * Returns an API whose callers share their readings in a large cluster. Many steps run at once there, and each reads all Nodes and some thirty other objects.
+ * Those who ask during a reading share the next one, so nobody gets an answer that is older than the question.
  */
-export function sharingLists(kube: KubeApi): KubeApi {
-  const longKinds = new Set<string>();
+export function sharingReads(kube: KubeApi): KubeApi {
+  let isLarge = false;
   const readings = new Map<string, Reading>();
-  const list: KubeApi['list'] = (call, kind, query) => {
-    const key = JSON.stringify([call.on, kind, query]);
+
+  /** `isFixed` says that the answer is the same whenever it is read. */
+  function share<T>(call: KubeCall, question: readonly unknown[], read: () => Promise<T>, isFixed = false): Promise<T> {
+    if (!isLarge) return read();
+    const key = JSON.stringify([call.on, ...question]);
     const running = readings.get(key);
-    if (running?.signal === call.signal && longKinds.has(kind.kind)) {
-      // A further page belongs to the moment of the first page, whenever it is read.
-      if (query.continue !== undefined) return running.page;
-      const again = () => list(call, kind, query);
-      running.next ??= running.page.then(again, again);
-      return running.next;
+    if (running?.signal === call.signal) {
+      if (isFixed) return running.answer as Promise<T>;
+      const again = () => share(call, question, read);
+      running.next ??= running.answer.then(again, again);
+      return running.next as Promise<T>;
     }
-    const page = kube.list(call, kind, query).finally(() => readings.get(key)?.page === page && readings.delete(key));
-    readings.set(key, { signal: call.signal, page });
-    return page.then((read) => {
-      if (read.is === 'ok' && read.objects.length >= LONG) longKinds.add(kind.kind);
-      return read;
-    });
+    const answer = read().finally(() => readings.get(key)?.answer === answer && readings.delete(key));
+    readings.set(key, { signal: call.signal, answer });
+    return answer;
+  }
+
+  return {
+    ...kube,
+    get: (call, ref) => share(call, ['get', ref], () => kube.get(call, ref)),
+    readyz: (call) => share(call, ['readyz'], () => kube.readyz(call)),
+    version: (call) => share(call, ['version'], () => kube.version(call)),
+    list: async (call, kind, query) => {
+      // A further page belongs to the moment of the first page.
+      const page = await share(call, [kind, query], () => kube.list(call, kind, query), query.continue !== undefined);
+      isLarge ||= page.is === 'ok' && page.objects.length >= LONG;
+      return page;
+    },
   };
-  return { ...kube, list };
 }

@@ -7,6 +7,7 @@ import { executePlan } from '../../engine/execute.ts';
 import type { EngineDeps, Ports, RunOutcome, RunSignals } from '../../engine/types.ts';
 import { machineViews } from '../../engine/views.ts';
 import { type ReadView, viewReader } from '../../facts/gather.ts';
+import { sharingReads } from '../../facts/shared-reads.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { RunEvent } from '../../model/events.ts';
@@ -176,7 +177,7 @@ export async function runPlan(
           kinds: policy.kinds,
           rules: policy.rules,
           etcd: ports.etcd,
-          kube: ports.kube,
+          kube: sharingReads(ports.kube),
           pki: ports.pki,
           vault: ports.vault,
           clock,

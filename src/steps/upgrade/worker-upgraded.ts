@@ -1,14 +1,17 @@
 import { goneKubeletFlags } from '../../desired/kubernetes-versions.ts';
-import { readKube } from '../../facts/kube.ts';
+import { nodeFact } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
+import { mustGet } from '../../facts/upgrade/node-pods.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { exchangeKubelet } from '../../ports/commands/upgrade/other-version.ts';
 import { clusterOf, nodeFactOf, nodeOf } from '../../state/cluster-view.ts';
 import { isClosed } from '../../state/cordoned.ts';
 import { hasReached, isDrained, kubeletVersion, type VersionChange } from '../../state/upgrade.ts';
+import { anyServer } from '../drain/any-server.ts';
 import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.ts';
 import { noApiServer } from '../kubernetes/control-plane/api-server.ts';
+import { whichNode } from '../kubernetes/node/node-params.ts';
 import { must } from '../lib/must.ts';
 import { defineStep } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -87,11 +90,12 @@ export const workerUpgraded = defineStep<{ from: string; to: string }, StoredHop
     if (isOld) await must(world, exchangeKubelet(folderOf(to), placedPrograms(view, on, to), goneKubeletFlags(to)));
     for (const program of installedPrograms(view, to)) await world.host.putArtefact(program, world.signal);
     const { name } = nodeOf(view, on);
+    const ask = anyServer(world, view, on);
     world.note('waiting for its kubelet');
     const late = await waitUntil(world, { withinMs: READY_MS, everyMs: POLL_MS, mayStop: false }, async () => {
-      const { cluster } = await readKube(view.desired, world.kube, world.signal);
-      const node = cluster?.nodes.get(name);
-      if (node === undefined) return 'no API server reports its state';
+      const found = await ask((call) => mustGet(world.kube, call, whichNode(name)));
+      if (found === null) return 'its Node no longer exists';
+      const node = nodeFact(found);
       if (!hasReached(node.kubeletVersion, hop)) return `its kubelet still reports ${node.kubeletVersion}`;
       return node.ready ? null : `it is not Ready: ${node.why}`;
     });
