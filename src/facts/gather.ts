@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { configDigest } from '../config/digest.ts';
 import type { ClusterConfig } from '../config/schema.ts';
 import type { desire } from '../desired/desire.ts';
@@ -36,14 +37,15 @@ export type ReadView = (refs: readonly FactRef[] | 'all', known: View | null, si
 
 /**
  * Reads all facts of a machine in one round trip. When a machine cannot be reached, its facts are unknown, and the other machines are not affected. The desired
- * state is computed again each time the vault is read.
+ * state is computed again when the vault has changed.
  */
 export function viewReader(given: FactSources): ReadView {
   const sources = { ...given, kube: sharingReads(given.kube) };
   const memory: Memory = { kept: null };
+  const [digest, desiredFrom] = [configDigest(sources.config), desiring(sources)];
   return async (refs, last, signal) => {
-    const vault = last === null || wants(refs, 'vault') ? await readVault(sources) : last.facts.vault;
-    const desired = last?.facts.vault === vault ? last.desired : desiredFrom(sources, vault);
+    const vault = last === null || wants(refs, 'vault') ? await readVault(sources, digest) : last.facts.vault;
+    const desired = last?.facts.vault === vault ? last.desired : desiredFrom(vault);
     const [hosts, etcd, kube] = await Promise.all([
       readHosts(sources, memory, desired, refs, last, signal),
       wants(refs, 'etcd') ? readEtcdFact(sources, desired, vault, refs, signal) : (last?.facts.etcd ?? NOT_READ),
@@ -55,27 +57,35 @@ export function viewReader(given: FactSources): ReadView {
 
 const NOT_READ = { is: 'unknown', because: 'it was not read' } as const;
 
-// Computes the desired state. If the vault cannot be read, the cluster token is unknown, and files that need the token get a placeholder.
-function desiredFrom(sources: FactSources, vault: Fact<VaultState>): Desired {
-  return sources.desire(
-    sources.config,
-    vault.is === 'known' ? vault.value : { is: 'absent' },
-    sources.software,
-    sources.configuredCa,
-    sources.files,
-  );
+/**
+ * Returns a function that computes the desired state, and keeps the last one: most steps read the vault, and the computation grows with the cluster. If the
+ * vault cannot be read, the cluster token is unknown, and files that need the token get a placeholder.
+ */
+function desiring({
+  desire,
+  config,
+  software,
+  configuredCa,
+  files,
+}: FactSources): (vault: Fact<VaultState>) => Desired {
+  let kept: { state: VaultState; desired: Desired } | undefined;
+  return (vault) => {
+    const state: VaultState = vault.is === 'known' ? vault.value : { is: 'absent' };
+    if (kept === undefined || !isDeepStrictEqual(kept.state, state))
+      kept = { state, desired: desire(config, state, software, configuredCa, files) };
+    return kept.desired;
+  };
 }
 
 function wants(refs: readonly FactRef[] | 'all', what: 'etcd' | 'kube' | 'vault'): boolean {
   return refs === 'all' || refs.includes(what);
 }
 
-async function readVault(sources: FactSources): Promise<Fact<VaultState>> {
+async function readVault(sources: FactSources, wanted: string): Promise<Fact<VaultState>> {
   try {
     const state = await sources.vault.read();
     const digest = state.is === 'open' ? state.inventory?.configDigest : undefined;
-    const applied =
-      digest === undefined || digest === configDigest(sources.config) ? null : await sources.vault.appliedConfig();
+    const applied = digest === undefined || digest === wanted ? null : await sources.vault.appliedConfig();
     return known(applied === null ? state : { ...state, applied }, sources.clock);
   } catch (error) {
     const { message, code } = asKeelsonError(error);

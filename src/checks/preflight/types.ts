@@ -60,13 +60,14 @@ export function ofEachKubelet(code: ErrorCode, judge: Parameters<typeof ofEachHo
 
 export function subjects({ view, preflight }: CheckInput): Subject[] {
   const { machines, hosts, nodes } = view.desired;
+  const nodeOn = new Map(nodes.map((node) => [node.host, node]));
   return machines.flatMap((machine) => {
     const { id } = machine;
     const facts = view.facts.hosts.get(id);
     const extra = preflight.get(id);
     if (facts === undefined || extra === undefined) return [];
     const member = hosts.get(id)?.member ?? null;
-    const node = nodes.find(({ host }) => host === id) ?? null;
+    const node = nodeOn.get(id) ?? null;
     return [{ id, view, machine, member, node, facts: onlyKnown(facts), preflight: onlyKnown(extra) }];
   });
 }
