@@ -7,22 +7,30 @@ import { tell } from './ha-cluster.ts';
 import type { TestCluster } from './harness.ts';
 import { configureForUse } from './in-use/index.ts';
 import { expectWorkloads, startWorkloads } from './in-use/workloads.ts';
-import { createNodes, kubectl } from './nodes.ts';
+import { networkOf, type Tree } from './machine-state.ts';
+import { bootIdsOf, createNodes, kubectl } from './nodes.ts';
+import { differences, FENCE, lookAt, stillThere } from './reset-aftermath.ts';
+import { expectNewest, wantNewest } from './upgrade-cases.ts';
 
-const KEELSON_MS = 2_400_000;
+const KEELSON_MS = 3_600_000;
 const LONG = { timeout: 2 * KEELSON_MS };
 const PATIENT = { timeout: 900_000, interval: 3_000 };
+/** The workloads' data stays after a reset. sudo and systemd make the other paths and mounts at a login or a boot. */
+const BY_OTHERS = /^\/(?:srv\/db|var\/lib\/sudo)\b|^mount \/(?:run\/(?:credentials|user)|proc|sys)\//;
 
 // An emulated processor is too slow for a control plane, and for the limit that `survives` sets on failed requests.
 // The cases follow one another in one cluster.
 describe('a worker with its own kernel, cgroup v2, AppArmor, systemd-resolved and a user with sudo, in use', () => {
   let cluster: TestCluster;
+  let bare: { files: Tree; network: readonly string[] };
   const cp = () => cluster.machine('cp-0');
   const worker = () => cluster.machine('worker-0');
   const onWorker = (command: string) => shellOn(worker())(command);
   /** The pod `debug` runs on the worker. */
   const inPod = (...argv: string[]) => kubectl(cp(), '-n', 'in-use', 'exec', 'debug', '--', ...argv);
   const keelson = (...args: string[]) => cluster.keelsonEnds(0, args, { timeoutMs: KEELSON_MS, onLine: tell });
+  const network = async () => (await networkOf(worker())).filter((line) => !BY_OTHERS.test(line));
+  const ofNode = (path: string) => kubectl(cp(), 'get', 'node', 'worker-0', '-o', `jsonpath={${path}}`);
   const rules = () => onWorker('nft list ruleset 2>/dev/null');
 
   async function expectPodsAndServices(): Promise<void> {
@@ -64,10 +72,13 @@ describe('a worker with its own kernel, cgroup v2, AppArmor, systemd-resolved an
           const min = Number(readFileSync('/proc/sys/net/netfilter/nf_conntrack_max', 'utf8'));
           spec.kubeProxy = { conntrack: { maxPerCore: 1, min } };
           spec.timeouts = { connect: '2m', nodeReady: '15m', hostReturn: '20m', drain: '20m' };
+          // Before an upgrade, kubeadm gives a Job one minute. The emulated worker needs longer to start its pod.
+          spec.kubeadm.ignorePreflightErrors.push('CreateJob');
         }
         configureForUse(file);
       },
     });
+    bare = { files: await lookAt(worker()), network: await network() };
   }, LONG.timeout);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
@@ -99,5 +110,43 @@ describe('a worker with its own kernel, cgroup v2, AppArmor, systemd-resolved an
     await expect.poll(rules, PATIENT).toContain('table ip kube-proxy');
     expect(await rules()).not.toContain('KUBE-SERVICES');
     await expectPodsAndServices();
+  });
+
+  it('gets a newer version, and keeps its settings', LONG, async () => {
+    await wantNewest(cluster);
+    await keelson('apply', '--yes');
+    await expectNewest(cluster);
+    expect(await worker().readFile('/var/lib/kubelet/config.yaml')).toContain('/run/systemd/resolve/resolv.conf');
+    await expectPodsAndServices();
+  });
+
+  it('comes back from keelson reboot with the modules and settings of its kernel', LONG, async () => {
+    const before = await bootIdsOf(cluster);
+    await keelson('reboot', 'worker-0', '--yes');
+    expect((await bootIdsOf(cluster)).map((id, n) => id === before[n])).toEqual([true, false]);
+    expect(await ofNode('.spec.unschedulable')).toBe('');
+    expect(await onWorker('cat /proc/sys/net/ipv4/ip_forward /proc/sys/net/bridge/bridge-nf-call-iptables')).toMatch(
+      /^1\n1$/m,
+    );
+    await expectPodsAndServices();
+  });
+
+  it('comes back from a power cut by itself, and needs no repair', LONG, async () => {
+    const before = await ofNode('.status.nodeInfo.bootID');
+    await worker().powerOff();
+    await worker().boot();
+    await expect.poll(() => ofNode('.status.nodeInfo.bootID'), PATIENT).not.toBe(before);
+    await expectPodsAndServices();
+    const { steps }: { steps: readonly { kind: string }[] } = await cluster.document(0, ['plan']);
+    // With two nodes, a drain leaves both pods of CoreDNS on one of them.
+    expect(steps.filter(({ kind }) => kind !== 'dns-spread')).toEqual([]);
+  });
+
+  it('is as it was at the start after a reset', LONG, async () => {
+    await keelson('reset', '--confirm', 'lab');
+    const found = differences(bare.files, await lookAt(worker())).filter((line) => !BY_OTHERS.test(line));
+    expect.soft(found).toEqual(FENCE.map((path) => `${path} is left`).sort());
+    expect.soft(await network()).toEqual(bare.network);
+    expect(await stillThere(worker())).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ const MINUTES: Readonly<Record<string, number>> = {
   'test/e2e/cilium.release.e2e.test.ts': 35,
   'test/e2e/first-application.release.e2e.test.ts': 12,
   'test/e2e/groups.release.e2e.test.ts': 5,
-  'test/e2e/own-kernel.release.e2e.test.ts': 25,
+  'test/e2e/own-kernel.release.e2e.test.ts': 60,
   'test/e2e/upgrade-path.release.e2e.test.ts': 15,
   'test/e2e/released-version.release.e2e.test.ts': 20,
   'test/e2e/etcd-set-changes.release.e2e.test.ts': 7,
