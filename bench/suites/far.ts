@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { configOf, machinesOf } from '../contenders/cluster.ts';
-import { keelsonCommand, trustHosts } from '../contenders/keelson.ts';
+import { keelsonCommand } from '../contenders/keelson.ts';
 import { cleanEnvironment } from '../contenders/types.ts';
 import { type MeasuredCommand, measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
@@ -36,9 +36,9 @@ export const farSuite: Suite = {
     writeFileSync(join(site.folder, 'cluster.yaml'), stringify(config));
     for (const machine of site.machines)
       await machine.exec(['sh', '-ec', 'mkdir -p /srv/backups; mount -t tmpfs none /srv/backups']);
-    trustHosts(site);
     const limits = { name: 'apply', signal: bench.signal, timeoutMs: 900_000 };
-    mustSucceed(await measure(keelsonCommand(site, ['apply', '--yes']), limits), 'keelson apply');
+    for (const words of ['hosts trust --yes', 'apply --yes'])
+      mustSucceed(await measure(keelsonCommand(site, words.split(' ')), limits), `keelson ${words}`);
     await settle(site.lab.name);
     const [plan, byHand] = [
       keelsonCommand(site, ['plan', '--detailed-exitcode']),
