@@ -26,7 +26,8 @@ describe('a control plane and two workers of an older version, in use', () => {
       machines: ['cp-0', ...WORKERS].map((name) => ({ name })),
       config: (file) => {
         configureForUse(file);
-
+        // In this mode, the new kube-proxy takes over the rules of the old one.
+        file.spec.kubeProxy.mode = 'nftables';
         file.spec.hosts[1].zone = 'south';
         file.spec.hosts[2].zone = 'north';
         Object.assign(file.spec.upgrade, {
