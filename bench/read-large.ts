@@ -23,7 +23,7 @@ const pair = (name: string) => ({
 const api = clientOf({ port, ca: pair('ca'), admin: pair('admin') });
 const call = { on: hostId('cp-0'), signal: new AbortController().signal };
 const workers = Array.from({ length: nodes }, (_, n) => `worker-${n}`);
-const { view, check } = await keelsonFor({ api, call }, workers);
+const { view, check } = await keelsonFor({ api, call }, workers, { network: { podSubnet: '10.128.0.0/12' } });
 deepStrictEqual(clusterOf(view)?.nodes.size, nodes);
 
 if (what === 'status') {
