@@ -16,7 +16,8 @@ export function together(signal: AbortSignal): Together {
       } catch (error) {
         failed.abort(error);
         await Promise.allSettled(works);
-        throw error;
+        // `error` may be only a consequence of the first failure, which another call of `all` has caught.
+        throw failed.signal.reason;
       }
     },
   };
