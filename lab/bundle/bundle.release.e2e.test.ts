@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { etcdImageOf, stopOnTheWayTo } from '../../src/desired/etcd-versions.ts';
 import { digestFile } from '../../src/files/digest.ts';
 import { run } from './command.ts';
 import type { ReadyBundleAndStore } from './index.ts';
@@ -96,12 +97,11 @@ test('the images are tagged as this kubeadm and this containerd ask for them', a
     defaultKubernetesVersion,
   ]);
   const names = bundle.manifest.images.map((image) => image.name);
-  expect(names).toEqual(
-    list
-      .split('\n')
-      .filter((line) => /\/(etcd|pause):/.test(line))
-      .sort(),
-  );
+  const asked = list.split('\n').filter((line) => /\/(etcd|pause):/.test(line));
+  // An upgrade to this version may have to take etcd through another one first.
+  const stop = stopOnTheWayTo(defaultKubernetesVersion);
+  const onTheWay = stop === null ? [] : [etcdImageOf('registry.k8s.io/etcd', stop)];
+  expect(names.toSorted()).toEqual([...asked, ...onTheWay].sort());
   const defaults = await run([program('containerd'), 'config', 'default']);
   expect(defaults).toContain(`sandbox = '${names.find((name) => name.includes('/pause:'))}'`);
 });
