@@ -5,7 +5,7 @@ import type { CaseResult } from './types.ts';
 /** Measures one run that needs no machines. The run has to succeed. `serversCpu` returns the CPU time of the servers that it asks. */
 export async function measuredAlone(
   command: MeasuredCommand,
-  { signal, timeoutMs = 180_000 }: Pick<MeasureOptions, 'signal' | 'timeoutMs'>,
+  limits: Pick<MeasureOptions, 'signal' | 'timeoutMs'>,
   serversCpu = (): number => 0,
 ): Promise<CaseResult> {
   let ownCpu = (): number => 0;
@@ -14,7 +14,7 @@ export async function measuredAlone(
   const onMeter = (cpuSeconds: () => number): void => {
     ownCpu = cpuSeconds;
   };
-  const ran = await measure(command, { name: 'measured', signal, timeoutMs, resident: true, onMeter });
+  const ran = await measure(command, { ...limits, name: 'measured', resident: true, onMeter });
   ownCpu = () => ran.cpuSeconds;
   const seen = quiet.end();
   const { ms, cpuSeconds, peakMiB, residentMiB } = mustSucceed(ran, command.argv.join(' '));

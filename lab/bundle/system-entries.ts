@@ -11,7 +11,7 @@ export const systemEntries: readonly TarEntry[] = [
     mode: 0o644,
     content: 'root:x:0:0:root:/root:/sbin/nologin\nnobody:x:65534:65534:nobody:/nonexistent:/sbin/nologin\n',
   },
-  // Without this file nft lists protocols by number. A kube-proxy that restarts in nftables mode then deletes the entries of all Services.
+  // nft lists protocols by number if this file is missing. A kube-proxy that restarts in nftables mode then deletes the entries of all Services.
   { type: 'file', path: 'etc/protocols', mode: 0o644, content: 'icmp 1\ntcp 6\nudp 17\nipv6-icmp 58\nsctp 132\n' },
   { type: 'directory', path: 'root', mode: 0o700 },
   { type: 'directory', path: 'tmp', mode: 0o1777 },

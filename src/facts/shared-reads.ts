@@ -12,7 +12,7 @@ interface Reading {
 
 /**
  * Returns an API whose callers share their readings in a large cluster. Many steps run at once there, and each reads all Nodes and some thirty other objects.
- * Those who ask during a reading share the next one, so nobody gets an answer that is older than the question.
+ * Callers that ask during a reading share the next one, so no answer is older than its question.
  */
 export function sharingReads(kube: KubeApi): KubeApi {
   let isLarge = false;

@@ -138,7 +138,7 @@ describe('a worker with its own kernel, cgroup v2, AppArmor, systemd-resolved an
     await expect.poll(() => ofNode('.status.nodeInfo.bootID'), PATIENT).not.toBe(before);
     await expectPodsAndServices();
     const { steps }: { steps: readonly { kind: string }[] } = await cluster.document(0, ['plan']);
-    // With two nodes, a drain leaves both pods of CoreDNS on one of them.
+    // A drain of one of two nodes leaves both pods of CoreDNS on the other.
     expect(steps.filter(({ kind }) => kind !== 'dns-spread')).toEqual([]);
   });
 
