@@ -36,13 +36,20 @@ export function isAgent({ kind }: PodOwner): boolean {
  * Describes the ready pods that a workload lacks, compared with `before`; null if it lacks none. Pods lost to a scale-down or to the workload's deletion do
  * not count. Pods that are recreated with the same name are matched by name, so that keelson never waits for the pods of another node.
  */
-export function lackOf(before: Awaited, { wanted, pods }: Replicas): string | null {
+export function lackOf(before: Awaited, now: Replicas): string | null {
+  const { wanted, pods } = now;
   const ready = pods.filter(({ problem }) => problem === null).map(({ name }) => name);
   const needed = Math.min(before.ready, wanted ?? pods.length);
   if (ready.length >= needed || before.pods.every((name) => ready.includes(name))) return null;
   const title = `${before.kind} ${before.namespace}/${before.name}`;
-  const why = pods.find(({ problem }) => problem !== null)?.problem ?? 'no new pod was created';
+  const why = whyIncomplete(now) ?? 'no new pod was created';
   return isAgent(before) ? `${title}: ${why}` : `${title} has ${ready.length} of ${needed} ready pods: ${why}`;
+}
+
+/** Returns why a controller lacks ready pods, if the cluster tells. */
+export function whyIncomplete({ pods, refusal }: Replicas): string | null {
+  if (refusal !== undefined) return `no new pod was created (${refusal})`;
+  return pods.find(({ problem }) => problem !== null)?.problem ?? null;
 }
 
 /**

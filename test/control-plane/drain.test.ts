@@ -179,6 +179,31 @@ describe.concurrent('a webhook that must admit its own pods', () => {
     expect(fewest().policy).toBe(1);
   });
 
+  it('keeps its last pod while a quota refuses the replacement of another, and the drain says so', async ({
+    expect,
+  }) => {
+    const pool = await plane.pool('hook-quota', 1);
+    await pool.create(make.deployment('policy', 2));
+    await pool.ready('policy', 2);
+    await pool.grow(1);
+    await serveWebhook(plane, pool, 'policy');
+    const quota = {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name: 'full' },
+      spec: { hard: { pods: '1' } },
+    };
+    await pool.create(quota);
+    await expect.poll(() => plane.list(quota, { namespace: pool.namespace })).toMatchObject([{ status: { used: {} } }]);
+    const keelson = await keelsonFor(plane, pool.nodes);
+    keelson.timeOutAt(/exceeded quota/);
+    await expect(keelson.drain(['hook-quota-0'])).rejects.toMatchObject({
+      code: 'upgrade.webhook',
+      message: expect.stringMatching(/last ready pod .*, and no new pod was created \(.*exceeded quota: full/),
+    });
+    expect(await pool.ready('policy', 1)).toHaveLength(1);
+  });
+
   it('with one pod is refused by the check, and the drain does not evict it either', async ({ expect }) => {
     const pool = await plane.pool('last-hook', 2);
     await pool.create(make.deployment('policy', 1));

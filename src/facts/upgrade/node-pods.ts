@@ -55,6 +55,8 @@ export interface Replicas {
   /** The number of pods that the controller wants; null when the controller no longer exists, and infinite when it states no number. */
   wanted: number | null;
   pods: readonly Replica[];
+  /** Why the API server refuses the controller's new pods, for example because of a quota or a webhook. Only a ReplicaSet reports this. */
+  refusal?: string;
 }
 
 interface ControllerShape {
@@ -65,7 +67,11 @@ interface ControllerShape {
     pods?: { length?: unknown };
     selector?: { matchLabels?: Readonly<Record<string, string>> };
   };
-  status?: { desiredNumberScheduled?: number; currentNumberScheduled?: number };
+  status?: {
+    desiredNumberScheduled?: number;
+    currentNumberScheduled?: number;
+    conditions?: readonly { type: string; message?: string }[];
+  };
 }
 
 /** Returns the pods of a controller. For a DaemonSet, only the pod on `node` counts. */
@@ -87,7 +93,13 @@ export async function readReplicas(kube: KubeApi, call: KubeCall, owner: PodOwne
   const lacksPods = (status.currentNumberScheduled ?? 0) < (status.desiredNumberScheduled ?? 0);
   if (isAgent || !exists) return { wanted: lacksPods ? 1 : null, pods };
   const stated = [spec.replicas, spec.instances, spec.pods?.length].find((count) => typeof count === 'number');
-  return { wanted: stated ?? Number.POSITIVE_INFINITY, pods };
+  const failure =
+    apiVersion === 'apps/v1' ? status.conditions?.find(({ type }) => type === 'ReplicaFailure') : undefined;
+  return {
+    wanted: stated ?? Number.POSITIVE_INFINITY,
+    pods,
+    ...(failure?.message ? { refusal: failure.message } : {}),
+  };
 }
 
 interface ReplicaShape {

@@ -16,7 +16,6 @@ import {
   podName,
   stays,
 } from '../../state/leaving-pods.ts';
-import { webhookTitle } from '../../state/pod-webhooks.ts';
 import { kubeletReports } from '../kubernetes/kubelet/kubelet-reports.ts';
 import { waitUntil } from '../lib/wait.ts';
 import type { AnyServer } from './any-server.ts';
@@ -139,8 +138,7 @@ async function evictOnce(
     held.set(uid, { code: 'drain.alone', why: 'it has no controller, and has not completed' });
   if (held.size > 0) return { left, held };
   const running = left.filter((pod) => pod.endsBy === null);
-  for (const [uid, hook] of await lastPods(kube, call, hooks, running))
-    held.set(uid, { code: 'upgrade.webhook', why: `it is the last ready pod of ${webhookTitle(hook)}` });
+  for (const [uid, why] of await lastPods(kube, call, hooks, running)) held.set(uid, { code: 'upgrade.webhook', why });
   await pLimit(AT_A_TIME).map(
     running.filter(({ uid }) => !held.has(uid)),
     async ({ namespace, name, uid }) => {

@@ -1,7 +1,8 @@
-import { readBackends, readNamespaceLabels, readPodWebhooks } from '../../facts/upgrade/node-pods.ts';
+import { readBackends, readNamespaceLabels, readPodWebhooks, readReplicas } from '../../facts/upgrade/node-pods.ts';
 import type { PlacedPod, PodWebhook } from '../../facts/upgrade/types.ts';
 import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
-import { admits, serves } from '../../state/pod-webhooks.ts';
+import { whyIncomplete } from '../../state/awaited-pods.ts';
+import { admits, serves, webhookTitle } from '../../state/pod-webhooks.ts';
 
 /** Returns the webhooks that some of these pods serve, each with one such pod. A pod that is not ready yet counts too. */
 export async function servedWebhooks(
@@ -29,19 +30,21 @@ export async function ownWebhooks(kube: KubeApi, call: KubeCall, pods: readonly 
   return found;
 }
 
-/** Returns the pods among `leaving` that must stay for now, so that each webhook keeps a ready pod. The keys are uids. */
+/** Returns the pods among `leaving` that must stay for now, so that each webhook keeps a ready pod. The keys are uids, and the values are the reasons. */
 export async function lastPods(
   kube: KubeApi,
   call: KubeCall,
   hooks: readonly PodWebhook[],
   leaving: readonly PlacedPod[],
-): Promise<ReadonlyMap<string, PodWebhook>> {
-  const kept = new Map<string, PodWebhook>();
+): Promise<ReadonlyMap<string, string>> {
+  const kept = new Map<string, string>();
   for (const hook of hooks) {
     const last = leaving.findLast((pod) => serves(hook, pod));
     if (last === undefined) continue;
     const others = (await readBackends(kube, call, hook)).filter(({ uid }) => !leaving.some((pod) => pod.uid === uid));
-    if (!others.some((pod) => serves(hook, pod))) kept.set(last.uid, hook);
+    if (others.some((pod) => serves(hook, pod))) continue;
+    const why = last.owner === undefined ? null : whyIncomplete(await readReplicas(kube, call, last.owner, last.node));
+    kept.set(last.uid, `it is the last ready pod of ${webhookTitle(hook)}${why === null ? '' : `, and ${why}`}`);
   }
   return kept;
 }
