@@ -9,8 +9,9 @@ import type { World } from '../../ports/world.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
 import { clusterOf } from '../../state/cluster-view.ts';
-import { isDrained } from '../../state/upgrade.ts';
+import { isDrained, type VersionChange } from '../../state/upgrade.ts';
 import { proxyNotChanged, STAYS_S } from '../kubernetes/node/kube-proxy-config.ts';
+import { unreachedServices } from '../kubernetes/node/node-network.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
 import type { Change } from '../lib/types.ts';
 import { waitUntil } from '../lib/wait.ts';
@@ -23,10 +24,15 @@ const STARTS_MS = 180_000;
 /** If all Ready nodes have their new pod after this time, the rollout counts as paused: by a node that is down, or by the strategy `OnDelete`. */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
+/** How long a Service may fail on a node whose kube-proxy has just started. */
+const SERVICES_MS = 60_000;
 
 interface DaemonSetShape {
   metadata: { generation?: number };
-  spec?: { minReadySeconds?: number; template?: { spec?: { containers?: readonly { name?: string }[] } } };
+  spec?: {
+    minReadySeconds?: number;
+    template?: { spec?: { containers?: readonly { name?: string; image?: string }[] } };
+  };
   status?: {
     observedGeneration?: number;
     desiredNumberScheduled?: number;
@@ -64,23 +70,70 @@ function mustDisable(view: View): boolean {
  * Gives kube-proxy the new image. If nodes are yet to be drained, waits for the whole rollout: a node whose kube-proxy is
  * being replaced keeps sending requests to evicted pods. Otherwise waits until one new pod has stayed up, because
  * `minReadySeconds` stops the rollout at the first pod that crashes.
+ *
+ * A kube-proxy can also stay up and write wrong rules. So the Services are tested from the step's machine during the rollout. If one stops working,
+ * kube-proxy is rolled back to its previous image.
  */
-export async function upgradeProxy(world: World, view: View, call: KubeCall, to: string): Promise<void> {
+export async function upgradeProxy(
+  world: World,
+  view: View,
+  call: KubeCall,
+  { from, to }: VersionChange,
+): Promise<void> {
+  const failedBefore = await unreachedServices(world, view);
+  const image = proxyImage(view, to);
+  const replaced = await setImage(world, call, image);
+  if (replaced === null) return;
+  // An interrupted run may have set the new image already.
+  const previous = replaced === image ? proxyImage(view, from) : replaced;
+  const isWhole = view.desired.nodes.some(({ host }) => isDrained(view, host, to));
+  world.note(isWhole ? 'waiting for the new kube-proxy on all nodes' : 'waiting for the first new kube-proxy');
+  let running: number | null = 0;
+  do {
+    running = await morePodsStay(world, view, call, running);
+    const broken = await servicesRecover(world, view, failedBefore);
+    if (broken === null) continue;
+    await setImage(world, call, previous);
+    const outcome = (await servicesRecover(world, view, failedBefore)) === null ? 'work again' : 'still fail';
+    throw new KeelsonError(
+      'node.network',
+      `Services stopped working on ${world.host.id} during the rollout of ${image}: ${broken}. kube-proxy is being rolled back to ${previous}, and the Services ${outcome} on ${world.host.id}`,
+      { host: world.host.id, action: COMPARE_IMAGES },
+    );
+  } while (isWhole && running !== null);
+}
+
+/** Sets the image of kube-proxy's DaemonSet, and returns the previous one. Returns null if the cluster has no kube-proxy. */
+async function setImage(world: World, call: KubeCall, image: string): Promise<string | null> {
   const got = await world.kube.get(call, PROXY_DAEMON_SET);
-  if (got.is === 'absent') return;
+  if (got.is === 'absent') return null;
   if (got.is !== 'ok') throw proxyNotChanged(got);
   const { spec = {} } = got.object as KubeObject & DaemonSetShape;
-  const containers = (spec.template?.spec?.containers ?? []).map((container) =>
-    container.name === 'kube-proxy' ? { ...container, image: proxyImage(view, to) } : container,
+  const present = spec.template?.spec?.containers ?? [];
+  const containers = present.map((container) =>
+    container.name === 'kube-proxy' ? { ...container, image } : container,
   );
   const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, {
     spec: { minReadySeconds: Math.max(spec.minReadySeconds ?? 0, STAYS_S), template: { spec: { containers } } },
   });
   if (patched.is !== 'ok') throw proxyNotChanged(patched);
-  const isWhole = view.desired.nodes.some(({ host }) => isDrained(view, host, to));
-  world.note(isWhole ? 'waiting for the new kube-proxy on all nodes' : 'waiting for the first new kube-proxy');
-  let running = await morePodsStay(world, view, call, 0);
-  while (isWhole && running !== null) running = await morePodsStay(world, view, call, running);
+  return present.find(({ name }) => name === 'kube-proxy')?.image ?? image;
+}
+
+/**
+ * Waits until the machine reaches every Service that it reached before the rollout. Returns null then, or the problem after a timeout. Earlier problems do not
+ * count, because a NetworkPolicy may keep the machine from reaching CoreDNS.
+ */
+async function servicesRecover(
+  world: World,
+  view: View,
+  failedBefore: readonly string[] | null,
+): Promise<string | null> {
+  if (failedBefore === null) return null;
+  return waitUntil(world, { withinMs: SERVICES_MS, everyMs: 1_000, mayStop: false, tells: true }, async () => {
+    const failed = (await unreachedServices(world, view)) ?? [];
+    return failed.length > failedBefore.length ? failed.join('; ') : null;
+  });
 }
 
 /** Waits until more than `before` new pods have stayed up, and returns their number; null if the rollout goes no further. */
@@ -119,6 +172,9 @@ async function morePodsStay(world: World, view: View, call: KubeCall, before: nu
 
 const LOOK_AT_PODS =
   'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-proxy, then run the same command again.';
+
+const COMPARE_IMAGES =
+  'Check the new image, and whether kube-proxy’s mode and the machine’s kernel suit the new version. Then run the same command again, and watch kubectl -n kube-system logs -l k8s-app=kube-proxy.';
 
 function down(message: string, action: string): KeelsonError {
   return new KeelsonError('kube.component-down', message, { action });

@@ -117,6 +117,8 @@ export class SimKube {
   #issued = 0;
   /** The nodes that the pod network no longer connects with other nodes. */
   readonly withoutPodRoutes = new Set<string>();
+  /** Whether Services have stopped working on all nodes, as after a kube-proxy has written wrong rules. */
+  areServicesBroken = false;
 
   constructor(options: SimKubeOptions) {
     this.#options = options;

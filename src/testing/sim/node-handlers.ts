@@ -132,7 +132,8 @@ export const nodeHandlers = {
   'other-holders': () => ok(),
   'heard-routers': () => ok(),
   'listen-for-routers': () => ok(),
-  'service-reach': (m, _c, world) => ok(world.kube.reach(m, 'any') === null ? '' : `api=ok\ndns=${DNS_ANSWER}\n`),
+  'service-reach': (m, _c, world) =>
+    ok(world.kube.reach(m, 'any') === null || world.kube.areServicesBroken ? '' : `api=ok\ndns=${DNS_ANSWER}\n`),
   'pod-reach': (m, c, world) => {
     const [resolvConf = '', , , ...addresses] = args(c);
     const pods = world.kube.reach(m, 'any')?.all('Pod') ?? [];

@@ -69,6 +69,31 @@ describe('kube-proxy', () => {
     expect(await applyFile(sim, clusterFile(NEW), controller(sim, ready, ready))).toBe('done');
   });
 
+  it('is rolled back before any worker is drained if its new pods stay up and break the Services', async () => {
+    const sim = await running();
+    const proxy = () => textOf(present(sim)?.find(PROXY_DAEMON_SET));
+    const breaking = () => {
+      sim.kube.areServicesBroken = proxy().includes(NEW);
+    };
+    for (const _run of [1, 2]) {
+      expect(await applyFile(sim, clusterFile(NEW), breaking)).toMatch(
+        /^node\.network: Services stopped working on cp-0 .* accepts no connection.* rolled back .* work again/,
+      );
+      expect(proxy()).toContain(`kube-proxy:${OLD}`);
+      expect(kubeletOfWorker(sim)).toContain(OLD);
+    }
+    expect(await applyFile(sim, clusterFile(NEW))).toBe('done');
+    expect(proxy()).toContain(`kube-proxy:${NEW}`);
+  });
+
+  it('is not blamed for Services that the control plane did not reach before', async () => {
+    const sim = await running();
+    sim.kube.areServicesBroken = true;
+    await applyFile(sim, clusterFile(NEW));
+    expect(textOf(storeOf(sim).find(PROXY_DAEMON_SET))).toContain(`kube-proxy:${NEW}`);
+    expect(kubeletOfWorker(sim)).toBeUndefined();
+  });
+
   it('has rolled out on all nodes before a worker is drained', async () => {
     const sim = await running();
     let [since, isEarly] = [0, false];

@@ -27,13 +27,13 @@ function question(name: string): string {
   return Array.from(dnsQuestion(name), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
 }
 
-/** Returns why the machine does not reach the Services; null when it does. */
-export function reachProblem(stdout: string): string | null {
+/** Returns one line for each Service that the machine does not reach. */
+export function reachProblems(stdout: string): readonly string[] {
   const problems: string[] = [];
   if (!/^api=ok$/m.test(stdout)) problems.push('the Service kubernetes.default accepts no connection');
   const dns = dnsProblem(/^dns=(.*)$/m.exec(stdout)?.[1] ?? '');
   if (dns !== null) problems.push(`the cluster’s DNS ${dns}`);
-  return problems.length === 0 ? null : problems.join('; ');
+  return problems;
 }
 
 /** Returns what is wrong with a DNS server, from the first bytes of its answer; null if it has resolved the name. */

@@ -4,7 +4,7 @@ import type { View } from '../../../facts/types.ts';
 import { KeelsonError } from '../../../model/errors.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { ask, ifAnswered } from '../../../ports/answer.ts';
-import { reachProblem, serviceReach } from '../../../ports/commands/node/service-reach.ts';
+import { reachProblems, serviceReach } from '../../../ports/commands/node/service-reach.ts';
 import type { World } from '../../../ports/world.ts';
 import { clusterOf, nodeFactOf, nodeOf, nodeVanished } from '../../../state/cluster-view.ts';
 import { isNetworkSeen, networkSeenOn } from '../../../state/network-seen.ts';
@@ -41,16 +41,12 @@ export const nodeNetwork = defineStep({
     );
   },
   apply: async (_params, world, view, on) => {
-    const { config } = view.desired;
-    const { api, dns } = serviceAddresses(config);
-    const question = serviceReach(api, dns, `kubernetes.default.svc.${config.spec.network.dnsDomain}`);
     const look = watchPods(world, view.desired);
     let troubles: readonly PodTrouble[] = [];
     const wait = { withinMs: LIMIT_MS, everyMs: PAUSE_MS, mayStop: true, tells: true };
     const late = await waitUntil(world, wait, async () => {
-      const answer = await ifAnswered(ask(world.host, question, world.signal));
-      const problem = answer === null ? 'the test cannot run on the machine' : reachProblem(answer.stdout);
-      if (problem === null) return null;
+      const problem = (await unreachedServices(world, view))?.join('; ') ?? 'the test cannot run on the machine';
+      if (problem === '') return null;
       const pods = await look(clusterOf(view)?.through, [nodeOf(view, on).name]);
       troubles = pods?.troubles ?? [];
       if (pods?.hopeless === true) throw await unreached(world, view, on, { problem, seen: troubles });
@@ -72,6 +68,17 @@ export const nodeNetwork = defineStep({
     });
   },
 });
+
+/** Tests the Services of the API and of DNS from the step's machine, and describes those that do not work. Returns null if the test cannot run. */
+export async function unreachedServices(
+  world: World,
+  { desired: { config } }: View,
+): Promise<readonly string[] | null> {
+  const { api, dns } = serviceAddresses(config);
+  const question = serviceReach(api, dns, `kubernetes.default.svc.${config.spec.network.dnsDomain}`);
+  const answer = await ifAnswered(ask(world.host, question, world.signal));
+  return answer === null ? null : reachProblems(answer.stdout);
+}
 
 /**
  * Returns the error for a node that cannot reach Services, and names the pod that most likely causes it. Permanent problems rank first, then problems of the
