@@ -103,7 +103,7 @@ function keepsDropIns(view: View, on: HostId, { files }: Remains): boolean {
 }
 
 /** Directories that may contain partial uploads, including keys. */
-const sweptFolders = [
+export const sweptFolders = [
   paths.manifestDirectory,
   paths.pkiDirectory,
   paths.etcdPkiDirectory,

@@ -12,7 +12,7 @@ import { hasMark, withoutMark } from '../../model/mark.ts';
 import { Secret } from '../../model/secret.ts';
 import { ask } from '../../ports/answer.ts';
 import { makeDirectory, readSecretFiles, removePaths } from '../../ports/commands/files/files.ts';
-import { forgetMachine } from '../../ports/commands/reset/reset.ts';
+import { forgetMachine, sweepFolders } from '../../ports/commands/reset/reset.ts';
 import { systemctl } from '../../ports/commands/services.ts';
 import { encryptionText } from '../../ports/encryption.ts';
 import type { World } from '../../ports/world.ts';
@@ -25,6 +25,7 @@ import { must } from '../lib/must.ts';
 import { noParams } from '../lib/params.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { defineStep } from '../lib/types.ts';
+import { sweptFolders } from '../machine/reset-host.ts';
 import { closeSockets } from '../monitoring/metrics-ports.ts';
 
 /**
@@ -78,6 +79,7 @@ export const machineReleased = defineStep({
     files.push(...keptFiles(view, on));
     if (files.length > 0) await placeFiles(world, view, on, files);
     await must(world, systemctl('daemon-reload'));
+    await must(world, sweepFolders(sweptFolders, []));
     await must(world, forgetMachine(paths.record, paths.stateDirectory, []));
   },
 });

@@ -325,3 +325,14 @@ it.each(['stacked-1+1', 'external-1+1+0'])(
   },
   600_000,
 );
+
+it('a release removes the partial files of abandoned transfers, and keeps the binaries', async () => {
+  const shape = shapeOf('stacked-1+1', 'bundle');
+  const sim = await runningCluster(shape, 1);
+  const worker = machine(sim, 'worker-0');
+  for (const folder of ['/usr/local/bin', '/opt/cni/bin', paths.imageDirectory])
+    worker.putFile(`${folder}/.keelson-part-20260101t000000z-aaaaaa-1234`, 'half', '755', 0);
+  expect((await releaseOnce(sim, subjectOf(shape))).end).toBe('done');
+  expect([...worker.files.keys()].filter((path) => path.includes('.keelson-part-'))).toEqual([]);
+  expect(worker.program('kubelet')).not.toBeNull();
+});
