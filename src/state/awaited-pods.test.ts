@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { startsWatch } from './awaited-pods.ts';
+import { lackOf, startsWatch } from './awaited-pods.ts';
 
 const shop = {
   apiVersion: 'apps/v1',
@@ -29,4 +29,11 @@ it('one pod that is stuck is not hidden by others that start', () => {
 
 it('pods that fail and are created again, or are never created, have not come up', () => {
   expect(cameUp('AB', 'AB', 'ABc', 'ABd', 'ABe', 'ABE')).toEqual([false, false, false, false, false, true]);
+});
+
+it('a quota that has long refused some pods does not hide why a replacement is not ready', () => {
+  const pods = [null, null, 'c is not scheduled'].map((problem, n) => ({ name: `pod-${n}`, problem }));
+  expect(lackOf(shop, { wanted: 5, pods, refusal: 'exceeded quota' })).toBe(
+    'ReplicaSet default/shop has 2 of 3 ready pods: c is not scheduled, and a further pod was not created (exceeded quota)',
+  );
 });

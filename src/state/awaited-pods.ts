@@ -48,8 +48,9 @@ export function lackOf(before: Awaited, now: Replicas): string | null {
 
 /** Returns why a controller lacks ready pods, if the cluster tells. */
 export function whyIncomplete({ pods, refusal }: Replicas): string | null {
-  if (refusal !== undefined) return `no new pod was created (${refusal})`;
-  return pods.find(({ problem }) => problem !== null)?.problem ?? null;
+  const problem = pods.find((pod) => pod.problem !== null)?.problem ?? null;
+  if (refusal === undefined) return problem;
+  return `${problem === null ? 'no new pod was' : `${problem}, and a further pod was not`} created (${refusal})`;
 }
 
 /**
