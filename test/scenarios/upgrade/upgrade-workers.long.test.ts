@@ -3,6 +3,7 @@ import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { applyOnce, applyUntil } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
+import { applyFile, clusterFile, NEW, OLD } from '../sim/tuned.ts';
 import { otherVersions } from '../sim/versions.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 
@@ -67,4 +68,31 @@ it('a control plane that an interrupted run has left cordoned takes the pods of 
   expect(await applyUntil(sim, wanted, () => sim.kube.versionOn(hostId('cp-0')) === 'v1.36.3')).toBe(true);
   expect(await applyOnce(sim, wanted)).toBe('done');
   expect([closed(sim), sim.check(), otherVersions(sim)]).toEqual([0, [], []]);
+});
+
+/** Upgrades a cluster whose only API server is stopped by `stop` when the worker gets its kubelet. */
+async function upgradeWithOutage(stop: (sim: SimCluster) => void) {
+  const sim = await runningCluster(clusterFile(OLD).shape, 1);
+  let isOff = false;
+  const end = await applyFile(sim, clusterFile(NEW), () => {
+    if (isOff || !NEW.endsWith(sim.machines.get(hostId('worker-0'))?.program('kubelet')?.version ?? '?')) return;
+    isOff = true;
+    stop(sim);
+  });
+  return { sim, end, isOff };
+}
+
+it('an upgraded worker waits for an API server that is down for some minutes', async () => {
+  const { sim, end, isOff } = await upgradeWithOutage((one) => one.powerOff(hostId('cp-0'), 240_000));
+  expect([isOff, end, closed(sim), otherVersions(sim)]).toEqual([true, 'done', 0, []]);
+});
+
+it('the kubelet of an upgraded worker is not blamed if no API server answers', async () => {
+  const { sim, end } = await upgradeWithOutage(({ kube }) => {
+    kube.serverStartMs = Number.POSITIVE_INFINITY;
+  });
+  expect(end).toMatch(/^kube\.unreachable: no API server of the cluster has become ready/);
+  sim.kube.serverStartMs = 0;
+  await sim.clock.advance(60_000);
+  expect([await applyFile(sim, clusterFile(NEW)), closed(sim), otherVersions(sim)]).toEqual(['done', 0, []]);
 });
