@@ -28,6 +28,7 @@ const FINAL: ReadonlySet<ErrorCode> = new Set([
   'drain.worse-off',
   'upgrade.command',
   'upgrade.webhook',
+  'upgrade.services',
   'interrupted',
   'kubeadm.component',
   'kube.chart',

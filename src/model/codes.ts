@@ -1789,6 +1789,12 @@ export const errorCodes = {
     action:
       'Run a second replica of the webhook on another node, or exclude the webhook’s own namespace in its namespaceSelector. Then run the same command again.',
   },
+  'upgrade.services': {
+    exit: 1,
+    when: 'Services stopped working on a control plane while the new kube-proxy rolled out. keelson has drained no worker.',
+    action:
+      'Check the new image, and whether kube-proxy’s mode and the machine’s kernel suit the new version. Then run the same command again, and watch kubectl -n kube-system logs -l k8s-app=kube-proxy.',
+  },
   'upgrade.command': {
     exit: 1,
     when: 'The command of spec.upgrade.beforeBatch or spec.upgrade.onDrainedNode has failed. keelson has stopped before the next node.',

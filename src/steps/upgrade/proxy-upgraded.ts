@@ -3,13 +3,15 @@ import { podTroubles } from '../../diagnosis/pod-trouble.ts';
 import { PROXY_DAEMON_SET } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
+import { parseJson } from '../../model/fields.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
-import type { KubeCall } from '../../ports/kube-api.ts';
+import type { KubeApi, KubeCall } from '../../ports/kube-api.ts';
+import { listAll } from '../../ports/kube-list.ts';
 import type { World } from '../../ports/world.ts';
 import { asV1beta4, settingIn } from '../../render/cluster-configuration.ts';
 import { withFields } from '../../render/fields.ts';
-import { clusterOf } from '../../state/cluster-view.ts';
-import { isDrained, type VersionChange } from '../../state/upgrade.ts';
+import { clusterOf, nodeOf } from '../../state/cluster-view.ts';
+import { isDrained } from '../../state/upgrade.ts';
 import { proxyNotChanged, STAYS_S } from '../kubernetes/node/kube-proxy-config.ts';
 import { unreachedServices } from '../kubernetes/node/node-network.ts';
 import { changeConfigMap } from '../lib/config-map.ts';
@@ -27,12 +29,23 @@ const LOOK_MS = 10_000;
 /** How long a Service may fail on a node whose kube-proxy has just started. */
 const SERVICES_MS = 60_000;
 
+/** The DaemonSet's annotation that holds {@link Before} until a rollout has succeeded. A later run would otherwise take broken Services for the normal state. */
+const BEFORE = 'keelson.dev/before-upgrade';
+
+/** The state before the rollout. */
+interface Before {
+  image: string;
+  /** The number of Services that the machine did not reach. A NetworkPolicy may keep it from reaching CoreDNS. */
+  failed: number;
+}
+
+interface PodSpec {
+  containers?: readonly { name?: string; image?: string }[];
+}
+
 interface DaemonSetShape {
   metadata: { generation?: number };
-  spec?: {
-    minReadySeconds?: number;
-    template?: { spec?: { containers?: readonly { name?: string; image?: string }[] } };
-  };
+  spec?: { minReadySeconds?: number; template?: { spec?: PodSpec } };
   status?: {
     observedGeneration?: number;
     desiredNumberScheduled?: number;
@@ -71,68 +84,102 @@ function mustDisable(view: View): boolean {
  * being replaced keeps sending requests to evicted pods. Otherwise waits until one new pod has stayed up, because
  * `minReadySeconds` stops the rollout at the first pod that crashes.
  *
- * A kube-proxy can also stay up and write wrong rules. So the Services are tested from the step's machine during the rollout. If one stops working,
- * kube-proxy is rolled back to its previous image.
+ * A kube-proxy can also stay up and write wrong rules. So the Services are tested from the step's machine during the rollout. If one stops working under the
+ * new kube-proxy, the DaemonSet is rolled back to its previous image.
  */
-export async function upgradeProxy(
-  world: World,
-  view: View,
-  call: KubeCall,
-  { from, to }: VersionChange,
-): Promise<void> {
-  const failedBefore = await unreachedServices(world, view);
+export async function upgradeProxy(world: World, view: View, call: KubeCall, to: string): Promise<void> {
+  const daemonSet = await readProxy(world, call);
+  if (daemonSet === null) return;
   const image = proxyImage(view, to);
-  const replaced = await setImage(world, call, image);
-  if (replaced === null) return;
-  // An interrupted run may have set the new image already.
-  const previous = replaced === image ? proxyImage(view, from) : replaced;
+  const present = imageIn(daemonSet.spec?.template?.spec) ?? image;
+  const noted = notedIn(daemonSet);
+  const failed = noted?.failed ?? (await unreachedServices(world, view))?.length ?? Number.MAX_SAFE_INTEGER;
+  const before = { image: present === image ? (noted?.image ?? image) : present, failed };
+  const left = noted === null || present === image ? null : await servicesRecover(world, view, failed);
+  if (left !== null) throw servicesBroken(world, `since an earlier rollout of kube-proxy: ${left}`, REPAIR_SERVICES);
+  await setImage(world, call, image, before);
   const isWhole = view.desired.nodes.some(({ host }) => isDrained(view, host, to));
   world.note(isWhole ? 'waiting for the new kube-proxy on all nodes' : 'waiting for the first new kube-proxy');
   let running: number | null = 0;
   do {
     running = await morePodsStay(world, view, call, running);
-    const broken = await servicesRecover(world, view, failedBefore);
-    if (broken === null) continue;
-    await setImage(world, call, previous);
-    const outcome = (await servicesRecover(world, view, failedBefore)) === null ? 'work again' : 'still fail';
-    throw new KeelsonError(
-      'node.network',
-      `Services stopped working on ${world.host.id} during the rollout of ${image}: ${broken}. kube-proxy is being rolled back to ${previous}, and the Services ${outcome} on ${world.host.id}`,
-      { host: world.host.id, action: COMPARE_IMAGES },
-    );
+    const broken = await servicesRecover(world, view, failed);
+    if (broken !== null) await rollBack(world, view, call, before, `during the rollout of ${image}: ${broken}`);
   } while (isWhole && running !== null);
+  await patchProxy(world, call, { metadata: { annotations: { [BEFORE]: null } } });
 }
 
-/** Sets the image of kube-proxy's DaemonSet, and returns the previous one. Returns null if the cluster has no kube-proxy. */
-async function setImage(world: World, call: KubeCall, image: string): Promise<string | null> {
+/** Rejects because Services are broken. Rolls kube-proxy back first, unless the machine still runs its previous pod. */
+async function rollBack(world: World, view: View, call: KubeCall, before: Before, what: string): Promise<never> {
+  const { id } = world.host;
+  const own = {
+    namespace: 'kube-system',
+    labels: 'k8s-app=kube-proxy',
+    fields: `spec.nodeName=${nodeOf(view, id).name}`,
+  };
+  const pods = await listAll(world.kube, call, { apiVersion: 'v1', kind: 'Pod' }, own);
+  // An admission webhook may have changed the registry in the pod's image.
+  const name = before.image.slice(before.image.lastIndexOf('/') + 1);
+  if (pods.is === 'ok' && pods.objects.some(({ spec }) => imageIn(spec as PodSpec)?.endsWith(name)))
+    throw servicesBroken(
+      world,
+      `${what}. kube-proxy is not rolled back, because ${id} still runs ${name}`,
+      REPAIR_SERVICES,
+    );
+  await setImage(world, call, before.image, before);
+  const outcome =
+    (await servicesRecover(world, view, before.failed, 'the test cannot run')) === null ? 'work again' : 'still fail';
+  throw servicesBroken(
+    world,
+    `${what}. kube-proxy is being rolled back to ${before.image}, and the Services ${outcome} on ${id}`,
+  );
+}
+
+function notedIn({ metadata }: KubeObject): Before | null {
+  const { image, failed } = Object(parseJson(metadata.annotations?.[BEFORE] ?? ''));
+  return typeof image === 'string' && typeof failed === 'number' ? { image, failed } : null;
+}
+
+function imageIn(spec: PodSpec | undefined): string | undefined {
+  return spec?.containers?.find(({ name }) => name === 'kube-proxy')?.image;
+}
+
+/** Returns the DaemonSet of kube-proxy; null if the cluster has none. */
+async function readProxy(world: World, call: KubeCall): Promise<(KubeObject & DaemonSetShape) | null> {
   const got = await world.kube.get(call, PROXY_DAEMON_SET);
   if (got.is === 'absent') return null;
   if (got.is !== 'ok') throw proxyNotChanged(got);
-  const { spec = {} } = got.object as KubeObject & DaemonSetShape;
-  const present = spec.template?.spec?.containers ?? [];
-  const containers = present.map((container) =>
-    container.name === 'kube-proxy' ? { ...container, image } : container,
-  );
-  const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, {
-    spec: { minReadySeconds: Math.max(spec.minReadySeconds ?? 0, STAYS_S), template: { spec: { containers } } },
-  });
-  if (patched.is !== 'ok') throw proxyNotChanged(patched);
-  return present.find(({ name }) => name === 'kube-proxy')?.image ?? image;
+  return got.object as KubeObject & DaemonSetShape;
 }
 
-/**
- * Waits until the machine reaches every Service that it reached before the rollout. Returns null then, or the problem after a timeout. Earlier problems do not
- * count, because a NetworkPolicy may keep the machine from reaching CoreDNS.
- */
+async function patchProxy(world: World, call: KubeCall, patch: Parameters<KubeApi['mergePatch']>[2]): Promise<void> {
+  const patched = await world.kube.mergePatch(call, PROXY_DAEMON_SET, patch);
+  if (patched.is !== 'ok') throw proxyNotChanged(patched);
+}
+
+async function setImage(world: World, call: KubeCall, image: string, before: Before): Promise<void> {
+  const { minReadySeconds = 0, template } = (await readProxy(world, call))?.spec ?? {};
+  const containers = (template?.spec?.containers ?? []).map((container) =>
+    container.name === 'kube-proxy' ? { ...container, image } : container,
+  );
+  await patchProxy(world, call, {
+    metadata: { annotations: { [BEFORE]: JSON.stringify(before) } },
+    spec: { minReadySeconds: Math.max(minReadySeconds, STAYS_S), template: { spec: { containers } } },
+  });
+}
+
+/** Waits until at most `failed` Services fail on the machine. Returns null then, or the problem after a timeout. While the test cannot run, the problem that was last `seen` counts. */
 async function servicesRecover(
   world: World,
   view: View,
-  failedBefore: readonly string[] | null,
+  failed: number,
+  seen: string | null = null,
 ): Promise<string | null> {
-  if (failedBefore === null) return null;
+  let problem = seen;
   return waitUntil(world, { withinMs: SERVICES_MS, everyMs: 1_000, mayStop: false, tells: true }, async () => {
-    const failed = (await unreachedServices(world, view)) ?? [];
-    return failed.length > failedBefore.length ? failed.join('; ') : null;
+    const found = await unreachedServices(world, view);
+    if (found !== null) problem = found.length > failed ? found.join('; ') : null;
+    return problem;
   });
 }
 
@@ -173,8 +220,12 @@ async function morePodsStay(world: World, view: View, call: KubeCall, before: nu
 const LOOK_AT_PODS =
   'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-proxy, then run the same command again.';
 
-const COMPARE_IMAGES =
-  'Check the new image, and whether kube-proxy’s mode and the machine’s kernel suit the new version. Then run the same command again, and watch kubectl -n kube-system logs -l k8s-app=kube-proxy.';
+const REPAIR_SERVICES = `Look at the pods of kube-proxy, CoreDNS and the pod network. When the Services work, run the same command again. To go on without them, first run kubectl -n kube-system annotate daemonset kube-proxy ${BEFORE}-.`;
+
+function servicesBroken({ host }: World, what: string, action?: string): KeelsonError {
+  const details = { host: host.id, ...(action === undefined ? {} : { action }) };
+  return new KeelsonError('upgrade.services', `Services fail on ${host.id} ${what}`, details);
+}
 
 function down(message: string, action: string): KeelsonError {
   return new KeelsonError('kube.component-down', message, { action });

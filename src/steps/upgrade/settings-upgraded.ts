@@ -38,7 +38,7 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
     isSettled(view, on, hop) && isRecordedVersion(view, hop)
       ? { is: 'satisfied' }
       : { is: 'needed', changes: clusterChanges(view, on, hop.to) },
-  apply: async ({ from, to }, world, view, on) => {
+  apply: async ({ to }, world, view, on) => {
     const cluster = clusterOf(view);
     if (cluster === null) return noApiServer(world, view);
     const call = { on: cluster.through, signal: world.signal };
@@ -51,7 +51,7 @@ export const clusterSettingsUpgraded = defineStep<{ from: string; to: string }, 
     });
     await restoreDnsService(world, call);
     if (dns !== null) await dnsRolledOut(world, view, call, dns);
-    await upgradeProxy(world, view, call, { from, to });
+    await upgradeProxy(world, view, call, to);
     await markSettled(world, to);
   },
 });

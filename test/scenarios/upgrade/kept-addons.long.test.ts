@@ -4,6 +4,7 @@ import { DNS } from '../../../src/facts/kube-dns.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { KubeObject } from '../../../src/model/kube-object.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { applyUntil } from '../sim/changing.ts';
 import { runningCluster } from '../sim/founded.ts';
 import { cordoned } from '../sim/reboot.ts';
 import { applyFile, clusterFile, NEW, OLD, planFile, storeOf } from '../sim/tuned.ts';
@@ -72,18 +73,80 @@ describe('kube-proxy', () => {
   it('is rolled back before any worker is drained if its new pods stay up and break the Services', async () => {
     const sim = await running();
     const proxy = () => textOf(present(sim)?.find(PROXY_DAEMON_SET));
+    let outages = 0;
     const breaking = () => {
+      if (proxy().includes(NEW) && !sim.kube.areServicesBroken) outages += 1;
       sim.kube.areServicesBroken = proxy().includes(NEW);
     };
-    for (const _run of [1, 2]) {
+    for (const run of [1, 2]) {
       expect(await applyFile(sim, clusterFile(NEW), breaking)).toMatch(
-        /^node\.network: Services stopped working on cp-0 .* accepts no connection.* rolled back .* work again/,
+        /^upgrade\.services: Services fail on cp-0 .* accepts no connection.* rolled back .* work again/,
       );
-      expect(proxy()).toContain(`kube-proxy:${OLD}`);
+      expect([imageOf(sim), outages]).toEqual([`registry.k8s.io/kube-proxy:${OLD}`, run]);
       expect(kubeletOfWorker(sim)).toContain(OLD);
     }
     expect(await applyFile(sim, clusterFile(NEW))).toBe('done');
     expect(proxy()).toContain(`kube-proxy:${NEW}`);
+    expect(proxy()).not.toContain('keelson.dev/before-upgrade');
+  });
+
+  const imageOf = (sim: SimCluster) =>
+    /"image":"([^"]*)/.exec(JSON.stringify(present(sim)?.find(PROXY_DAEMON_SET)?.spec ?? {}))?.[1] ?? '';
+  /** Breaks the Services as soon as the DaemonSet has the new image. A rollback does not repair them. */
+  const breakingForGood = (sim: SimCluster) => () => {
+    sim.kube.areServicesBroken ||= imageOf(sim).includes(NEW);
+  };
+
+  it('does not roll out again while its rollback has not repaired the Services', async () => {
+    const sim = await running();
+    const end = await applyFile(sim, clusterFile(NEW), breakingForGood(sim));
+    expect([imageOf(sim), kubeletOfWorker(sim)]).toEqual([expect.stringContaining(OLD), expect.stringContaining(OLD)]);
+    expect(end).toMatch(/^upgrade\.services: .* still fail/);
+    const images = new Set<string>();
+    expect(await applyFile(sim, clusterFile(NEW), () => images.add(imageOf(sim)))).toMatch(
+      /^upgrade\.services: .* annotate daemonset kube-proxy keelson\.dev\/before-upgrade-/,
+    );
+    expect([...images].join()).not.toContain(NEW);
+    storeOf(sim).mergePatch(PROXY_DAEMON_SET, { metadata: { annotations: { 'keelson.dev/before-upgrade': null } } });
+    await applyFile(sim, clusterFile(NEW));
+    expect(kubeletOfWorker(sim)).toBeUndefined();
+  });
+
+  it('is rolled back to its own image by the run that resumes an interrupted rollout', async () => {
+    const sim = await running();
+    const containers = [{ name: 'kube-proxy', image: `mirror.example.com/kube-proxy:${OLD}` }];
+    storeOf(sim).mergePatch(PROXY_DAEMON_SET, { spec: { template: { spec: { containers } } } });
+    expect(await applyUntil(sim, clusterFile(NEW).shape, () => imageOf(sim).includes(NEW))).toBe(true);
+    const breaking = () => {
+      sim.kube.areServicesBroken = imageOf(sim).includes(NEW);
+    };
+    expect(await applyFile(sim, clusterFile(NEW), breaking)).toMatch(/^upgrade\.services: .* work again/);
+    expect([imageOf(sim), kubeletOfWorker(sim)]).toEqual([containers[0]?.image, expect.stringContaining(OLD)]);
+  });
+
+  it('is not rolled back for Services that fail on a node which still runs the old pod', async () => {
+    const sim = await running();
+    const metadata = { name: 'kube-proxy-x', namespace, labels: { 'k8s-app': 'kube-proxy' } };
+    const spec = { nodeName: 'cp-0', containers: [{ name: 'kube-proxy', image: imageOf(sim) }] };
+    const onCall = () => {
+      if (imageOf(sim).includes(NEW) && !sim.kube.areServicesBroken)
+        storeOf(sim).put({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'kube-controller-manager');
+      breakingForGood(sim)();
+    };
+    expect(await applyFile(sim, clusterFile(NEW), onCall)).toMatch(/^upgrade\.services: .* is not rolled back/);
+    expect([imageOf(sim), kubeletOfWorker(sim)]).toEqual([expect.stringContaining(NEW), expect.stringContaining(OLD)]);
+  });
+
+  it('does not take a test that cannot run for Services that work again', async () => {
+    const sim = await running();
+    let since = 0;
+    const onCall = () => {
+      breakingForGood(sim)();
+      if (sim.kube.areServicesBroken) since ||= sim.clock.monotonicMs();
+      if (since > 0 && sim.clock.monotonicMs() > since + 30_000)
+        sim.machines.get(hostId('cp-0'))?.fail('service-reach', 'no-fork');
+    };
+    expect(await applyFile(sim, clusterFile(NEW), onCall)).toMatch(/^upgrade\.services: .* still fail/);
   });
 
   it('is not blamed for Services that the control plane did not reach before', async () => {
