@@ -13,7 +13,7 @@ import { cleanEnvironment } from '../contenders/types.ts';
 import { fillDatabase } from '../lib/etcd-data.ts';
 import { measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, Case, CaseResult, Suite } from './types.ts';
 

@@ -1,6 +1,6 @@
 import { type ClusterContender, clusterContenders, machinesOf, type Topology } from '../contenders/cluster.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, CaseResult, Suite } from './types.ts';
 

@@ -7,7 +7,7 @@ import { type Kubectl, type SetContender, setContenders } from '../contenders/et
 import { keelsonCommand, trustHosts } from '../contenders/keelson.ts';
 import { measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, CaseResult, Suite } from './types.ts';
 

@@ -7,7 +7,7 @@ import { fleets } from '../lib/fleets.ts';
 import { type MeasuredCommand, measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
 import { libraryPlan, parseLibraryPlan } from './library-plan.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, Case, Suite } from './types.ts';
 

@@ -8,7 +8,7 @@ import { type MeasuredCommand, measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
 import { SLOW_API_PORT, SLOW_PORT, slowLink } from '../lib/slow-link.ts';
 import { libraryPlan, parseLibraryPlan } from './library-plan.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Suite } from './types.ts';
 

@@ -5,8 +5,8 @@ import { cleanEnvironment } from '../contenders/types.ts';
 import { LARGE_READS } from '../lib/fleets.ts';
 import { fillCluster } from '../lib/large-cluster.ts';
 import type { MeasuredCommand } from '../lib/measured.ts';
-import { measuredAlone } from './alone.ts';
 import { asLaunched } from './library-plan.ts';
+import { measuredAlone } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Suite } from './types.ts';
 

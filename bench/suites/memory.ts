@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { measuredAlone } from './alone.ts';
 import { asLaunched } from './library-plan.ts';
+import { measuredAlone } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Suite } from './types.ts';
 

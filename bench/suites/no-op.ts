@@ -1,14 +1,14 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AnsibleFound, ansibleAgain, ansibleContender } from '../contenders/ansible.ts';
 import { keelsonCommand, keelsonContender } from '../contenders/keelson.ts';
 import type { Contender } from '../contenders/types.ts';
-import { type MeasuredCommand, type MeasuredRun, type MeasureOptions, measure, mustSucceed } from '../lib/measured.ts';
-import { watchQuiet } from '../lib/quiet.ts';
+import { type MeasuredRun, measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
 import { libraryPlan, parseLibraryPlan } from './library-plan.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
-import type { Bench, Case, CaseResult, Suite } from './types.ts';
+import type { Bench, Case, Suite } from './types.ts';
 
 /** Measures how long it takes, from a cold start, to find out that three correct members need no change. */
 export const noOpSuite: Suite = {
@@ -69,53 +69,4 @@ function ansibleCases(site: Site, ansible: AnsibleFound & { is: 'there' }, bench
     { name: 'ansible-run', run: again([]) },
     { name: 'ansible-check', run: again(['--check']) },
   ];
-}
-
-/** Measures one run that has no open connection at its start. The run has to succeed. */
-export async function measured(
-  command: MeasuredCommand,
-  site: Site,
-  bench: Pick<Bench, 'signal'> & Pick<MeasureOptions, 'timeoutMs' | 'resident'>,
-  more: (ran: MeasuredRun) => Readonly<Record<string, number>>,
-): Promise<CaseResult> {
-  forgetConnections(site);
-  const bytes = await site.sshBytes();
-  let ownCpu = (): number => 0;
-  const quiet = watchQuiet(() => ownCpu() + site.cpuSeconds());
-  const machinesBefore = site.cpuSeconds();
-  const ran = await measure(command, {
-    name: 'measured',
-    signal: bench.signal,
-    ...(bench.timeoutMs === undefined ? {} : { timeoutMs: bench.timeoutMs }),
-    ...(bench.resident === undefined ? {} : { resident: bench.resident }),
-    onMeter: (cpuSeconds) => {
-      ownCpu = cpuSeconds;
-    },
-  });
-  ownCpu = () => ran.cpuSeconds;
-  const machinesCpuSeconds = site.cpuSeconds() - machinesBefore;
-  const seen = quiet.end();
-  mustSucceed(ran, command.argv.join(' '));
-  const { connects, executions, refused } = await site.sshd(ran.startedAt);
-  const after = await site.sshBytes();
-  const metrics = {
-    ms: ran.ms,
-    connects,
-    executions,
-    refused,
-    sentKiB: (after.sent - bytes.sent) / 1024,
-    receivedKiB: (after.received - bytes.received) / 1024,
-    cpuSeconds: ran.cpuSeconds,
-    peakMiB: ran.peakMiB,
-    machinesCpuSeconds,
-    ...more(ran),
-  };
-  return { metrics, quiet: seen, summary: `${(metrics.ms / 1000).toFixed(2)} s, ${connects} connects` };
-}
-
-/** Removes the sockets of ssh masters. The masters themselves ended with the run before. */
-function forgetConnections(site: Site): void {
-  for (const name of readdirSync(site.folder)) {
-    if (/^(master|ansible)-/.test(name)) rmSync(join(site.folder, name), { force: true });
-  }
 }

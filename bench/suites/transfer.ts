@@ -10,7 +10,7 @@ import { createSite, type Site } from '../lib/site.ts';
 import { SLOW_PORT, slowLink } from '../lib/slow-link.ts';
 import type { TransferJob } from '../transfer-alone.ts';
 import { asLaunched } from './library-plan.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Suite } from './types.ts';
 

@@ -6,7 +6,7 @@ import { machinesOf } from '../contenders/cluster.ts';
 import { type Release, type UpgradeContender, upgradeContenders } from '../contenders/upgrade.ts';
 import { measure, mustSucceed } from '../lib/measured.ts';
 import { createSite, type Site, settle } from '../lib/site.ts';
-import { measured } from './no-op.ts';
+import { measured } from './measuring.ts';
 import { runRounds } from './rounds.ts';
 import type { Bench, CaseResult, Suite } from './types.ts';
 
