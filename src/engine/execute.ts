@@ -104,7 +104,7 @@ async function runAll<V>(
   ended: Ended,
 ): Promise<ReadonlyMap<StepId, StepEnd>> {
   const ends = new Map<StepId, StepEnd>();
-  const left = new Set(plan.steps);
+  const left = [...plan.steps];
   const done = new Set<StepId>();
   const running = new Map<StepId, { planned: PlannedStep; end: Promise<void> }>();
   const failed: PlannedStep[] = [];
@@ -125,7 +125,7 @@ async function runAll<V>(
     for (;;) {
       if (ctx.cancel.aborted || ctx.hard.aborted) break;
       const planned = nextToStart(
-        [...left].filter(goesOn(failed, plan.steps, inUse)),
+        failed.length === 0 ? left : left.filter(goesOn(failed, plan.steps, inUse)),
         [...running.values()].map((r) => r.planned),
         done,
         ctx.deps.limits,
@@ -134,7 +134,7 @@ async function runAll<V>(
       if (planned === undefined || step === undefined) break;
       // A step that needs confirmation is unsafe, and so runs alone. Waiting for the user's answer therefore delays no other step.
       if (planned.id === question?.before && !(await isConfirmed(question, ctx))) return ends;
-      left.delete(planned);
+      left.splice(left.indexOf(planned), 1);
       step.horizon = horizonOf(planned, steps);
       running.set(planned.id, { planned, end: runOne(step) });
     }

@@ -20,11 +20,12 @@ const LEAST_TRIES = 5;
 export function lockKept(deps: Deps, fenced: ReadonlySet<HostId>, signal: AbortSignal): () => Promise<void> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<void> | null = null;
+  const counting = { ...deps, locks: countingOf(deps.locks) };
 
   async function askAfter(before: Promise<unknown>): Promise<void> {
     await before.catch(() => undefined);
     next = null;
-    const asked = askInTime(deps, fenced, signal);
+    const asked = askInTime(counting, fenced, signal);
     running = asked;
     return asked;
   }
@@ -48,7 +49,7 @@ async function askInTime(
   const end = clock.monotonicMs() + limits.hostReturnMs;
   for (let tries = 1; tries <= LEAST_TRIES || (clock.monotonicMs() < end && !signal.aborted); tries += 1) {
     const [began, at] = [clock.monotonicMs(), clock.now().getTime()];
-    await askMajority(countingOf(locks), holder, fenced);
+    await askMajority(locks, holder, fenced);
     // Both clocks are needed: the monotonic clock stands still while the computer sleeps, and the wall clock may be set back.
     const tookMs = Math.max(clock.monotonicMs() - began, clock.now().getTime() - at);
     if (tookMs < MARK_HOLDS_MS) return;

@@ -15,8 +15,9 @@ export function nextToStart(
 ): PlannedStep | undefined {
   if (running.length >= limits.steps || running.some((s) => s.risk !== 'safe' && s.budget === undefined))
     return undefined;
+  const byBudget = Map.groupBy(running, (s) => s.budget?.name);
   const sharing = ({ budget }: PlannedStep): number =>
-    budget === undefined ? 0 : running.filter((s) => s.budget?.name === budget.name).length;
+    budget === undefined ? 0 : (byBudget.get(budget.name)?.length ?? 0);
   const isReady = (s: PlannedStep): boolean =>
     sharing(s) < (s.budget?.atOnce ?? 1) && s.needs.every((id) => done.has(id));
   const safe = waiting.find((s) => s.risk === 'safe' && isReady(s) && mayJoin(s.on, running, limits.stepsPerHost));
@@ -43,10 +44,10 @@ export function assertRunnable(steps: readonly PlannedStep[]): void {
   const done = new Set<StepId>();
   let left = steps;
   while (left.length > 0) {
-    const next = left.filter((s) => !s.needs.every((id) => done.has(id)));
+    for (const step of left) if (step.needs.every((id) => done.has(id))) done.add(step.id);
+    const next = left.filter(({ id }) => !done.has(id));
     if (next.length === left.length)
       throw new KeelsonError('internal', `the plan’s steps need each other: ${left[0]?.title}`);
-    for (const step of left) if (!next.includes(step)) done.add(step.id);
     left = next;
   }
 }

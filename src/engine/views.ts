@@ -67,9 +67,10 @@ function allRefs(facts: ClusterFacts): FactRef[] {
 }
 
 function merge(old: View, fresh: View, refs: readonly FactRef[]): View {
-  const hosts = new Map(old.facts.hosts);
+  let hosts: Map<HostId, HostFacts> | undefined;
   for (const ref of refs) {
     if (typeof ref === 'string') continue;
+    hosts ??= new Map(old.facts.hosts);
     const from = fresh.facts.hosts.get(ref.on);
     if (from !== undefined) hosts.set(ref.on, { ...(hosts.get(ref.on) ?? from), [ref.fact]: from[ref.fact] });
   }
@@ -79,6 +80,6 @@ function merge(old: View, fresh: View, refs: readonly FactRef[]): View {
   const kube = refs.includes('kube') ? fresh : old;
   return {
     desired: vault.desired,
-    facts: { hosts, etcd: etcd.facts.etcd, kube: kube.facts.kube, vault: vault.facts.vault },
+    facts: { hosts: hosts ?? old.facts.hosts, etcd: etcd.facts.etcd, kube: kube.facts.kube, vault: vault.facts.vault },
   };
 }

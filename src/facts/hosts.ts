@@ -76,9 +76,11 @@ export async function readHosts(
     return [[id, { ...old, ...(await readHost(sources, desired, id, host, names, known, signal)) } as HostFacts]];
   });
   const fresh = (await Promise.all(read)).flat();
-  if (refs !== 'all') return new Map([...(last?.facts.hosts ?? []), ...fresh]);
-  const hosts = new Map(fresh);
-  await remember(sources.cache, memory, hosts);
+  const kept = refs === 'all' ? undefined : last?.facts.hosts;
+  if (kept !== undefined && fresh.length === 0) return kept;
+  const hosts = new Map(kept);
+  for (const [id, facts] of fresh) hosts.set(id, facts);
+  if (refs === 'all') await remember(sources.cache, memory, hosts);
   return hosts;
 }
 

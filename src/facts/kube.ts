@@ -170,7 +170,7 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
       ...(formerServer === undefined ? {} : { formerServer }),
       ...(lastRotation === undefined ? {} : { lastRotation }),
       ...(trust === undefined ? {} : { trust }),
-      nodes: new Map(nodes.objects.map((node) => [node.metadata.name, nodeFact(node)])),
+      nodes: nodeFactsOf(nodes.objects),
       pods,
       leases: new Map(leases.flatMap(({ name, got }) => (got.is === 'ok' ? [[name, leaseFact(got.object)]] : []))),
       lacking: made
@@ -202,6 +202,20 @@ async function readCluster(desired: Desired, kube: KubeApi, call: KubeCall): Pro
     call.signal.throwIfAborted();
     return null;
   }
+}
+
+/** The last list of Nodes that began with each Node, and the facts of that list. */
+const parsed = new WeakMap<KubeObject, { nodes: readonly KubeObject[]; facts: KubeClusterFact['nodes'] }>();
+
+/** Returns the facts of the Nodes by name. Steps that run at the same time share one reading of the Nodes, which is parsed only once. */
+function nodeFactsOf(nodes: readonly KubeObject[]): KubeClusterFact['nodes'] {
+  const [first] = nodes;
+  if (first === undefined) return new Map();
+  const known = parsed.get(first);
+  if (known?.nodes.length === nodes.length && known.nodes.every((node, n) => node === nodes[n])) return known.facts;
+  const facts = new Map(nodes.map((node) => [node.metadata.name, nodeFact(node)]));
+  parsed.set(first, { nodes, facts });
+  return facts;
 }
 
 async function podsOfLeaving(

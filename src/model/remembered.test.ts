@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { remembered } from './remembered.ts';
+import { remembered, rememberedByIdentity } from './remembered.ts';
 
 it('asks once for each text, and again after it has forgotten', () => {
   const make = vi.fn((text: string) => text.length);
@@ -15,5 +15,13 @@ it('answers with undefined each time anew', () => {
   const ask = remembered(make);
   ask('a');
   ask('a');
+  expect(make).toHaveBeenCalledTimes(2);
+});
+
+it('asks once for each object, even if two objects are equal', () => {
+  const make = vi.fn((list: readonly number[]) => list.length);
+  const ask = rememberedByIdentity(make);
+  const list = [1];
+  expect([ask(list), ask(list), ask([1])]).toEqual([1, 1, 1]);
   expect(make).toHaveBeenCalledTimes(2);
 });

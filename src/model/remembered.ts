@@ -13,3 +13,15 @@ export function remembered<V>(make: (text: string) => V, limit = 1_000): (text: 
     return made;
   };
 }
+
+/** Caches the results of a pure function of one object, for as long as that object exists. The object must never change. */
+export function rememberedByIdentity<K extends object, V>(make: (key: K) => V): (key: K) => V {
+  const known = new WeakMap<K, V>();
+  return (key) => {
+    const old = known.get(key);
+    if (old !== undefined) return old;
+    const made = make(key);
+    known.set(key, made);
+    return made;
+  };
+}

@@ -36,7 +36,7 @@ export async function listFacts<T>(
       const from = next === null ? {} : { continue: next };
       const page: KubePage = await api.list(call, kind, { ...selection, limit: PAGE, ...from });
       if (page.is !== 'ok') return page;
-      objects.push(...page.objects.flatMap((object) => factsOf(object)));
+      for (const object of page.objects) objects.push(...factsOf(object));
       next = page.continue;
     } while (next !== null);
     return { is: 'ok', objects };

@@ -10,6 +10,7 @@ import { inventoryIn } from '../facts/inventory.ts';
 import type { FilesFact, View } from '../facts/types.ts';
 import { digestOf } from '../model/canonical-json.ts';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/remembered.ts';
 import { asV1beta4, settingIn } from '../render/cluster-configuration.ts';
 import type { NameValue } from '../render/kubeadm-config.ts';
 import { flagsIn, manifestCommand } from '../render/manifest.ts';
@@ -141,6 +142,8 @@ function flagsInPatch(text: string): readonly NameValue[] {
   return [...found].map(([, name = '', value = '']) => ({ name, value }));
 }
 
+const digestOfConfig = rememberedByIdentity((config: ClusterConfig) => configDigest(config));
+
 /**
  * Returns the flags of the last finished apply. Earlier versions of keelson did not store its configuration. If cluster.yaml has changed since then, kubeadm's
  * ConfigMap stands in for it.
@@ -150,7 +153,7 @@ function lastFlags(view: View, of: ArgumentOwner, host: HostId): readonly NameVa
   const stored = facts.vault.is === 'known' && facts.vault.value.is === 'open' ? facts.vault.value.applied : undefined;
   const digest = inventoryIn(view)?.configDigest;
   const config = stored !== undefined && digestOf(stored) === digest ? (stored as ClusterConfig) : desired.config;
-  if (config !== desired.config || configDigest(config) === digest)
+  if (config !== desired.config || digestOfConfig(config) === digest)
     return [...flagsOf(view, config, of), ...flagsOf(view, config, of, host)];
   const text = asV1beta4(clusterOf(view)?.kubeadmConfig ?? '');
   const flags = settingIn(text, [...(of === 'etcd' ? ['etcd', 'local'] : [of]), 'extraArgs']);

@@ -1,5 +1,6 @@
 import type { View } from '../facts/types.ts';
 import { quorumOf } from '../model/quorum.ts';
+import { rememberedByIdentity } from '../model/remembered.ts';
 import { isBootstrapped } from '../ports/vault.ts';
 import { hasRepairableCertificates } from './certificates.ts';
 import { isMade } from './cluster-complete.ts';
@@ -33,19 +34,15 @@ export type Situation = Goal & {
   layout: 'kubeadm' | 'installer';
 };
 
-const known = new WeakMap<View, Situation>();
-
 /** Returns the cluster's situation, which is computed once for each view. */
-export function situationOf(view: View): Situation {
-  const situation = known.get(view) ?? {
+export const situationOf = rememberedByIdentity(
+  (view: View): Situation => ({
     ...goalOf(view),
     etcd: etcdOf(view),
     api: apiOf(view),
     layout: needsConversion(view) ? 'installer' : 'kubeadm',
-  };
-  known.set(view, situation);
-  return situation;
-}
+  }),
+);
 
 function goalOf(view: View): Goal {
   const change = versionChangeOf(view);

@@ -2,6 +2,7 @@ import { paths } from '../desired/paths.ts';
 import { inventoryIn } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { rememberedByIdentity } from '../model/remembered.ts';
 import { compareVersions, isSameMinor, parseVersion } from '../model/version.ts';
 import { isAwaited } from './awaited-programs.ts';
 import { isMade } from './cluster-complete.ts';
@@ -17,24 +18,19 @@ import {
   versionChangeOf,
 } from './upgrade.ts';
 
-const known = new WeakMap<View, ReadonlyMap<HostId, readonly string[]>>();
-
 /**
  * Returns the workers whose kubelet or packages have another version than cluster.yaml names, with these versions, and
  * the workers whose upgrade has not finished. Only a worker's own upgrade may change its programs and the
  * configuration of its kubelet.
  */
-export function workersBehind(view: View): ReadonlyMap<HostId, readonly string[]> {
-  const behind =
-    known.get(view) ??
+export const workersBehind = rememberedByIdentity(
+  (view: View): ReadonlyMap<HostId, readonly string[]> =>
     new Map(
       joinedWorkers(view)
         .map((on) => [on, otherVersions(view, on)] as const)
         .filter(([on, versions]) => versions.length > 0 || isNotBack(view, on)),
-    );
-  known.set(view, behind);
-  return behind;
-}
+    ),
+);
 
 /** Returns the version change that the workers with an outdated version still need. Workers in `except` are ignored. */
 export function workersChangeOf(view: View, except: ReadonlySet<HostId> = new Set()): VersionChange | null {

@@ -6,6 +6,7 @@ import type { ErrorCode } from '../../model/codes.ts';
 import type { Finding, Severity } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { rememberedByIdentity } from '../../model/remembered.ts';
 import { isKnownMachine } from '../../state/known-machine.ts';
 import { trustsOurs } from '../../state/node-remains.ts';
 
@@ -58,7 +59,7 @@ export function ofEachKubelet(code: ErrorCode, judge: Parameters<typeof ofEachHo
   );
 }
 
-export function subjects({ view, preflight }: CheckInput): Subject[] {
+export const subjects = rememberedByIdentity(({ view, preflight }: CheckInput): readonly Subject[] => {
   const { machines, hosts, nodes } = view.desired;
   const nodeOn = new Map(nodes.map((node) => [node.host, node]));
   return machines.flatMap((machine) => {
@@ -70,7 +71,7 @@ export function subjects({ view, preflight }: CheckInput): Subject[] {
     const node = nodeOn.get(id) ?? null;
     return [{ id, view, machine, member, node, facts: onlyKnown(facts), preflight: onlyKnown(extra) }];
   });
-}
+});
 
 /**
  * Whether the machine belongs to this cluster, so that the programs on it are keelson's. The host record on the machine decides. If there is no record, the

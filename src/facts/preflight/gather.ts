@@ -36,6 +36,7 @@ export async function gatherPreflight(
   const reached = new Set(
     view.desired.machines.map((m) => m.id).filter((id) => view.facts.hosts.get(id)?.machine.is === 'known'),
   );
+  const between = probesBetween(view, reached);
   const asked = view.desired.machines.map(async ({ id: host }): Promise<[HostId, PreflightFacts]> => {
     const machine = view.facts.hosts.get(host)?.machine;
     const connection = sources.hosts.get(host);
@@ -44,15 +45,20 @@ export async function gatherPreflight(
       const code = machine?.is === 'unknown' ? machine.code : undefined;
       return [host, allUnknown({ is: 'unknown', because, ...(code === undefined ? {} : { code }) })];
     }
-    return [host, await askHost(view, connection, reached, sources, signal)];
+    return [host, await askHost(view, connection, between, sources, signal)];
   });
   return new Map(await Promise.all(asked));
+}
+
+/** Returns the probes in which machines test each other. All machines share them, so that the participants are listed only once. */
+function probesBetween(view: View, reached: ReadonlySet<HostId>) {
+  return { peers: peersProbe(view, reached), ways: waysProbe(view, reached), overlay: overlayProbe(view, reached) };
 }
 
 async function askHost(
   view: View,
   host: ReadHost,
-  reached: ReadonlySet<HostId>,
+  between: ReturnType<typeof probesBetween>,
   sources: PreflightSources,
   signal: AbortSignal,
 ): Promise<PreflightFacts> {
@@ -71,9 +77,9 @@ async function askHost(
       listeners: rest.add(listenersProbe),
       usersEndpoint: isNode ? rest.add(usersEndpointProbe) : notAsked,
       // Control planes with a stacked etcd member skip this probe, because `waysProbe` tests their peer port.
-      peers: isMember && !isNode ? rest.add(peersProbe(view, reached)) : notAsked,
-      ways: isNode ? rest.add(waysProbe(view, reached)) : notAsked,
-      overlay: isNode ? rest.add(overlayProbe(view, reached)) : notAsked,
+      peers: isMember && !isNode ? rest.add(between.peers) : notAsked,
+      ways: isNode ? rest.add(between.ways) : notAsked,
+      overlay: isNode ? rest.add(between.overlay) : notAsked,
       disks: rest.add(disksProbe),
       hostKeys: rest.add(hostKeysProbe),
       nodeFiles: rest.add(nodeFilesProbe),

@@ -1,6 +1,7 @@
 import { patienceOf } from '../../config/patience.ts';
 import type { Node } from '../../desired/nodes.ts';
 import type { HostId } from '../../model/ids.ts';
+import { rememberedByIdentity } from '../../model/remembered.ts';
 import { exchangeDatagrams } from '../../ports/commands/preflight/datagrams.ts';
 import { defineProbe, lines, only, type Probe } from '../probe.ts';
 import type { View } from '../types.ts';
@@ -21,9 +22,10 @@ export function overlayProbe(view: View, takingPart: ReadonlySet<HostId>): Probe
     const state = view.facts.hosts.get(host)?.node;
     return takingPart.has(host) && state?.is === 'known' && state.value?.podSubnets.size === 0;
   };
+  const ringOf = rememberedByIdentity((nodes: readonly Node[]) => nodes.filter(isNew));
   return defineProbe<OverlayFact | null>({
     commands: ({ nodes, config, podNetwork: { tunnelPort } }, on) => {
-      const ring = nodes.filter(isNew);
+      const ring = ringOf(nodes);
       const at = ring.findIndex(({ host }) => host === on);
       if (at < 0 || ring.length < 2 || tunnelPort === undefined) return [];
       const near = ring.filter((_, n) => n !== at && distance(n, at, ring.length) <= NEIGHBOURS);
