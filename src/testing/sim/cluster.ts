@@ -3,6 +3,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { Software } from '../../desired/types.ts';
 import type { RunEvent } from '../../model/events.ts';
 import { type HostId, hostId, type RunId } from '../../model/ids.ts';
+import { rememberedByIdentity } from '../../model/remembered.ts';
 import type { Cache } from '../../ports/cache.ts';
 import { entryFor, isStolen, NO_HISTORY } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
@@ -44,6 +45,10 @@ export interface SimOptions {
 
 const START = '2026-01-01T00:00:00.000Z';
 const CLIENT_EVERY_MS = 600;
+
+const rolesIn = rememberedByIdentity(
+  ({ spec }: ClusterConfig) => new Map(spec.hosts.map(({ name, roles }) => [name, roles])),
+);
 
 /** A simulated cluster of machines. It records a trace of events, and all violations of the invariants. */
 export class SimCluster {
@@ -100,7 +105,7 @@ export class SimCluster {
     const { from, recorded } = options;
     this.options = options;
     this.rng = rng(options.seed);
-    this.#roles = new Map(options.config.spec.hosts.map(({ name, roles }) => [name, roles]));
+    this.#roles = rolesIn(options.config);
     this.clock = manualClock(from?.clock.now().toISOString() ?? recorded?.at ?? START, 1);
     this.links = new SimLinks(this.rng);
     this.watch = new WriteWatch({
@@ -192,7 +197,7 @@ export class SimCluster {
 
   /** Whether the current cluster.yaml lists the machine. */
   lists(id: HostId): boolean {
-    return this.options.config.spec.hosts.some((host) => host.name === id);
+    return rolesIn(this.options.config).has(id);
   }
 
   /** Destroys the machine and its disk permanently. */

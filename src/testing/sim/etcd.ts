@@ -9,6 +9,7 @@ import { SimCorruption } from './etcd-corruption.ts';
 import { SimSpace } from './etcd-space.ts';
 import { etcdVersionOf, SimEtcdVersion } from './etcd-version.ts';
 import type { SimMachine } from './machine.ts';
+import { outlineOf } from './outline.ts';
 import { PODS_MOVE_MS } from './pod-cgroups.ts';
 import { type MemberData, type SimMember, SimRaft } from './raft.ts';
 import type { Rng } from './random.ts';
@@ -408,6 +409,9 @@ export class SimEtcd {
 
   #settleMachine(machine: SimMachine): void {
     const { id } = machine;
+    const mayHaveEtcd =
+      machine.founding !== null || this.#processes.has(id) || this.#data.has(id) || this.#beside.size > 0;
+    if (!mayHaveEtcd && outlineOf(machine).isPlain) return;
     if (!machine.up) {
       this.machineDown(id);
       return;

@@ -2,19 +2,20 @@ import type { HostId } from '../../model/ids.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
 import type { SimCluster } from './cluster.ts';
 import type { SimMachine } from './machine.ts';
+import { outlineOf } from './outline.ts';
 
 /**
  * Finds pairs of machines that would both hold the virtual IP, because their keepalived processes ignore each other's adverts. Uses the configuration that each
  * process has loaded. keepalived's health check is not simulated; the tests on real machines cover it.
  */
 export function separateHolders(sim: SimCluster): string[] {
-  const groups = [...sim.machines.values()]
-    .filter(({ id }) => !countsAsDead(sim, id))
-    .flatMap((machine) => {
-      const unit = machine.units.get('keepalived.service');
-      const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
-      return config === undefined ? [] : [{ machine, peers: keepalivedPeers(config) }];
-    });
+  const groups: { machine: SimMachine; peers: readonly string[] }[] = [];
+  for (const machine of sim.machines.values()) {
+    if (countsAsDead(sim, machine.id) || outlineOf(machine).isPlain) continue;
+    const unit = machine.units.get('keepalived.service');
+    const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
+    if (config !== undefined) groups.push({ machine, peers: keepalivedPeers(config) });
+  }
   return groups.flatMap(({ machine, peers }, n) =>
     groups
       .slice(n + 1)

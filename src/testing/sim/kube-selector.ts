@@ -4,6 +4,7 @@ import type { KubeSelection } from '../../ports/kube-api.ts';
 /** Whether an object matches a namespace, a label selector and a field selector. keelson's selectors are comma-separated lists of `a=b` or `a`. */
 export function matches(object: KubeObject, { namespace, labels, fields }: KubeSelection): boolean {
   if (namespace !== undefined && object.metadata.namespace !== namespace) return false;
+  if (labels === undefined && fields === undefined) return true;
   const own = object.metadata.labels ?? {};
   return (
     terms(labels).every((term) => holds(term, (name) => own[name])) &&

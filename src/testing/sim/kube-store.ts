@@ -47,6 +47,8 @@ const OF_THE_CLUSTER: ReadonlySet<string> = new Set([
 /** Simulates the API server's object storage and its rules for changes. Stored objects are never mutated: each change stores a new object. */
 export class KubeStore {
   readonly #objects = new Map<string, Stored>();
+  /** An index of `#objects` by kind, with the same keys in the same order. */
+  readonly #kinds = new Map<string, Map<string, KubeObject>>();
   #revision = 1;
   /** How the value of each encrypted object begins in etcd. */
   readonly #encrypted = new Map<string, { kind: string; envelope: string }>();
@@ -61,7 +63,8 @@ export class KubeStore {
   copy(): KubeStore {
     const twin = new KubeStore();
     twin.#objects.clear();
-    for (const [key, stored] of this.#objects) twin.#objects.set(key, stored);
+    twin.#kinds.clear();
+    for (const [key, stored] of this.#objects) twin.#set(key, stored);
     for (const [key, stored] of this.#encrypted) twin.#encrypted.set(key, stored);
     twin.#revision = this.#revision;
     return twin;
@@ -80,12 +83,13 @@ export class KubeStore {
   static restored(recorded: readonly RecordedObject[]): KubeStore {
     const store = new KubeStore();
     store.#objects.clear();
+    store.#kinds.clear();
     for (const { object, setBy, envelope } of recorded) {
       const owners = new Map<string, Set<string>>();
       for (const [name, paths] of Object.entries(setBy))
         for (const path of paths.map((text) => text.replaceAll(' ', SEPARATOR)))
           owners.set(path, (owners.get(path) ?? new Set()).add(name));
-      store.#objects.set(keyOf(refOf(object)), { object, owners });
+      store.#set(keyOf(refOf(object)), { object, owners });
       if (envelope !== undefined) store.#encrypted.set(keyOf(refOf(object)), { kind: object.kind, envelope });
       store.#revision = Math.max(store.#revision, Number(object.metadata.resourceVersion));
     }
@@ -103,27 +107,19 @@ export class KubeStore {
 
   /** Returns the object with `metadata.managedFields`, as the API server answers a GET. */
   withManagedFields(object: KubeObject): KubeObject {
-    interface FieldSet {
-      [field: string]: FieldSet;
-    }
-    const fields = new Map<string, FieldSet>();
-    for (const [path, names] of this.#objects.get(keyOf(refOf(object)))?.owners ?? []) {
-      for (const name of names) {
-        let inner = fields.get(name) ?? {};
-        fields.set(name, inner);
-        for (const part of path.split(SEPARATOR)) inner = inner[`f:${part}`] ??= {};
-      }
-    }
-    const managedFields = [...fields].map(([name, fieldsV1]) => ({
-      manager: name === APPLY || name === UPDATE ? FIELD_MANAGER : name,
-      operation: name === APPLY ? 'Apply' : 'Update',
-      fieldsV1,
-    }));
-    return { ...object, metadata: { ...object.metadata, managedFields } };
+    const owners = this.#objects.get(keyOf(refOf(object)))?.owners ?? new Map();
+    // Few callers read the field, and cluster-info has one entry in it for each machine that has joined.
+    const metadata = {
+      ...object.metadata,
+      get managedFields() {
+        return managedFieldsOf(owners);
+      },
+    };
+    return { ...object, metadata };
   }
 
   all(kind: string): KubeObject[] {
-    return [...this.#objects.values()].map(({ object }) => object).filter((object) => object.kind === kind);
+    return [...(this.#kinds.get(kind)?.values() ?? [])];
   }
 
   /** Returns how the objects of a kind are stored, by `namespace/name`. */
@@ -145,9 +141,8 @@ export class KubeStore {
     if (old !== undefined && same(old.object, { ...object, metadata: { ...old.object.metadata, ...object.metadata } }))
       return old.object;
     const owners = new Map(old?.owners);
-    for (const path of leaves(object))
-      if (old === undefined || !same(at(old.object, path), at(object, path)))
-        owners.set(path, new Set([...(owners.get(path) ?? []), by]));
+    for (const { path, value, before } of leaves(object, old?.object))
+      if (old === undefined || !same(before, value)) owners.set(path, new Set([...(owners.get(path) ?? []), by]));
     return this.#keep(object, owners, old?.object);
   }
 
@@ -160,10 +155,11 @@ export class KubeStore {
   list({ apiVersion, kind }: { apiVersion: string; kind: string }, query: KubePageQuery): KubePage {
     if (!this.#serves({ apiVersion, kind })) return unknownKind({ apiVersion, kind });
     const begin = Number(query.continue ?? 0);
-    const found = [...this.#objects]
-      .filter(([, { object }]) => object.apiVersion === apiVersion && object.kind === kind && matches(object, query))
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, { object }]) => object);
+    const ofKind = this.#kinds.get(kind);
+    const found = [...(ofKind?.keys() ?? [])]
+      .sort()
+      .map((key) => ofKind?.get(key))
+      .filter((object): object is KubeObject => object?.apiVersion === apiVersion && matches(object, query));
     const end = begin + query.limit;
     return {
       is: 'ok',
@@ -189,7 +185,7 @@ export class KubeStore {
     if (missing !== null) return missing;
     const old = this.#objects.get(keyOf(refOf(wanted)));
     const owners = new Map(old?.owners);
-    const given = new Map([...leaves(wanted)].map((path) => [path, at(wanted, path)]));
+    const given = new Map(leaves(wanted).map(({ path, value }) => [path, value]));
     let object: Json = old?.object ?? { apiVersion: wanted.apiVersion, kind: wanted.kind, metadata: wanted.metadata };
     const isOwn = (who: string, path: string) =>
       who === APPLY || (whole && who === KUBECTL && !path.startsWith(`metadata${SEPARATOR}`));
@@ -217,7 +213,7 @@ export class KubeStore {
     if (wanted.kind === 'Job' && old !== undefined && !same(at(object, TEMPLATE), at(old.object, TEMPLATE)))
       return { is: 'refused', status: 422, reason: 'Invalid', message: 'spec.template: field is immutable' };
     if (old !== undefined && same(object, old.object)) {
-      this.#objects.set(keyOf(refOf(wanted)), { object: old.object, owners });
+      this.#set(keyOf(refOf(wanted)), { object: old.object, owners });
       return { is: 'ok', object: old.object, made: false };
     }
     return { is: 'ok', object: this.#keep(object as KubeObject, owners, old?.object), made: old === undefined };
@@ -238,10 +234,8 @@ export class KubeStore {
     const isStale = (this.#encrypted.get(keyOf(ref))?.envelope ?? '') !== formsOf(this.writesWith, ref.kind)[0];
     if (same(object, old.object) && !isStale) return { is: 'ok', object: old.object };
     const owners = new Map<string, ReadonlySet<string>>();
-    for (const path of leaves(object)) {
-      const changed = !same(at(object, path), at(old.object, path));
-      owners.set(path, changed ? new Set([UPDATE]) : (old.owners.get(path) ?? new Set([UPDATE])));
-    }
+    for (const { path, value, before } of leaves(object, old.object))
+      owners.set(path, (same(value, before) ? old.owners.get(path) : undefined) ?? new Set([UPDATE]));
     return { is: 'ok', object: this.#keep(object, owners, old.object) };
   }
 
@@ -255,9 +249,16 @@ export class KubeStore {
     return { is: 'ok', pending: false };
   }
 
+  #set(key: string, stored: Stored): void {
+    const { object } = stored;
+    this.#objects.set(key, stored);
+    this.#kinds.set(object.kind, (this.#kinds.get(object.kind) ?? new Map()).set(key, object));
+  }
+
   #drop(ref: KubeRef, withOwned: boolean): void {
     const gone = this.find(ref);
     this.#objects.delete(keyOf(ref));
+    this.#kinds.get(ref.kind)?.delete(keyOf(ref));
     this.#encrypted.delete(keyOf(ref));
     this.#revision += 1;
     if (gone === undefined || !withOwned) return;
@@ -278,7 +279,7 @@ export class KubeStore {
         resourceVersion: String(this.#revision),
       },
     };
-    this.#objects.set(keyOf(refOf(kept)), { object: kept, owners });
+    this.#set(keyOf(refOf(kept)), { object: kept, owners });
     const [envelope = ''] = formsOf(this.writesWith, kept.kind);
     if (envelope === '') this.#encrypted.delete(keyOf(refOf(kept)));
     else this.#encrypted.set(keyOf(refOf(kept)), { kind: kept.kind, envelope });
@@ -299,6 +300,26 @@ export class KubeStore {
     const message = `namespaces "${namespace}" not found`;
     return { is: 'refused', status: 404, reason: 'NotFound', message } as const;
   }
+}
+
+interface FieldSet {
+  [field: string]: FieldSet;
+}
+
+function managedFieldsOf(owners: Stored['owners']) {
+  const fields = new Map<string, FieldSet>();
+  for (const [path, names] of owners) {
+    for (const name of names) {
+      let inner = fields.get(name) ?? {};
+      fields.set(name, inner);
+      for (const part of path.split(SEPARATOR)) inner = inner[`f:${part}`] ??= {};
+    }
+  }
+  return [...fields].map(([name, fieldsV1]) => ({
+    manager: name === APPLY || name === UPDATE ? FIELD_MANAGER : name,
+    operation: name === APPLY ? 'Apply' : 'Update',
+    fieldsV1,
+  }));
 }
 
 function keyOf({ apiVersion, kind, name, namespace = 'default' }: KubeRef): string {
@@ -335,13 +356,22 @@ const SEPARATOR = '\u0000';
 const TEMPLATE = `spec${SEPARATOR}template`;
 const NOT_OWNED = /^(?:apiVersion|kind|metadata\u0000(?:name|namespace|uid|resourceVersion))$/;
 
-function* leaves(value: Json, path = ''): Generator<string> {
-  for (const [name, inner] of Object.entries(value)) {
-    const own = path === '' ? name : `${path}${SEPARATOR}${name}`;
-    if (NOT_OWNED.test(own)) continue;
-    if (isMap(inner) && Object.keys(inner).length > 0) yield* leaves(inner, own);
-    else yield own;
+interface Leaf {
+  path: string;
+  value: unknown;
+  before: unknown;
+}
+
+/** Returns the fields that can have an owner, each with its value in the object and in the object's `old` version. */
+function leaves(object: Json, old?: unknown, parent = '', found: Leaf[] = []): Leaf[] {
+  for (const name of Object.keys(object)) {
+    const path = parent === '' ? name : `${parent}${SEPARATOR}${name}`;
+    if (NOT_OWNED.test(path)) continue;
+    const [value, before] = [object[name], isMap(old) ? old[name] : undefined];
+    if (isMap(value) && Object.keys(value).length > 0) leaves(value, before, path, found);
+    else found.push({ path, value, before });
   }
+  return found;
 }
 
 function at(value: unknown, path: string): unknown {

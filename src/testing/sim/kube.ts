@@ -13,14 +13,15 @@ import { ClusterClients } from './cluster-clients.ts';
 import { type Envelopes, envelopesOn, KINDS, unreadable } from './encryption.ts';
 import type { SimEtcd } from './etcd.ts';
 import { KubeStore } from './kube-store.ts';
-import { bootstrapOf, KUBECONFIG, KUBELET_CERTIFICATE, kubeconfigText, kubeletOf } from './kubelet.ts';
+import { KUBECONFIG, KUBELET_CERTIFICATE, kubeconfigText, type SimKubelet, type SimLogin } from './kubelet.ts';
 import type { SimMachine } from './machine.ts';
+import { outlineOf } from './outline.ts';
 import { PODS_MOVE_MS } from './pod-cgroups.ts';
 import { settlePods, showStaticPod } from './pods.ts';
 import type { RecordedKubernetes } from './recorded.ts';
 import { settleUnits, unitOf } from './systemd.ts';
 import { distrust, isAccepted, type TokenKeys, tokenKeysOn } from './trust.ts';
-import { skewsOf } from './version-skew.ts';
+import { type KubeletOf, skewsOf } from './version-skew.ts';
 import { gitVersion, podStarts, versionOfPod } from './versions.ts';
 
 export const API_SERVER_MANIFEST = paths.apiServerManifest;
@@ -38,6 +39,16 @@ const READY_MS = 6_000;
 const OF_READINESS: ReadonlySet<string> = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']);
 /** The time after which the node controller marks the node of a silent kubelet as unreachable. */
 const LOST_MS = 50_000;
+/** The `Ready` condition and the taint that the node controller sets in each state of a node. */
+const NODE_STATES = {
+  silent: { status: 'Unknown', message: 'Kubelet stopped posting node status.', taint: 'unreachable' },
+  ready: { status: 'True', message: 'kubelet is posting ready status', taint: null },
+  waiting: {
+    status: 'False',
+    message: 'container runtime network not ready: cni plugin not initialized',
+    taint: 'not-ready',
+  },
+} as const;
 
 export interface SimKubeOptions {
   machines: ReadonlyMap<HostId, SimMachine>;
@@ -95,13 +106,15 @@ export class SimKube {
     }
   >();
   /** The machines by address, as of the last call of `settle`. */
-  #byAddress: ReadonlyMap<string, SimMachine> = new Map();
+  readonly #byAddress = new Map<string, SimMachine>();
   #settledAt = Number.NEGATIVE_INFINITY;
   /** For each node: since when its kubelet has been reporting, and the machine's boot count at that time. */
   readonly #readySince = new Map<string, { boots: number; at: number }>();
   readonly #lostSince = new Map<string, number>();
+  /** The state that the node controller has written to each stored Node. A Node that anybody changes is a new object, and so is not in here. */
+  readonly #shown = new WeakMap<KubeObject, keyof typeof NODE_STATES>();
   /** For each machine: the kubelet process that has registered its node. */
-  readonly #registered = new Map<HostId, { process: string; store: KubeStore }>();
+  readonly #registered = new Map<HostId, { machineId: string; boots: number; pid: number; store: KubeStore }>();
   /** All violations of Kubernetes' version skew policy that have occurred so far. */
   readonly skews = new Set<string>();
   /** The API servers that a run has stopped for replacement and that are not back yet. The value is the machine's boot count at the time of the stop. */
@@ -220,12 +233,16 @@ export class SimKube {
     // Updates are throttled. Every API call triggers one, and each visits all machines, so the cost would otherwise be quadratic in the number of machines.
     if (wallMs() < this.#settledAt + SETTLE_EVERY_MS) return;
     this.#settledAt = wallMs();
-    this.#byAddress = new Map([...machines.values()].map((machine) => [machine.address, machine]));
-    for (const machine of machines.values()) settleUnits(machine, wallMs());
+    this.#byAddress.clear();
+    for (const machine of machines.values()) {
+      this.#byAddress.set(machine.address, machine);
+      if (!outlineOf(machine).isPlain) settleUnits(machine, wallMs());
+    }
     etcd.settle();
-    for (const machine of machines.values()) this.#settleServer(machine);
+    const hosts = [...machines.values()].filter((one) => !outlineOf(one).isPlain || this.#servers.has(one.id));
+    for (const machine of hosts) this.#settleServer(machine);
     const living = new Set<KubeStore>();
-    for (const id of machines.keys()) {
+    for (const { id } of hosts) {
       const server = this.#server(id);
       if (server.is === 'ready') living.add(server.store);
     }
@@ -285,16 +302,14 @@ export class SimKube {
 
   #compareVersions(): void {
     const servers = new Map([...this.#servers].map(([id, { manifest }]) => [id, versionOfPod(manifest)]));
-    const kubelets = [...this.#options.machines.values()].flatMap((machine) => {
-      const kubelet = kubeletOf(machine);
-      if (kubelet === null) return [];
+    const all = [...servers.keys()];
+    const kubelets: KubeletOf[] = [];
+    for (const machine of this.#options.machines.values()) {
+      const { kubelet } = outlineOf(machine);
+      if (kubelet === null) continue;
       const named = this.#byAddress.get(addressIn(kubelet.server));
-      return {
-        machine: machine.id,
-        version: kubelet.version,
-        uses: named === undefined ? [...servers.keys()] : [named.id],
-      };
-    });
+      kubelets.push({ machine: machine.id, version: kubelet.version, uses: named === undefined ? all : [named.id] });
+    }
     for (const found of skewsOf(servers, kubelets)) this.skews.add(found);
   }
 
@@ -309,16 +324,16 @@ export class SimKube {
    */
   reach(from: SimMachine, endpoint: string): KubeStore | null {
     this.settle();
-    return this.#reach(from, endpoint);
+    return this.#reach(from, endpoint, (id) => this.#server(id));
   }
 
-  #reach(from: SimMachine, endpoint: string): KubeStore | null {
+  #reach(from: SimMachine, endpoint: string, serverOn: (id: HostId) => SimServer | undefined): KubeStore | null {
     const { machines, connected } = this.#options;
     const named = this.#byAddress.get(addressIn(endpoint));
     for (const { id } of named === undefined ? machines.values() : [named]) {
       if (id !== from.id && !connected(from.id, id)) continue;
-      const server = this.#server(id);
-      if (server.is === 'ready') return server.store;
+      const server = serverOn(id);
+      if (server?.is === 'ready') return server.store;
     }
     return null;
   }
@@ -433,34 +448,38 @@ export class SimKube {
     }
     for (const definition of store.all('CustomResourceDefinition'))
       store.put({ ...definition, status: { conditions: [{ type: 'Established', status: 'True' }] } }, 'the server');
-    for (const machine of this.#options.machines.values()) {
-      this.#bootstrap(machine, store);
-      this.#register(machine, store);
-    }
+    const speaking = this.#runKubelets(store);
     initialiseNodes(store);
-    const speaking = this.#speaking(store);
     const networked = store.all('DaemonSet').some(({ metadata }) => !metadata.name.startsWith('kube-proxy'));
     for (const node of store.all('Node'))
       this.#readiness(node, store, { machine: speaking.get(node.metadata.name), networked });
     settlePods(store, { nowMs: now, speaks: (node) => speaking.has(node) });
+    const hasKubeVip = store.all('Pod').some(({ metadata }) => metadata.name.startsWith('kube-vip-'));
     for (const [node, machine] of speaking)
-      showStaticPod(store, node, 'kube-vip', machine.files.get(KUBE_VIP)?.content);
+      if (hasKubeVip || !outlineOf(machine).isPlain)
+        showStaticPod(store, node, 'kube-vip', machine.files.get(KUBE_VIP)?.content);
   }
 
-  /** Returns the machines whose kubelet can reach the API server, by node name. */
-  #speaking(store: KubeStore): ReadonlyMap<string, SimMachine> {
-    const found = new Map<string, SimMachine>();
+  /** Lets each kubelet bootstrap and register its node. Returns the machines whose kubelet can reach the API server, by node name. */
+  #runKubelets(store: KubeStore): ReadonlyMap<string, SimMachine> {
+    const servers = new Map([...this.#servers.keys()].map((id) => [id, this.#server(id)]));
+    const serverOn = (id: HostId) => servers.get(id);
+    const speaking = new Map<string, SimMachine>();
     for (const machine of this.#options.machines.values()) {
-      const kubelet = kubeletOf(machine);
-      if (kubelet !== null && this.#reach(machine, kubelet.server) === store) found.set(kubelet.nodeName, machine);
+      const { joining } = outlineOf(machine);
+      if (joining !== null && this.#reach(machine, joining.server, serverOn) === store)
+        this.#bootstrap(machine, joining, store);
+      const { kubelet } = outlineOf(machine);
+      if (kubelet === null || this.#reach(machine, kubelet.server, serverOn) !== store) continue;
+      this.#register(machine, kubelet, store);
+      speaking.set(kubelet.nodeName, machine);
     }
-    return found;
+    return speaking;
   }
 
   /** Simulates the TLS bootstrap: a kubelet that has only a valid bootstrap token gets a certificate and a kubeconfig. */
-  #bootstrap(machine: SimMachine, store: KubeStore): void {
-    const known = machine.files.has(KUBECONFIG) ? null : bootstrapOf(machine);
-    if (known === null || this.#reach(machine, known.server) !== store || !tokenLives(store, known.token)) return;
+  #bootstrap(machine: SimMachine, known: SimLogin, store: KubeStore): void {
+    if (!tokenLives(store, known.token)) return;
     const { content = '' } = machine.files.get(KUBERNETES_CA) ?? {};
     const user = `system:node:${known.nodeName}`;
     const now = this.#options.wallMs() / 1000;
@@ -472,13 +491,13 @@ export class SimKube {
    * Registers a machine's node. A kubelet does this only once, at startup. If the Node already exists, the kubelet updates only its own fields. If the Node is
    * deleted later, the running kubelet does not create it again: https://github.com/kubernetes/kubernetes/issues/71398
    */
-  #register(machine: SimMachine, store: KubeStore): void {
-    const kubelet = kubeletOf(machine);
-    if (kubelet === null || this.#reach(machine, kubelet.server) !== store) return;
-    const process = `${machine.bootId} ${unitOf(machine, 'kubelet.service').pid}`;
+  #register(machine: SimMachine, kubelet: SimKubelet, store: KubeStore): void {
+    const { machineId, boots } = machine;
+    const { pid } = kubelet;
     const known = this.#registered.get(machine.id);
-    if (known?.process === process && known.store === store) return;
-    this.#registered.set(machine.id, { process, store });
+    const hasRegistered = known?.pid === pid && known.boots === boots && known.machineId === machineId;
+    if (hasRegistered && known.store === store) return;
+    this.#registered.set(machine.id, { machineId, boots, pid, store });
     const { nodeName: name, labels, taints, version } = kubelet;
     const nodeInfo = { kubeletVersion: gitVersion(version), machineID: machine.machineId, bootID: machine.bootId };
     const own = { 'kubernetes.io/hostname': machine.id, 'kubernetes.io/os': 'linux' };
@@ -496,7 +515,7 @@ export class SimKube {
         store.put({ ...node, metadata: { ...metadata, labels }, status: { ...status, nodeInfo } }, 'kubelet');
       return;
     }
-    if (known?.process === process) return;
+    if (hasRegistered) return;
     store.put(
       {
         apiVersion: 'v1',
@@ -526,31 +545,20 @@ export class SimKube {
     const silent = !speaks && now >= (this.#lostSince.get(name) ?? now) + LOST_MS;
     const ready = now >= (this.#readySince.get(name)?.at ?? Number.POSITIVE_INFINITY) + READY_MS;
     if (!speaks && !silent) return;
-    const condition = silent
-      ? { type: 'Ready', status: 'Unknown', message: 'Kubelet stopped posting node status.' }
-      : ready
-        ? { type: 'Ready', status: 'True', message: 'kubelet is posting ready status' }
-        : {
-            type: 'Ready',
-            status: 'False',
-            message: 'container runtime network not ready: cni plugin not initialized',
-          };
+    const state = silent ? 'silent' : ready ? 'ready' : 'waiting';
+    if (this.#shown.get(node) === state) return;
+    const { taint, ...condition } = NODE_STATES[state];
     const { taints = [] } = node.spec as { taints?: readonly { key: string }[] };
     const others = taints.filter(({ key }) => !OF_READINESS.has(key));
-    const own = silent ? 'unreachable' : ready ? null : 'not-ready';
-    const added = own === null ? [] : [{ key: `node.kubernetes.io/${own}`, effect: 'NoSchedule' }];
-    const status = { ...(node.status as object), conditions: [condition] };
-    store.put(
-      { ...node, spec: { ...(node.spec as object), taints: [...added, ...others] }, status },
-      'node controller',
-    );
+    const added = taint === null ? [] : [{ key: `node.kubernetes.io/${taint}`, effect: 'NoSchedule' }];
+    const spec = { ...(node.spec as object), taints: [...added, ...others] };
+    const status = { ...(node.status as object), conditions: [{ type: 'Ready', ...condition }] };
+    this.#shown.set(store.put({ ...node, spec, status }, 'node controller'), state);
   }
 }
 
 /** Returns the address in `host:port`. */
-function addressIn(endpoint: string): string {
-  return endpoint.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
-}
+const addressIn = remembered((endpoint) => endpoint.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''));
 
 /** Returns the addresses at which an API server with this manifest finds etcd. */
 const etcdAddresses = remembered((manifest) =>

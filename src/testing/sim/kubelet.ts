@@ -25,6 +25,14 @@ export interface SimKubelet {
   labels: Readonly<Record<string, string>>;
   taints: readonly SimTaint[];
   version: string;
+  pid: number;
+}
+
+/** How a kubeconfig logs in to an API server. */
+export interface SimLogin {
+  nodeName: string;
+  server: string;
+  token: string;
 }
 
 interface Kubeconfig {
@@ -32,7 +40,7 @@ interface Kubeconfig {
   users?: [{ name?: string; user?: { token?: string } }];
 }
 
-const configured = remembered((text): { nodeName: string; server: string; token: string } => {
+const configured = remembered((text): SimLogin => {
   const { clusters, users } = (parse(text) ?? {}) as Kubeconfig;
   return {
     token: users?.[0].user?.token ?? '',
@@ -50,7 +58,7 @@ export function kubeletOf(machine: SimMachine): SimKubelet | null {
   const { nodeName, server } = configured(text);
   if ((unit.nodeName ?? nodeName) !== nodeName) return null;
   const version = unit.version ?? machine.program('kubelet')?.version ?? '';
-  return { nodeName, server, version, ...flagsIn(flags) };
+  return { nodeName, server, version, pid: unit.pid, ...flagsIn(flags) };
 }
 
 /** Returns the name of the node, from the kubelet's kubeconfig. */
@@ -59,7 +67,7 @@ export function nodeNameOf(machine: SimMachine): string {
 }
 
 /** Returns the node's name, the server and the token of a kubelet that has no certificate yet. */
-export function bootstrapOf(machine: SimMachine): { nodeName: string; server: string; token: string } | null {
+export function bootstrapOf(machine: SimMachine): SimLogin | null {
   const text = machine.files.get(BOOTSTRAP)?.content;
   if (!machine.up || text === undefined || unitOf(machine, 'kubelet.service').state !== 'active') return null;
   // The node name comes from the kubelet's flags, because the user in the bootstrap kubeconfig is the token's user, not the node.

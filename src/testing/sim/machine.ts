@@ -4,7 +4,9 @@ import type { HostId } from '../../model/ids.ts';
 import type { BuilderName } from '../../ports/command.ts';
 import type { CommandResult, LockHolder, LockState } from '../../ports/host.ts';
 import type { KubeadmPlace } from './kubeadm-places.ts';
+import type { Outline } from './outline.ts';
 import type { SimUnit } from './systemd.ts';
+import { WatchedMap } from './watched-map.ts';
 
 /**
  * The faults that can be injected into a command. `no-fork`: its shell cannot start any program. `killed`: it is killed halfway through its output, as by the
@@ -86,8 +88,10 @@ export class SimMachine {
   /** The packages for which the distribution requests a reboot; null when no reboot is required. */
   rebootFor: readonly string[] | null = null;
   up = true;
-  files = new Map<string, SimFile>();
-  units = new Map<string, SimUnit>();
+  /** The cache of `outlineOf`. Each change of a file or a unit empties it. */
+  outline: Outline | null = null;
+  readonly files = new WatchedMap<string, SimFile>(() => this.#changed());
+  readonly units = new WatchedMap<string, SimUnit>(() => this.#changed());
   /** A fault, by unit: the service fails while the file at `path` matches `text`, and `logs` why. */
   readonly rejects = new Map<string, { path: string; text: RegExp; logs: string }>();
   images = new Set<string>();
@@ -177,9 +181,12 @@ export class SimMachine {
   copy(): SimMachine {
     const twin = new SimMachine(this.id, this.address, this.machineId);
     for (const [name, value] of Object.entries(this)) {
+      if (value instanceof WatchedMap) continue;
       const own = value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value;
       Reflect.set(twin, name, own);
     }
+    twin.files.fill(this.files);
+    twin.units.fill(this.units);
     twin.transients = [];
     twin.kubeadmAt = null;
     twin.#inode = this.#inode;
@@ -189,8 +196,8 @@ export class SimMachine {
 
   /** Loads the files and units of a recorded machine. Inodes and process ids that are assigned later do not collide with the recorded ones. */
   restore(files: ReadonlyMap<string, SimFile>, units: ReadonlyMap<string, SimUnit>): void {
-    this.files = new Map(files);
-    this.units = new Map(units);
+    this.files.fill(files);
+    this.units.fill(units);
     this.foreign = new Map();
     this.#inode = Math.max(this.#inode, ...[...files.values()].map(({ inode }) => inode));
     this.#pid = Math.max(this.#pid, ...[...units.values()].map(({ pid }) => pid));
@@ -325,6 +332,10 @@ export class SimMachine {
       mtime,
       ...(type === 'file' ? { sha256: file.sha256 } : {}),
     };
+  }
+
+  #changed(): void {
+    this.outline = null;
   }
 
   #parents(path: string, now: number): void {

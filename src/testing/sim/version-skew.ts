@@ -1,8 +1,11 @@
 import type { HostId } from '../../model/ids.ts';
+import { remembered } from '../../model/remembered.ts';
 import { minorOf } from '../../model/version.ts';
 
 /** How many minor versions a kubelet may be behind an API server. */
 const KUBELET_BEHIND = 3;
+
+const minorIn = remembered(minorOf);
 
 export interface KubeletOf {
   machine: HostId;
@@ -22,7 +25,7 @@ export function skewsOf(servers: ReadonlyMap<HostId, string>, kubelets: readonly
     for (const on of uses) {
       const server = servers.get(on);
       if (server === undefined) continue;
-      const ahead = minorOf(version) - minorOf(server);
+      const ahead = minorIn(version) - minorIn(server);
       if (ahead > 0 || ahead < -KUBELET_BEHIND)
         found.push(
           `the kubelet of ${machine} (${version}) is too ${ahead > 0 ? 'new' : 'old'} for the API server of ${on} (${server})`,

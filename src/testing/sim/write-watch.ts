@@ -70,8 +70,9 @@ export class WriteWatch {
     const { journals, machines, counts, violate } = this.#options;
     const { underWay, fence: number } = this.#readOn(run, run === null ? [] : (journals.get(run) ?? []));
     if (underWay.size === 0) violate('journal-first', `${what} while the journal has no step under way`);
-    const asked = [...machines.values()].filter(({ id }) => counts(id));
-    if (asked.filter(({ fence }) => fence > number).length > asked.length / 2)
+    const all = [...machines.values()];
+    const taken = all.filter(({ id, fence }) => fence > number && counts(id));
+    if (taken.length > 0 && taken.length > all.filter(({ id }) => counts(id)).length / 2)
       violate('one-writer', `${what} by run ${run}, which has lost its lock`);
   }
 

@@ -2,6 +2,7 @@ import type { Ports } from '../../../src/engine/types.ts';
 import type { ErrorCode } from '../../../src/model/codes.ts';
 import { asKeelsonError, type KeelsonError } from '../../../src/model/errors.ts';
 import type { StepId } from '../../../src/model/ids.ts';
+import { rememberedByIdentity } from '../../../src/model/remembered.ts';
 import { type ApplyRequest, apply as applyTo } from '../../../src/operations/apply.ts';
 import { prepare } from '../../../src/operations/prepare.ts';
 import { reboot } from '../../../src/operations/reboot.ts';
@@ -42,6 +43,7 @@ export interface ApplyOptions {
 }
 
 const never = new AbortController().signal;
+const idsIn = rememberedByIdentity(({ steps }: Plan) => new Set(steps.map(({ id }) => id)));
 
 /** Runs the operation of the intent, and agrees to all that it asks. The process ends with it. */
 export function apply(process: SimProcess, shape: Shape, options: ApplyOptions = {}): Promise<Applied> {
@@ -55,8 +57,7 @@ export function apply(process: SimProcess, shape: Shape, options: ApplyOptions =
       shown = approved ?? planIn(result);
     },
     event: (event) => {
-      if (event.type === 'step.started' && !shown?.steps.some(({ id }) => id === event.step))
-        options.unshown?.(event.step);
+      if (event.type === 'step.started' && !(shown && idsIn(shown).has(event.step))) options.unshown?.(event.step);
     },
     note,
     signals: { cancel, stop },

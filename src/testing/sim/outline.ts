@@ -1,0 +1,30 @@
+import { ETCD_SERVICE } from '../../desired/installers.ts';
+import { bootstrapOf, KUBECONFIG, kubeletOf, type SimKubelet, type SimLogin } from './kubelet.ts';
+import type { SimMachine } from './machine.ts';
+
+const STATIC_POD = /^\/etc\/kubernetes\/manifests\/.+\.yaml$/;
+const SERVERS = [ETCD_SERVICE, 'keepalived.service'];
+
+/** What the simulation asks of every machine in each update. */
+export interface Outline {
+  readonly up: boolean;
+  /** Whether the machine has no static pod, runs neither etcd nor keepalived, and has no unit that keeps restarting. Most workers are plain. */
+  readonly isPlain: boolean;
+  readonly kubelet: SimKubelet | null;
+  /** The login of a kubelet that has only a bootstrap token. */
+  readonly joining: SimLogin | null;
+}
+
+/** Returns the machine's outline, which is computed again only after its files, units or power have changed. Most of a thousand machines are idle in any update. */
+export function outlineOf(machine: SimMachine): Outline {
+  if (machine.outline?.up !== machine.up) machine.outline = outline(machine);
+  return machine.outline;
+}
+
+function outline(machine: SimMachine): Outline {
+  const { up, files, units } = machine;
+  const isPlain =
+    ![...files.keys()].some((path) => STATIC_POD.test(path)) &&
+    ![...units].some(([name, { state }]) => state === 'activating' || (state === 'active' && SERVERS.includes(name)));
+  return { up, isPlain, kubelet: kubeletOf(machine), joining: files.has(KUBECONFIG) ? null : bootstrapOf(machine) };
+}
