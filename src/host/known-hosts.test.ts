@@ -4,7 +4,7 @@ import * as fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { knownHostsForSsh, parseKnownHosts, readKnownHosts, recordHostKeys } from './known-hosts.ts';
+import { knownHostsForSsh, knownHostsReader, parseKnownHosts, readKnownHosts, recordHostKeys } from './known-hosts.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -99,4 +99,14 @@ test('records also where folders cannot be synced, as on some network file syste
   };
   await recordHostKeys(file, ['a t AAAA'], { ...fs, open: withoutSync });
   expect(readFileSync(file, 'utf8')).toBe('a t AAAA\n');
+});
+
+test('a later login sees a key that was changed in the meantime', async () => {
+  const file = join(folder, 'known_hosts');
+  const read = knownHostsReader(file);
+  expect(await read()).toBe('');
+  for (const line of ['a t AAAA', 'a t AAAA', 'a t BBBB']) {
+    writeFileSync(file, `${line}\r\n`);
+    expect(await read()).toBe(`${line}\n`);
+  }
 });

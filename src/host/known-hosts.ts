@@ -37,7 +37,17 @@ function fingerprintOf(base64: string): string {
 
 /** Reads a known_hosts file. Returns an empty string when the file does not exist. */
 export async function readKnownHosts(file: string): Promise<string> {
-  return vaultText(await readRaw(file), file);
+  return vaultText((await readRaw(file)).toString(), file);
+}
+
+/** Returns a function that reads the file anew for each login, but decodes it only when it has changed. With a thousand machines it has almost a megabyte. */
+export function knownHostsReader(file: string): () => Promise<string> {
+  let last: { bytes: Buffer; text: string } | undefined;
+  return async () => {
+    const bytes = await readRaw(file);
+    if (last?.bytes.equals(bytes) !== true) last = { bytes, text: vaultText(bytes.toString(), file) };
+    return last.text;
+  };
 }
 
 /**
@@ -45,17 +55,17 @@ export async function readKnownHosts(file: string): Promise<string> {
  * without the mark, because ssh would read the mark as part of the first name.
  */
 export async function knownHostsForSsh(file: string, folder: string): Promise<string> {
-  if (!(await readRaw(file)).startsWith('\ufeff')) return file;
+  if (!(await readRaw(file)).toString().startsWith('\ufeff')) return file;
   const copy = `${folder}/known_hosts`;
   await writePrivately(copy, await readKnownHosts(file));
   return copy;
 }
 
-async function readRaw(file: string): Promise<string> {
+async function readRaw(file: string): Promise<Buffer> {
   try {
-    return await fs.readFile(file, 'utf8');
+    return await fs.readFile(file);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return Buffer.alloc(0);
     throw new KeelsonError('vault.unreadable', cannotRead(file, error), { where: file, cause: error });
   }
 }

@@ -12,7 +12,7 @@ import type { Machine } from '../ports/machine.ts';
 import { createConnectGate } from './connect-gate.ts';
 import { type Connection, type ConnectionContext, createConnection, type Traffic } from './connection.ts';
 import { metFullDisk } from './disk-full.ts';
-import { knownHostsForSsh, readKnownHosts } from './known-hosts.ts';
+import { knownHostsForSsh, knownHostsReader } from './known-hosts.ts';
 import { checkProgram } from './master.ts';
 import { CUT_OFF } from './remote-shell.ts';
 import { configText, type SshSettings } from './ssh-config.ts';
@@ -81,8 +81,9 @@ export async function openMachines(options: MachinesOptions): Promise<Machines> 
   const knownHostsFile = await knownHostsForSsh(options.knownHostsFile, folder);
   const settings: SshSettings = { knownHostsFile, ...timeouts };
   const traffic: Traffic = { connects: 0, commands: 0, roundTrips: 0, bytesSent: 0, bytesReceived: 0 };
+  const recorded = knownHostsReader(options.knownHostsFile);
   const configFile = `${folder}/config`;
-  await writePrivately(configFile, configText(options.hosts, settings, await readKnownHosts(options.knownHostsFile)));
+  await writePrivately(configFile, configText(options.hosts, settings, await recorded()));
 
   const watcher = createWatcher(folder);
   let sockets = 0;
@@ -99,7 +100,7 @@ export async function openMachines(options: MachinesOptions): Promise<Machines> 
     gate: createConnectGate(options.concurrency?.connects),
     password: options.askPassword === undefined ? undefined : sudoPasswords(options.askPassword),
     nextName: () => String(++sockets),
-    recorded: () => readKnownHosts(options.knownHostsFile),
+    recorded,
     startMs: timeouts.shellMs,
   };
   const open = new Map<HostId, number>();

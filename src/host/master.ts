@@ -31,7 +31,8 @@ export interface Master {
 
 /** The first OpenSSH version with ForkAfterAuthentication, SessionType and StdinNull. Older versions exit with an error when they get these options. */
 const SESSION_OPTIONS_SINCE = 8.7;
-const POLL_MS = 4;
+/** The interval at which keelson looks for the control socket. It also looks at once when the machine prints something, or ssh exits. */
+const POLL_MS = 25;
 const SIGNING_POLL_MS = 500;
 const KEPT = 8 * 1024;
 
@@ -105,6 +106,9 @@ export async function startMaster(options: MasterOptions, signal: AbortSignal): 
   const { deadlineMs, confirmMs = CONFIRM_MS } = options;
   let isSigning = false;
   let deadline = deadlineMs;
+  let wake = (): void => undefined;
+  child.stdout.once('data', () => wake());
+  void ended.then(() => wake());
   // Waits for the control socket, which shows that the login has succeeded. If the login shell exits at once, ssh removes the socket again. So an ssh that has
   // exited without a failure also counts as a successful login.
   while (!existsSync(socket) && (alive || failed)) {
@@ -121,7 +125,10 @@ export async function startMaster(options: MasterOptions, signal: AbortSignal): 
       signal.throwIfAborted();
       throw new SshFailed(late ? `${said}\n${isSigning ? NOT_SIGNED : 'Connection timed out'}` : said);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise<void>((resolve) => {
+      wake = resolve;
+      setTimeout(resolve, POLL_MS);
+    });
   }
 
   const base = [
