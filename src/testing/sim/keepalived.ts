@@ -3,6 +3,7 @@ import { keepalivedPeers } from '../../render/keepalived.ts';
 import type { SimCluster } from './cluster.ts';
 import type { SimMachine } from './machine.ts';
 import { outlineOf } from './outline.ts';
+import { KEEPALIVED_CONFIG } from './systemd.ts';
 
 /**
  * Finds pairs of machines that would both hold the virtual IP, because their keepalived processes ignore each other's adverts. Uses the configuration that each
@@ -30,8 +31,6 @@ function countsAsDead(sim: SimCluster, id: HostId): boolean {
   else if (sim.links.isIsolated(id) || (sim.machines.get(id)?.up === false && !sim.knows(id))) sim.takenForDead.add(id);
   return sim.takenForDead.has(id);
 }
-
-export const KEEPALIVED_CONFIG = '/etc/keepalived/keepalived.conf';
 
 /**
  * Whether two machines receive each other's VRRP adverts. A machine with unicast peers accepts adverts only from these peers. Machines without peers use

@@ -1,7 +1,6 @@
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { paths } from '../../desired/paths.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
-import { KEEPALIVED_CONFIG } from './keepalived.ts';
 import type { SimMachine } from './machine.ts';
 import { podsIn } from './pod-cgroups.ts';
 import { refusedByKubelet, refusedKubeletConfig } from './versions.ts';
@@ -37,6 +36,7 @@ const NEW: SimUnit = {
 };
 /** The file in which kubeadm stores the kubelet's flags. */
 export const KUBELET_FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
+export const KEEPALIVED_CONFIG = '/etc/keepalived/keepalived.conf';
 /** containerd's metadata database. */
 const CONTAINERD_DATABASE = '/var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db';
 /** The delay between systemd reading a unit's files and starting its process. */
