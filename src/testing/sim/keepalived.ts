@@ -2,19 +2,21 @@ import type { HostId } from '../../model/ids.ts';
 import { keepalivedPeers } from '../../render/keepalived.ts';
 import type { SimCluster } from './cluster.ts';
 import type { SimMachine } from './machine.ts';
+import { outlineOf } from './outline.ts';
+import { KEEPALIVED_CONFIG } from './systemd.ts';
 
 /**
  * Finds pairs of machines that would both hold the virtual IP, because their keepalived processes ignore each other's adverts. Uses the configuration that each
  * process has loaded. keepalived's health check is not simulated; the tests on real machines cover it.
  */
 export function separateHolders(sim: SimCluster): string[] {
-  const groups = [...sim.machines.values()]
-    .filter(({ id }) => !countsAsDead(sim, id))
-    .flatMap((machine) => {
-      const unit = machine.units.get('keepalived.service');
-      const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
-      return config === undefined ? [] : [{ machine, peers: keepalivedPeers(config) }];
-    });
+  const groups: { machine: SimMachine; peers: readonly string[] }[] = [];
+  for (const machine of sim.machines.values()) {
+    if (countsAsDead(sim, machine.id) || outlineOf(machine).isPlain) continue;
+    const unit = machine.units.get('keepalived.service');
+    const config = machine.up && unit?.state === 'active' ? unit.readAtStart.get(KEEPALIVED_CONFIG) : undefined;
+    if (config !== undefined) groups.push({ machine, peers: keepalivedPeers(config) });
+  }
   return groups.flatMap(({ machine, peers }, n) =>
     groups
       .slice(n + 1)
@@ -29,8 +31,6 @@ function countsAsDead(sim: SimCluster, id: HostId): boolean {
   else if (sim.links.isIsolated(id) || (sim.machines.get(id)?.up === false && !sim.knows(id))) sim.takenForDead.add(id);
   return sim.takenForDead.has(id);
 }
-
-export const KEEPALIVED_CONFIG = '/etc/keepalived/keepalived.conf';
 
 /**
  * Whether two machines receive each other's VRRP adverts. A machine with unicast peers accepts adverts only from these peers. Machines without peers use
