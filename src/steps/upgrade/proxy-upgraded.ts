@@ -1,6 +1,7 @@
 import { KUBEADM_IMAGES, kubeadmClusterOf } from '../../desired/kubeadm-cluster.ts';
 import { podTroubles } from '../../diagnosis/pod-trouble.ts';
 import { PROXY_DAEMON_SET } from '../../facts/kube.ts';
+import { refOf } from '../../facts/kube-refs.ts';
 import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { parseJson } from '../../model/fields.ts';
@@ -26,6 +27,7 @@ const STARTS_MS = 180_000;
 /** If all Ready nodes have their new pod after this time, the rollout counts as paused: by a node that is down, or by the strategy `OnDelete`. */
 const WAITS_MS = 15_000;
 const LOOK_MS = 10_000;
+const POD = { apiVersion: 'v1', kind: 'Pod' };
 /** How long a Service may fail on a node whose kube-proxy has just started. */
 const SERVICES_MS = 60_000;
 
@@ -45,7 +47,7 @@ interface PodSpec {
 
 interface DaemonSetShape {
   metadata: { generation?: number };
-  spec?: { minReadySeconds?: number; template?: { spec?: PodSpec } };
+  spec?: { minReadySeconds?: number; updateStrategy?: { type?: string }; template?: { spec?: PodSpec } };
   status?: {
     observedGeneration?: number;
     desiredNumberScheduled?: number;
@@ -98,6 +100,10 @@ export async function upgradeProxy(world: World, view: View, call: KubeCall, to:
   const left = noted === null || present === image ? null : await servicesRecover(world, view, failed);
   if (left !== null) throw servicesBroken(world, `since an earlier rollout of kube-proxy: ${left}`, REPAIR_SERVICES);
   await setImage(world, call, image, before);
+  // The pod of this machine is replaced first, so that the test judges the new kube-proxy before it is on many nodes.
+  const isRolling = daemonSet.spec?.updateStrategy?.type !== 'OnDelete' && nameOf(before.image) !== nameOf(image);
+  const own = isRolling ? await ownPodWith(world, view, call, before.image) : undefined;
+  if (own !== undefined) await world.kube.remove(call, refOf(own));
   const isWhole = view.desired.nodes.some(({ host }) => isDrained(view, host, to));
   world.note(isWhole ? 'waiting for the new kube-proxy on all nodes' : 'waiting for the first new kube-proxy');
   let running: number | null = 0;
@@ -112,18 +118,10 @@ export async function upgradeProxy(world: World, view: View, call: KubeCall, to:
 /** Rejects because Services are broken. Rolls kube-proxy back first, unless the machine still runs its previous pod. */
 async function rollBack(world: World, view: View, call: KubeCall, before: Before, what: string): Promise<never> {
   const { id } = world.host;
-  const own = {
-    namespace: 'kube-system',
-    labels: 'k8s-app=kube-proxy',
-    fields: `spec.nodeName=${nodeOf(view, id).name}`,
-  };
-  const pods = await listAll(world.kube, call, { apiVersion: 'v1', kind: 'Pod' }, own);
-  // An admission webhook may have changed the registry in the pod's image.
-  const name = before.image.slice(before.image.lastIndexOf('/') + 1);
-  if (pods.is === 'ok' && pods.objects.some(({ spec }) => imageIn(spec as PodSpec)?.endsWith(name)))
+  if ((await ownPodWith(world, view, call, before.image)) !== undefined)
     throw servicesBroken(
       world,
-      `${what}. kube-proxy is not rolled back, because ${id} still runs ${name}`,
+      `${what}. kube-proxy is not rolled back, because ${id} still runs ${nameOf(before.image)}`,
       REPAIR_SERVICES,
     );
   await setImage(world, call, before.image, before);
@@ -133,6 +131,20 @@ async function rollBack(world: World, view: View, call: KubeCall, before: Before
     world,
     `${what}. kube-proxy is being rolled back to ${before.image}, and the Services ${outcome} on ${id}`,
   );
+}
+
+/** Returns the kube-proxy pod of the step's machine, if it has this image. */
+async function ownPodWith(world: World, view: View, call: KubeCall, image: string): Promise<KubeObject | undefined> {
+  const fields = `spec.nodeName=${nodeOf(view, world.host.id).name}`;
+  const pods = await listAll(world.kube, call, POD, { namespace: 'kube-system', labels: 'k8s-app=kube-proxy', fields });
+  return pods.is === 'ok'
+    ? pods.objects.find(({ spec }) => imageIn(spec as PodSpec)?.endsWith(nameOf(image)))
+    : undefined;
+}
+
+/** Returns an image's name and tag without its registry, which an admission webhook may have changed in a pod. */
+function nameOf(image: string): string {
+  return image.slice(image.lastIndexOf('/') + 1);
 }
 
 function notedIn({ metadata }: KubeObject): Before | null {

@@ -124,13 +124,38 @@ describe('kube-proxy', () => {
     expect([imageOf(sim), kubeletOfWorker(sim)]).toEqual([containers[0]?.image, expect.stringContaining(OLD)]);
   });
 
+  /** Gives the control plane a kube-proxy pod with the old image when the rollout begins. Returns the function that plays this, and the pod's reference. */
+  const oldPod = (sim: SimCluster) => {
+    const ref = { apiVersion: 'v1', kind: 'Pod', namespace, name: 'kube-proxy-x' };
+    const metadata = { name: ref.name, namespace, labels: { 'k8s-app': 'kube-proxy' } };
+    const spec = { nodeName: 'cp-0', containers: [{ name: 'kube-proxy', image: imageOf(sim) }] };
+    let isThere = false;
+    const create = () => {
+      if (isThere || !imageOf(sim).includes(NEW)) return;
+      isThere = true;
+      storeOf(sim).put({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'kube-controller-manager');
+    };
+    return { create, ref };
+  };
+
+  it('is replaced first on the node that tests the Services', async () => {
+    const sim = await running();
+    const { create, ref } = oldPod(sim);
+    const onCall = () => {
+      create();
+      const pod = present(sim)?.find(ref);
+      const runsOld = pod !== undefined && pod.metadata.deletionTimestamp === undefined;
+      sim.kube.areServicesBroken = imageOf(sim).includes(NEW) && !runsOld;
+    };
+    expect(await applyFile(sim, clusterFile(NEW), onCall)).toMatch(/^upgrade\.services: .* rolled back .* work again/);
+  });
+
   it('is not rolled back for Services that fail on a node which still runs the old pod', async () => {
     const sim = await running();
-    const metadata = { name: 'kube-proxy-x', namespace, labels: { 'k8s-app': 'kube-proxy' } };
-    const spec = { nodeName: 'cp-0', containers: [{ name: 'kube-proxy', image: imageOf(sim) }] };
+    storeOf(sim).mergePatch(PROXY_DAEMON_SET, { spec: { updateStrategy: { type: 'OnDelete' } } });
+    const { create } = oldPod(sim);
     const onCall = () => {
-      if (imageOf(sim).includes(NEW) && !sim.kube.areServicesBroken)
-        storeOf(sim).put({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'kube-controller-manager');
+      create();
       breakingForGood(sim)();
     };
     expect(await applyFile(sim, clusterFile(NEW), onCall)).toMatch(/^upgrade\.services: .* is not rolled back/);
